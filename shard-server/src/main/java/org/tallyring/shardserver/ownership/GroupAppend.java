@@ -22,8 +22,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
  * entries in flight it waits until it is worthwhile ({@link PendingQueue}) or the earlier entries
  * are acknowledged. Under load entries grow by themselves, at rest latency is one append.
  *
- * <p>The journal completes appends in order, so entries are applied in journal order and answered
- * after that: no read shows what is not durable, and an answer is never ahead of a read.
+ * <p>Entries are applied in journal order and answered after that: no read shows what is not
+ * durable, and an answer is never ahead of a read. The journal completes appends in order, but on
+ * several threads, whose news can overtake each other on the way to the loop.
  *
  * <p>After a failed append nothing in flight has a known outcome; after an entry that the engine
  * fails to apply or to take a snapshot after, nothing that the engine holds can be relied on.
@@ -32,6 +33,20 @@ import org.tallyring.shardserver.journal.RangeJournal;
 final class GroupAppend {
 
   private static final int MAX_ENTRIES_IN_FLIGHT = 8;
+
+  /** An entry that was appended, and what is answered when it is applied. */
+  private static final class Appended {
+    final JournalEntry entry;
+    final List<Pending> group;
+
+    /** Null until it is durable. */
+    @Nullable Position position;
+
+    Appended(JournalEntry entry, List<Pending> group) {
+      this.entry = entry;
+      this.group = group;
+    }
+  }
 
   private final RangeEngine engine;
   private final RangeJournal journal;
@@ -43,7 +58,7 @@ final class GroupAppend {
   private final Consumer<Throwable> onLost;
 
   private final PendingQueue queue;
-  private final ArrayDeque<List<Pending>> inFlight = new ArrayDeque<>();
+  private final ArrayDeque<Appended> inFlight = new ArrayDeque<>();
   private boolean over;
 
   /**
@@ -99,33 +114,33 @@ final class GroupAppend {
       List<Pending> group = queue.nextGroup();
       JournalEntry entry = PendingQueue.entryOf(group);
       if (entry != null) {
-        inFlight.add(group);
-        append(entry);
+        append(new Appended(entry, group));
       } else if (inFlight.isEmpty()) {
         // Only repeats whose originals are applied already: nothing to append.
         answering.accept(group);
       } else {
         // Only repeats whose originals are in flight at the latest: answered after those.
-        inFlight.getLast().addAll(group);
+        inFlight.getLast().group.addAll(group);
       }
     }
   }
 
-  private void append(JournalEntry entry) {
+  private void append(Appended appended) {
+    inFlight.add(appended);
     Timer.Sample begun = meters.begin();
     journal
-        .append(EntryBytes.of(entry))
+        .append(EntryBytes.of(appended.entry))
         .whenComplete(
             (position, failure) -> {
               if (failure == null) {
                 meters.appended(begun);
               }
-              loop.execute(() -> completed(position, entry, failure));
+              loop.execute(() -> completed(appended, position, failure));
             });
   }
 
   private void completed(
-      @Nullable Position position, JournalEntry entry, @Nullable Throwable failure) {
+      Appended appended, @Nullable Position position, @Nullable Throwable failure) {
     if (over) {
       return;
     }
@@ -136,6 +151,15 @@ final class GroupAppend {
               : Errors.unwrap(failure));
       return;
     }
+    appended.position = position;
+    for (Appended first = inFlight.peek();
+        !over && first != null && first.position != null;
+        first = inFlight.peek()) {
+      applyFirst(first.position, first.entry);
+    }
+  }
+
+  private void applyFirst(Position position, JournalEntry entry) {
     try {
       engine.apply(entry);
       onApplied.accept(position, entry);
@@ -146,7 +170,7 @@ final class GroupAppend {
               "entry at " + position + " not applied: " + defect.getMessage(), defect));
       return;
     }
-    answering.accept(inFlight.remove());
+    answering.accept(inFlight.remove().group);
     flush();
     // Only after the flush: repeats that were left in the queue are no reason to wait any longer.
     if (isQuiet()) {
@@ -166,7 +190,7 @@ final class GroupAppend {
    * @param queued takes what is not
    */
   void abandon(Consumer<Pending> appended, Consumer<Pending> queued) {
-    inFlight.forEach(group -> group.forEach(appended));
+    inFlight.forEach(each -> each.group.forEach(appended));
     inFlight.clear();
     queue.drainTo(queued);
   }

@@ -23,6 +23,11 @@ final class ListJournal implements RangeJournal {
     holding = true;
   }
 
+  /** Lets the news of the last append overtake that of the others. */
+  void releaseLast() {
+    held.removeLast().run();
+  }
+
   /** Acknowledges everything, and at once from now on. */
   void release() {
     holding = false;

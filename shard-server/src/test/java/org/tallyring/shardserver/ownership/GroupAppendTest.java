@@ -1,0 +1,58 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.engine.BatchValidator;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.topology.range.RangeTable;
+
+/** A small entry and a large one lie in two ledgers, and two threads tell that they are durable. */
+final class GroupAppendTest {
+
+  private final ListJournal journal = new ListJournal();
+  private final RangeEngine engine = new RangeEngine(RangeHarness.RANGE);
+  private final List<String> happened = new ArrayList<>();
+  private final RangeIntake intake =
+      new RangeIntake(
+          RangeHarness.RANGE,
+          engine,
+          journal,
+          new BatchValidator(new RangeTable(1)),
+          () -> Instant.ofEpochMilli(RangeHarness.NOON),
+          Runnable::run,
+          StateMemory.ofProcess(),
+          new Quotas(() -> 0),
+          new ShardMeters(new SimpleMeterRegistry(), "shard-1"),
+          (position, entry) -> happened.add("entry " + position.entry()),
+          cause -> happened.add("lost"));
+
+  @Test
+  void entriesAreAppliedInTheJournalsOrderWhicheverIsToldFirst() {
+    journal.hold();
+    submit(RangeHarness.batch(1, "desk"));
+    submit(RangeHarness.large(2, 20_000));
+    assertThat(journal.entries).hasSize(2);
+
+    journal.releaseLast();
+    journal.release();
+
+    assertThat(happened)
+        .containsExactly("entry 1", "1 OUTCOME_APPLIED", "entry 2", "2 OUTCOME_APPLIED");
+  }
+
+  private void submit(RecordBatch batch) {
+    intake.submit(
+        new Submission(
+            RangeHarness.session(1),
+            ReceivedBatch.of(batch),
+            RangeHarness.NAMESPACE,
+            answer -> happened.add(answer.getSequence() + " " + answer.getOutcome())));
+  }
+}
