@@ -23,6 +23,7 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.RecordStreamHandler;
 import org.tallyring.shardserver.grpc.record.RowRecorder;
+import org.tallyring.shardserver.loop.Loop;
 
 /** CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {
@@ -62,12 +63,15 @@ final class CounterEndpoint extends CounterServiceImplBase {
   public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
     Deadline given = Context.current().getDeadline();
     Deadline deadline = given == null ? Deadline.after(1, TimeUnit.DAYS) : given;
-    Calls.answer(
-        call,
-        request.getIncrementsCount() <= FEW
-            ? rows.record(request, deadline)
-            : CompletableFuture.supplyAsync(() -> rows.record(request, deadline), executor)
-                .thenCompose(Function.identity()));
+    if (request.getIncrementsCount() <= FEW) {
+      Loop.together(
+          request.getSerializedSize(), () -> Calls.answer(call, rows.record(request, deadline)));
+    } else {
+      Calls.answer(
+          call,
+          CompletableFuture.supplyAsync(() -> rows.record(request, deadline), executor)
+              .thenCompose(Function.identity()));
+    }
   }
 
   /** {@link #recordStream}, with batches as they came; see {@link CounterBinding}. */

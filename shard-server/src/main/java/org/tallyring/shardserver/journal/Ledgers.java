@@ -6,6 +6,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
 import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.BookKeeper;
 import org.apache.bookkeeper.client.api.DigestType;
@@ -48,6 +49,13 @@ final class Ledgers {
   CompletableFuture<WriteHandle> create(Kind kind, int rangeId, long epoch, Quorum quorum) {
     return create(
         kind, quorum, Map.of("range", Integer.toString(rangeId), "epoch", Long.toString(epoch)));
+  }
+
+  /** The thread on which a ledger's answers come; the caller's, if the client has none. */
+  Executor threadOf(WriteHandle ledger) {
+    return client instanceof org.apache.bookkeeper.client.BookKeeper threaded
+        ? threaded.getMainWorkerPool().chooseThread(ledger.getId())
+        : Runnable::run;
   }
 
   /** A new, empty ledger for ranges to share. */

@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.jspecify.annotations.Nullable;
@@ -35,6 +36,7 @@ final class SharedLedger {
 
   private final WriteHandle ledger;
   private final Quorum quorum;
+  private final Executor answering;
   private final Consumer<SharedLedger> onAnswer;
   private List<Waiting> waiting = new ArrayList<>();
   private int waitingBytes;
@@ -51,11 +53,15 @@ final class SharedLedger {
   /**
    * Takes entries into a new ledger.
    *
+   * @param answering handles the bookies' answers, in order. BookKeeper tells them while it holds
+   *     locks that an append may want, and what ranges do with an answer includes appends
    * @param onAnswer called after each answer of the bookies
    */
-  SharedLedger(WriteHandle ledger, Quorum quorum, Consumer<SharedLedger> onAnswer) {
+  SharedLedger(
+      WriteHandle ledger, Quorum quorum, Executor answering, Consumer<SharedLedger> onAnswer) {
     this.ledger = ledger;
     this.quorum = quorum;
+    this.answering = answering;
     this.onAnswer = onAnswer;
   }
 
@@ -77,8 +83,8 @@ final class SharedLedger {
   }
 
   /**
-   * Writes an entry, with those that other ranges of its loop have at the time; completes when the
-   * ack quorum has it on stable storage.
+   * Writes an entry, with those that other ranges have in this turn; completes when the ack quorum
+   * has it on stable storage.
    */
   CompletableFuture<Void> append(SharedEntry entry) {
     Waiting append = new Waiting(entry, new CompletableFuture<>());
@@ -110,7 +116,7 @@ final class SharedLedger {
     }
     ledger
         .appendAsync(SharedEntries.getDefaultInstance().toByteArray())
-        .whenComplete((entryId, failed) -> answered(bundle, failed));
+        .whenCompleteAsync((entryId, failed) -> answered(bundle, failed), answering);
     return nothing.written();
   }
 
@@ -158,7 +164,7 @@ final class SharedLedger {
         bytes += size;
         sending = false;
       }
-      appended.whenComplete((entryId, failed) -> answered(bundle, failed));
+      appended.whenCompleteAsync((entryId, failed) -> answered(bundle, failed), answering);
     }
   }
 
@@ -198,10 +204,18 @@ final class SharedLedger {
         waitingBytes = 0;
       }
     }
-    Loop.together(() -> bundle.forEach(each -> answer(each, failed)));
+    Loop.together(bytesOf(bundle), () -> bundle.forEach(each -> answer(each, failed)));
     hopeless.forEach(each -> answer(each, cause));
     send();
     onAnswer.accept(this);
+  }
+
+  private static int bytesOf(List<Waiting> bundle) {
+    int bytes = 0;
+    for (Waiting each : bundle) {
+      bytes += each.entry().getContent().size();
+    }
+    return bytes;
   }
 
   private static void answer(Waiting append, @Nullable Throwable failed) {

@@ -120,7 +120,8 @@ final class SharedLedgers implements AutoCloseable {
   }
 
   private synchronized SharedLedger begun(WriteHandle ledger, Quorum quorum) {
-    SharedLedger made = new SharedLedger(ledger, quorum, this::giveUpIfSpent);
+    SharedLedger made =
+        new SharedLedger(ledger, quorum, ledgers.threadOf(ledger), this::giveUpIfSpent);
     users.put(made, new HashSet<>());
     return made;
   }

@@ -1,44 +1,38 @@
 package org.tallyring.shardserver.loop;
 
-import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One thread that runs tasks in the order in which they come.
+ * Runs tasks one at a time, in the order in which they come. Each sees all that those before it
+ * did.
  *
  * <p>Tasks come in bursts: a message brings batches for many ranges, and so does an answer of the
  * bookies. What each of them would send by itself is sent once for all of them at the end of the
  * <em>turn</em>, when nothing more waits: a message, an entry and a wake-up cost far more than what
  * one range has to say. While the loop is never done, a turn ends after {@value #LONGEST_TURN}
- * tasks. Whoever brings such a burst brings it {@link #together}, so that it wakes the thread once.
+ * tasks. Whoever brings such a burst brings it {@link #together}, so that it wakes the loop's
+ * thread once, or not at all if it is {@linkplain #together(int, Runnable) light}.
  */
 public final class Loop extends ThreadPoolExecutor {
 
   private static final int LONGEST_TURN = 64;
 
-  private static final class LoopThread extends Thread {
-    private @Nullable Loop loop;
+  /** A thousand increments or so, which keep a thread for less than a millisecond. */
+  private static final int LIGHT_BYTES = 16 << 10;
 
-    LoopThread(Runnable work, String name) {
-      super(work, name);
-    }
-  }
+  /** Held by whichever thread runs a task. */
+  private final ReentrantLock running = new ReentrantLock();
 
-  /** What the present thread has for each loop; null unless it brings tasks together. */
-  private static final ThreadLocal<@Nullable Map<Loop, List<Runnable>>> BROUGHT =
-      new ThreadLocal<>();
+  /** Tasks that the loop's thread was given and has not finished. */
+  private final AtomicInteger unfinished = new AtomicInteger();
 
-  /** Belongs to the thread. */
-  private final Queue<Runnable> atEnd = new ArrayDeque<>();
-
+  /** Of the present turn. Belongs to the loop's thread. */
   private int tasks;
 
   /** A loop whose thread has this name. */
@@ -49,7 +43,7 @@ public final class Loop extends ThreadPoolExecutor {
         0,
         TimeUnit.MILLISECONDS,
         new LinkedBlockingQueue<>(),
-        work -> new LoopThread(work, name));
+        work -> new Thread(work, name));
   }
 
   /**
@@ -58,74 +52,74 @@ public final class Loop extends ThreadPoolExecutor {
    * @param burst must not wait for any of the tasks
    */
   public static void together(Runnable burst) {
-    if (BROUGHT.get() != null) {
-      burst.run();
+    Turn.ofThisThread().gather(burst, Loop::enqueue);
+  }
+
+  /**
+   * As {@link #together(Runnable)}; but if the burst is light, the calling thread itself runs the
+   * tasks of all loops that are at rest, as one turn. To wake their threads would cost more than
+   * the tasks, and each would send by itself. The caller must hold no lock that a task may want.
+   *
+   * @param bytes of the batches that the tasks are about
+   */
+  public static void together(int bytes, Runnable burst) {
+    Turn turn = Turn.ofThisThread();
+    if (bytes > LIGHT_BYTES || turn.isOpen()) {
+      together(burst);
       return;
     }
-    Map<Loop, List<Runnable>> brought = new LinkedHashMap<>();
-    BROUGHT.set(brought);
+    turn.begin();
     try {
-      burst.run();
+      turn.gather(burst, Loop::runOrEnqueue);
     } finally {
-      BROUGHT.remove();
-      brought.forEach(Loop::executeInOrder);
+      turn.end();
     }
   }
 
-  private void executeInOrder(List<Runnable> tasks) {
-    super.execute(tasks.size() == 1 ? tasks.get(0) : () -> tasks.forEach(Loop::runApart));
-  }
-
-  /** A task that fails does not keep those after it from running, as if each had come alone. */
-  private static void runApart(Runnable task) {
-    try {
-      task.run();
-    } catch (RuntimeException | Error defect) {
-      Thread thread = Thread.currentThread();
-      thread.getUncaughtExceptionHandler().uncaughtException(thread, defect);
-    }
+  /** Runs something at the end of the present turn; at once if this thread is in none. */
+  public static void atEndOfTurn(Runnable task) {
+    Turn.ofThisThread().atEnd(task);
   }
 
   @Override
   public void execute(Runnable task) {
-    Map<Loop, List<Runnable>> brought = BROUGHT.get();
-    if (brought == null || isShutdown()) {
-      super.execute(task);
-    } else {
-      brought.computeIfAbsent(this, none -> new ArrayList<>()).add(task);
+    if (isShutdown() || !Turn.ofThisThread().keep(this, task)) {
+      enqueue(List.of(task));
     }
   }
 
-  /**
-   * Runs something at the end of the present turn; at once if this is not a loop's thread.
-   *
-   * @param task must not throw
-   */
-  public static void atEndOfTurn(Runnable task) {
-    Loop loop = Thread.currentThread() instanceof LoopThread thread ? thread.loop : null;
-    if (loop == null) {
-      task.run();
-    } else {
-      loop.atEnd.add(task);
+  private void enqueue(List<Runnable> tasks) {
+    unfinished.incrementAndGet();
+    super.execute(tasks.size() == 1 ? tasks.get(0) : () -> tasks.forEach(Turn::runApart));
+  }
+
+  private void runOrEnqueue(List<Runnable> tasks) {
+    if (unfinished.get() > 0 || !running.tryLock()) {
+      enqueue(tasks);
+      return;
+    }
+    try {
+      tasks.forEach(Turn::runApart);
+    } finally {
+      running.unlock();
     }
   }
 
   @Override
   protected void beforeExecute(Thread thread, Runnable task) {
     super.beforeExecute(thread, task);
-    if (thread instanceof LoopThread own) {
-      own.loop = this;
-    }
+    Turn.ofThisThread().begin();
+    running.lock();
   }
 
   @Override
   protected void afterExecute(Runnable task, @Nullable Throwable failure) {
     super.afterExecute(task, failure);
-    if (++tasks >= LONGEST_TURN || getQueue().isEmpty()) {
+    running.unlock();
+    // A failure ends the thread, and the next one knows nothing of this turn.
+    if (unfinished.decrementAndGet() == 0 || ++tasks >= LONGEST_TURN || failure != null) {
       tasks = 0;
-      for (Runnable next = atEnd.poll(); next != null; next = atEnd.poll()) {
-        next.run();
-      }
+      Turn.ofThisThread().end();
     }
   }
 }

@@ -16,7 +16,8 @@ final class SharedLedgerTest {
 
   private final List<CompletableFuture<Long>> unanswered = new ArrayList<>();
   private final List<SharedLedger> answers = new ArrayList<>();
-  private final SharedLedger ledger = new SharedLedger(handle(), new Quorum(2, 2, 2), answers::add);
+  private final SharedLedger ledger =
+      new SharedLedger(handle(), new Quorum(2, 2, 2), Runnable::run, answers::add);
 
   private WriteHandle handle() {
     return (WriteHandle)

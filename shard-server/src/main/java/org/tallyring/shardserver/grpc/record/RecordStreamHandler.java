@@ -25,23 +25,26 @@ import org.tallyring.shardserver.loop.Loop;
 /**
  * One producer's stream.
  *
- * <p><b>Flow control.</b> The stream asks the transport for one more message for each that is
- * answered, so at most {@value #UNANSWERED} messages of a stream are inside the shard; a slow disk
- * stops the producer through HTTP/2, not through memory. Answers are small and bounded by the same
- * number, so they are not held back when the producer reads slowly.
+ * <p><b>Flow control.</b> The stream asks the transport for as many more messages as are answered,
+ * so at most {@value #UNANSWERED} messages of a stream are inside the shard; a slow disk stops the
+ * producer through HTTP/2, not through memory. Answers are small and bounded by the same number, so
+ * they are not held back when the producer reads slowly.
  *
  * <p><b>Together.</b> A message may hold batches of many ranges. So may an answer: what the loops
  * have to say at the end of a turn, so that none waits for a range that is in trouble.
  *
- * <p><b>Order.</b> Batches of a range held here queue on its loop in the order of arrival. Batches
- * that must be forwarded, or whose namespace must be looked up first, go one at a time per range,
- * since calls between shards and look-ups could overtake each other.
+ * <p><b>Order.</b> Batches of a range held in this process queue on its loop in the order of
+ * arrival. Batches that must be forwarded, or whose namespace must be looked up first, go one at a
+ * time per range, since calls between shards and look-ups could overtake each other.
  */
 public final class RecordStreamHandler implements StreamObserver<EncodedStreamRequest> {
 
   private static final Logger log = LoggerFactory.getLogger(RecordStreamHandler.class);
 
   private static final int UNANSWERED = 128;
+
+  /** To ask wakes the thread of the connection. */
+  private static final int ASKED_AT_ONCE = 16;
 
   private final BatchRouter router;
   private final ServerCallStreamObserver<RecordStreamResponse> answers;
@@ -59,6 +62,10 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   private boolean saidTogether;
   private boolean answersTogether;
   private int unanswered;
+
+  /** Those in whose place no others were asked for yet. */
+  private int answeredMessages;
+
   private boolean inputEnded;
   private boolean ended;
 
@@ -81,15 +88,12 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
           unanswered += batches;
           answersTogether |= batches > 1;
         });
-    if (batches == 1) {
-      receive(request, open);
-    } else {
-      Loop.together(
-          () -> {
-            receive(request, open);
-            request.getTogetherList().forEach(each -> receive(each, open));
-          });
-    }
+    Loop.together(
+        request.getSerializedSize(),
+        () -> {
+          receive(request, open);
+          request.getTogetherList().forEach(each -> receive(each, open));
+        });
   }
 
   private void receive(EncodedStreamRequest request, AtomicInteger open) {
@@ -154,8 +158,9 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
       leave();
       ended = true;
       answers.onCompleted();
-    } else if (last) {
-      answers.request(1);
+    } else if (last && ++answeredMessages == ASKED_AT_ONCE) {
+      answeredMessages = 0;
+      answers.request(ASKED_AT_ONCE);
     }
   }
 
