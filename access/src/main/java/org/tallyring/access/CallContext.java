@@ -47,6 +47,7 @@ public record CallContext(String caller, String address) {
   }
 
   private static String text(@Nullable SocketAddress address) {
-    return address == null ? "" : address.toString().replaceFirst("^.*/", "");
+    String withName = address == null ? "" : address.toString();
+    return withName.substring(withName.lastIndexOf('/') + 1);
   }
 }

@@ -603,7 +603,11 @@ public final class RangeEngine {
 
   /** How many distinct keys there are, over all namespaces. */
   public long keys() {
-    return state.namespaces.values().stream().mapToLong(each -> each.keys().size()).sum();
+    long keys = 0;
+    for (NamespaceCounts namespace : state.namespaces.values()) {
+      keys += namespace.keys().size();
+    }
+    return keys;
   }
 
   /** How many increments were ever applied. */

@@ -26,11 +26,12 @@ final class Connections {
 
   /**
    * The threads that serve connections, for all servers of the process as gRPC's own would be: it
-   * takes no other channel to accept them unless it is given the threads as well.
+   * takes no other channel to accept them unless it is given the threads as well. One a core: with
+   * twice as many, as Netty would have it, each wakes for half as many calls.
    */
   private static final EventLoopGroup THREADS =
       new MultiThreadIoEventLoopGroup(
-          0,
+          Runtime.getRuntime().availableProcessors(),
           new DefaultThreadFactory("grpc-server", true),
           EPOLL ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
 

@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.ReceivedBatch;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
@@ -17,6 +18,8 @@ public final class Forwarding {
 
   private final Map<String, ForwardingStream> streams = new ConcurrentHashMap<>();
   private final PeerChannels peers;
+  private final ScheduledExecutorService scheduler;
+  private final AtomicBoolean looking = new AtomicBoolean();
 
   /**
    * Nothing is under way.
@@ -25,17 +28,25 @@ public final class Forwarding {
    */
   public Forwarding(PeerChannels peers, ScheduledExecutorService scheduler) {
     this.peers = peers;
-    var unused =
-        scheduler.scheduleWithFixedDelay(
-            () -> streams.values().forEach(ForwardingStream::giveUpLateOnes),
-            LOOK_SECONDS,
-            LOOK_SECONDS,
-            TimeUnit.SECONDS);
+    this.scheduler = scheduler;
+  }
+
+  /** Most shards never forward anything, and need not wake for it. */
+  private void beginLooking() {
+    if (!looking.get() && looking.compareAndSet(false, true)) {
+      var unused =
+          scheduler.scheduleWithFixedDelay(
+              () -> streams.values().forEach(ForwardingStream::giveUpLateOnes),
+              LOOK_SECONDS,
+              LOOK_SECONDS,
+              TimeUnit.SECONDS);
+    }
   }
 
   /** Forwards a batch to the shard at an address; the future never fails. */
   CompletableFuture<RecordStreamResponse.Builder> send(
       String address, ByteString session, ReceivedBatch batch) {
+    beginLooking();
     return streams
         .computeIfAbsent(
             address,
