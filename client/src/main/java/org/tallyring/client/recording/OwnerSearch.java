@@ -37,10 +37,10 @@ final class OwnerSearch {
       return told;
     }
     hint = null;
-    String address = picture.addressOf(range.getOwner());
+    String address = picture.addressForBatchesOf(range.getOwner());
     if (address == null) {
       // The owner is gone. Who shall take the range over says how long that will take.
-      address = picture.addressOf(range.getAssigned());
+      address = picture.addressForBatchesOf(range.getAssigned());
     }
     return address == null ? null : new Route(address, range.getEpoch());
   }

@@ -92,6 +92,12 @@ public final class ClusterTopology {
     return addresses.get(shardId);
   }
 
+  /** Where to send batches for the ranges of a shard; null if it is not alive. */
+  public @Nullable String addressForBatchesOf(String shardId) {
+    String own = addressOf(shardId);
+    return own != null && picture.getOneProcess() ? picture.getShards(0).getAddress() : own;
+  }
+
   /** Whether every shard reads batches that name keys, and values of labels, only once. */
   public boolean readsCompactBatches() {
     return picture.getReadsCompactBatches();

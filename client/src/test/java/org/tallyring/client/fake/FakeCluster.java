@@ -57,6 +57,7 @@ public final class FakeCluster implements AutoCloseable {
 
   private volatile boolean outOfTouch;
   private volatile boolean readsCompactBatches;
+  private volatile boolean oneProcess;
 
   private final String prefix = "fake-" + UUID.randomUUID();
   private final int rangeCount;
@@ -180,6 +181,11 @@ public final class FakeCluster implements AutoCloseable {
     this.readsCompactBatches = readsCompactBatches;
   }
 
+  /** From the next picture on all shards are one process, and each takes batches for any range. */
+  public void inOneProcess() {
+    oneProcess = true;
+  }
+
   /** Tells the watchers of all shards the present picture. */
   public synchronized void publish() {
     WatchTopologyResponse picture =
@@ -244,7 +250,7 @@ public final class FakeCluster implements AutoCloseable {
   }
 
   boolean owns(int shard, int range) {
-    return owners[range].equals(id(shard));
+    return oneProcess || owners[range].equals(id(shard));
   }
 
   Map<String, String> ownerOf(int range) {
@@ -281,6 +287,7 @@ public final class FakeCluster implements AutoCloseable {
             .setRangeCount(rangeCount)
             .setHashName(KeyHash.NAME)
             .setOutOfTouch(outOfTouch)
+            .setOneProcess(oneProcess)
             .setReadsCompactBatches(readsCompactBatches);
     for (int shard = 0; shard < servers.length; shard++) {
       if (servers[shard] != null) {

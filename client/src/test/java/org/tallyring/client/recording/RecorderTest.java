@@ -139,6 +139,18 @@ final class RecorderTest {
   }
 
   @Test
+  void shardsOfOneProcessShareOneStream() {
+    try (RecorderHarness three = new RecorderHarness(8, 3)) {
+      three.cluster.inOneProcess();
+      three.cluster.publish();
+      three.loop.run();
+
+      assertThat(answeredWithinEightMillis(three, 100)).isEqualTo(100);
+      assertThat(three.recorder.streams()).isEqualTo(1);
+    }
+  }
+
+  @Test
   void whileSealedBatchesWaitTheNextOneGrows() {
     List<Integer> sent = new ArrayList<>();
     harness.cluster.faults(

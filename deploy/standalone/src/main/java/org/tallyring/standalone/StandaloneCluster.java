@@ -30,7 +30,6 @@ import org.tallyring.shardserver.journal.BookieSettings;
 import org.tallyring.shardserver.journal.JournalBookie;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.ownership.RangeSettings;
-import org.tallyring.shardserver.ownership.Rehearsal;
 import org.tallyring.shardserver.ownership.StateMemory;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
@@ -150,9 +149,9 @@ public final class StandaloneCluster implements AutoCloseable {
               InstantSource.system(),
               metrics.join()));
     }
+    ShardServer.introduce(shards);
     journals.register(metrics.join());
     awaitReady(requireNonNull(aggregator.join()));
-    parts.add(Rehearsal.later(journals.forRehearsal(), Rehearsal.DELAY, Rehearsal.AT_MOST));
   }
 
   private Coordination join(String zooKeeper) {

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.access.CallsUnderWay;
@@ -116,6 +117,11 @@ public final class ShardEndpoint implements AutoCloseable {
    */
   public int start() throws IOException {
     return server.start().getPort();
+  }
+
+  /** Learns which shards this process has, this one among them. */
+  public void meet(List<ShardEndpoint> neighbours) {
+    services.meet(neighbours.stream().map(each -> each.services).toList());
   }
 
   /** The port that is listened on. */

@@ -49,6 +49,8 @@ import org.tallyring.topology.range.RangeTable;
 final class ShardServices implements AutoCloseable {
 
   private final HealthStatusManager health = new HealthStatusManager();
+  private final String shardId;
+  private final BatchRouter router;
   private final TopologyEndpoint topology;
   private final RangeEndpoint rangeEndpoint;
   private final EventWatches events;
@@ -88,6 +90,7 @@ final class ShardServices implements AutoCloseable {
       Executor executor,
       ServerSecurity security,
       CallsUnderWay calls) {
+    this.shardId = shardId;
     gate = new GateInterceptor(security.gate());
     limit = new CallLimitInterceptor(calls);
     NamespaceDirectory namespaces =
@@ -98,7 +101,7 @@ final class ShardServices implements AutoCloseable {
     WholeAnswers wholeAnswers =
         new WholeAnswers(
             (task, delay) -> scheduler.schedule(task, delay.toMillis(), TimeUnit.MILLISECONDS));
-    BatchRouter router =
+    router =
         new BatchRouter(
             table.rangeCount(), ranges, owners, new Forwarding(peers, scheduler), namespaces);
     topology = new TopologyEndpoint(cluster, coordination);
@@ -170,6 +173,12 @@ final class ShardServices implements AutoCloseable {
     new ShareRounds(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);
     health.setStatus(PeerChannels.healthName(shardId), ServingStatus.SERVING);
     healthy(false);
+  }
+
+  /** Learns which shards this process has, this one among them. */
+  void meet(List<ShardServices> neighbours) {
+    router.meet(neighbours.stream().map(each -> each.router).toList());
+    topology.meet(neighbours.stream().map(each -> each.shardId).toList());
   }
 
   /** Adds everything that a shard serves. */

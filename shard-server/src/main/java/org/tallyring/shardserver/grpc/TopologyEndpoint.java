@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import org.tallyring.proto.v1.GetTopologyRequest;
@@ -21,6 +22,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
   private final String cluster;
   private final Coordination coordination;
   private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
+  private volatile Set<String> neighbours = Set.of();
 
   TopologyEndpoint(String cluster, Coordination coordination) {
     this.cluster = cluster;
@@ -29,8 +31,15 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     coordination.listenToSession(state -> watchers.forEach(Watcher::offer));
   }
 
+  /** Learns which shards this process has, and tells the watchers. */
+  void meet(List<String> shardIds) {
+    neighbours = Set.copyOf(shardIds);
+    watchers.forEach(Watcher::offer);
+  }
+
   private Topology picture() {
-    return TopologyPictures.of(cluster, coordination.watch().view(), coordination.sessionState());
+    return TopologyPictures.of(
+        cluster, coordination.watch().view(), coordination.sessionState(), neighbours);
   }
 
   @Override

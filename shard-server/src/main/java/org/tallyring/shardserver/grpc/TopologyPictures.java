@@ -18,7 +18,9 @@ final class TopologyPictures {
 
   private TopologyPictures() {}
 
-  static Topology of(String cluster, ClusterView view, SessionState session) {
+  /** As a shard sees it whose process has the shards {@code neighbours}. */
+  static Topology of(
+      String cluster, ClusterView view, SessionState session, Set<String> neighbours) {
     Topology.Builder picture =
         Topology.newBuilder()
             .setCluster(cluster)
@@ -26,6 +28,7 @@ final class TopologyPictures {
             .setHashName(view.config().getHashName())
             .setController(view.controller())
             .setOutOfTouch(session != SessionState.CONNECTED)
+            .setOneProcess(!neighbours.isEmpty() && neighbours.equals(view.members().keySet()))
             .setReadsCompactBatches(
                 view.members().values().stream().allMatch(Member::getReadsCompactBatches));
     Set<String> draining = view.draining();

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -59,6 +60,7 @@ final class ClockWatch {
   private final InstantSource clock;
   private final Runnable whenRefused;
   private volatile Duration error = Duration.ZERO;
+  private volatile Set<String> neighbours = Set.of();
 
   /**
    * Compares nothing yet.
@@ -105,6 +107,11 @@ final class ClockWatch {
               .formatted(describe(found), REFUSAL.toSeconds()));
     }
     take(found);
+  }
+
+  /** These shards are of this process and have its clock: nobody needs to ask them. */
+  void meet(Collection<String> shardIds) {
+    neighbours = Set.copyOf(shardIds);
   }
 
   /** Compares from now on. */
@@ -165,6 +172,9 @@ final class ClockWatch {
   }
 
   private CompletableFuture<Long> aheadOf(Member member) {
+    if (neighbours.contains(member.getId())) {
+      return CompletableFuture.completedFuture(0L);
+    }
     long askedAt = clock.millis();
     return toFuture(
             peers

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -181,6 +182,21 @@ public final class ShardServer implements AutoCloseable {
       throw e;
     }
     return server;
+  }
+
+  /**
+   * Tells the shards of a process of each other. Each then takes increments for the ranges of all
+   * without a call, and clients send one message where they would send one to each.
+   *
+   * @param neighbours of one cluster, with one clock, and letting in the same callers
+   */
+  public static void introduce(List<ShardServer> neighbours) {
+    List<ShardEndpoint> endpoints = neighbours.stream().map(each -> each.endpoint).toList();
+    List<String> ids = neighbours.stream().map(each -> each.settings.shardId()).toList();
+    for (ShardServer shard : neighbours) {
+      shard.endpoint.meet(endpoints);
+      shard.clocks.meet(ids);
+    }
   }
 
   /**

@@ -123,6 +123,36 @@ final class RecordStreamTest {
   }
 
   @Test
+  void batchesReachTheRangeOfANeighbourWithoutACall() throws Exception {
+    cluster.introduce();
+    cluster.unplug(ShardCluster.SECOND);
+
+    stream.onNext(batch(2, 1));
+    stream.onNext(batch(2, 2));
+
+    assertThat(end())
+        .extracting(RecordStreamResponse::getOutcome)
+        .containsExactly(Outcome.OUTCOME_APPLIED, Outcome.OUTCOME_APPLIED);
+  }
+
+  @Test
+  void batchesFollowARangeFromNeighbourToNeighbour() throws Exception {
+    cluster.introduce();
+    stream.onNext(batch(0, 1));
+    awaitAnswers(1);
+    cluster.assign(0, ShardCluster.SECOND);
+    cluster.unplug(ShardCluster.SECOND);
+
+    stream.onNext(batch(0, 1));
+    stream.onNext(batch(0, 2));
+
+    assertThat(end())
+        .extracting(RecordStreamResponse::getOutcome)
+        .containsExactly(
+            Outcome.OUTCOME_APPLIED, Outcome.OUTCOME_DUPLICATE, Outcome.OUTCOME_APPLIED);
+  }
+
+  @Test
   void batchesForwardedToTheOwnerKeepTheirOrder() throws Exception {
     for (int sequence = 1; sequence <= 50; sequence++) {
       stream.onNext(batch(2, sequence));

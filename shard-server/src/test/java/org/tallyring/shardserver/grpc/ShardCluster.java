@@ -255,6 +255,11 @@ final class ShardCluster {
     tell();
   }
 
+  /** Tells both shards that they are one process. */
+  void introduce() {
+    services.values().forEach(each -> each.meet(List.copyOf(services.values())));
+  }
+
   ShardServices services(String id) {
     return of(services, id);
   }

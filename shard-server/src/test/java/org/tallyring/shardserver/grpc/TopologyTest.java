@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 import static org.tallyring.shardserver.grpc.ShardCluster.FIRST;
 import static org.tallyring.shardserver.grpc.ShardCluster.SECOND;
 import static org.tallyring.shardserver.grpc.ShardCluster.UNOWNED;
@@ -9,6 +10,7 @@ import static org.tallyring.shardserver.grpc.ShardCluster.UNOWNED;
 import io.grpc.internal.testing.StreamRecorder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -72,6 +74,21 @@ final class TopologyTest {
   private void watch() {
     TopologyServiceGrpc.newStub(cluster.channel(FIRST))
         .watchTopology(WatchTopologyRequest.getDefaultInstance(), pictures);
+  }
+
+  @Test
+  void watchersHearOfOneProcessOnlyWhenItHasAllShards() {
+    watch();
+
+    cluster.introduce();
+    cluster.services(FIRST).meet(List.of(cluster.services(FIRST)));
+
+    await()
+        .untilAsserted(
+            () ->
+                assertThat(pictures.getValues())
+                    .extracting(each -> each.getTopology().getOneProcess())
+                    .containsExactly(false, true, false));
   }
 
   @Test

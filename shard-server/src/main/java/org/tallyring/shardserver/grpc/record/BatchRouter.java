@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc.record;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.error.Errors;
@@ -14,12 +15,14 @@ import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.shardserver.ownership.Answers;
 import org.tallyring.shardserver.ownership.OwnedRange;
+import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.Submission;
 
 /**
- * Brings a batch to the owner of its range: into a range held here, or to the shard that holds it.
- * The answer is always a response; the future fails only on a defect.
+ * Brings a batch to the owner of its range: into a range held here or by a neighbour, which is a
+ * shard of the same process, or over the network to the shard that holds it. The answer is always a
+ * response; the future fails only on a defect.
  */
 public final class BatchRouter {
 
@@ -28,6 +31,7 @@ public final class BatchRouter {
   private final RangeOwners owners;
   private final Forwarding forwarding;
   private final NamespaceDirectory namespaces;
+  private volatile List<BatchRouter> neighbours = List.of();
 
   /** Routes to the ranges held here, and to other shards through {@code forwarding}. */
   public BatchRouter(
@@ -41,6 +45,11 @@ public final class BatchRouter {
     this.owners = owners;
     this.forwarding = forwarding;
     this.namespaces = namespaces;
+  }
+
+  /** From now on hands batches straight to the ranges of these, which are of this process. */
+  public void meet(List<BatchRouter> neighbours) {
+    this.neighbours = List.copyOf(neighbours);
   }
 
   /**
@@ -71,7 +80,7 @@ public final class BatchRouter {
    * newest view does not know is looked up first.
    */
   boolean goesStraight(ReceivedBatch batch) {
-    return ranges.find(batch.rangeId()).isPresent()
+    return find(batch.rangeId()).isPresent()
         && namespaces.isKnown(batch.namespace(), batch.metrics());
   }
 
@@ -92,7 +101,7 @@ public final class BatchRouter {
     if (rangeId < 0 || rangeId >= rangeCount) {
       return refused(session, batch, RangeOwners.noSuchRange(rangeId, rangeCount));
     }
-    Optional<OwnedRange> held = ranges.find(rangeId);
+    Optional<OwnedRange> held = find(rangeId);
     if (held.isPresent()) {
       return namespaces
           .find(batch.namespace(), batch.metrics())
@@ -106,6 +115,17 @@ public final class BatchRouter {
         .peerServing(rangeId)
         .map(owner -> forward(owner, session, batch))
         .orElseGet(() -> refused(session, batch, RangeOwners.unavailable(rangeId)));
+  }
+
+  /** While a range moves two shards hold it, of which at most one serves it. */
+  private Optional<OwnedRange> find(int rangeId) {
+    for (BatchRouter neighbour : neighbours) {
+      Optional<OwnedRange> held = neighbour.ranges.find(rangeId);
+      if (held.isPresent() && held.get().state() == RangeState.SERVING) {
+        return held;
+      }
+    }
+    return ranges.find(rangeId);
   }
 
   private static CompletableFuture<RecordStreamResponse> submit(
