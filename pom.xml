@@ -1122,6 +1122,30 @@
 
   <profiles>
     <profile>
+      <!-- What `tally` builds on first use: the same classes, without the tests and checks that take most of the time. -->
+      <id>first-use</id>
+      <properties>
+        <maven.test.skip>true</maven.test.skip>
+        <maven.source.skip>true</maven.source.skip>
+        <spotless.check.skip>true</spotless.check.skip>
+      </properties>
+      <build>
+        <pluginManagement>
+          <plugins>
+            <plugin>
+              <groupId>org.apache.maven.plugins</groupId>
+              <artifactId>maven-compiler-plugin</artifactId>
+              <configuration>
+                <compilerArgs combine.self="override">
+                  <arg>-XDstringConcat=inline</arg>
+                </compilerArgs>
+              </configuration>
+            </plugin>
+          </plugins>
+        </pluginManagement>
+      </build>
+    </profile>
+    <profile>
       <!-- The long run of faults and nothing else: see docs/faults.md. -->
       <id>chaos</id>
       <properties>

@@ -20,13 +20,9 @@ public final class StandaloneProcess implements AutoCloseable {
 
   private static final Duration START_LIMIT = Duration.ofMinutes(2);
 
-  /** As {@code tally} starts its servers, which has the reason. */
-  private static final List<String> PATIENT_COMPILER =
-      List.of(
-          "-XX:Tier4InvocationThreshold=50000",
-          "-XX:Tier4MinInvocationThreshold=6000",
-          "-XX:Tier4CompileThreshold=150000",
-          "-XX:Tier4BackEdgeThreshold=400000");
+  /** As {@code tally} starts a standalone, which has the reason. */
+  private static final List<String> FRUGAL_COMPILER =
+      List.of("-XX:InlineSmallCode=1000", "-XX:MaxInlineLevel=9");
 
   private final ServerProcess process;
   private final String address;
@@ -82,7 +78,8 @@ public final class StandaloneProcess implements AutoCloseable {
     command.add("-Xmx" + settings.heap());
     command.add("-XX:+ExitOnOutOfMemoryError");
     command.addAll(HugePages.javaOptions());
-    command.addAll(PATIENT_COMPILER);
+
+    command.addAll(FRUGAL_COMPILER);
     command.addAll(settings.javaOptions());
     command.addAll(List.of("-jar", settings.jar().toString(), "standalone"));
     command.addAll(List.of("--data", data.toString()));
