@@ -72,6 +72,9 @@ final class BookieConfigurationKeys {
     keys.setMaxJournalSizeMB(128);
     keys.setProperty("journalPreAllocSizeMB", 8);
     keys.setMaxBackupJournals(0);
+    // The system's cache loses these files when they are deleted. To drop their pages sooner takes
+    // a native call, which fails with a warning on some systems.
+    keys.setJournalRemovePagesFromCache(false);
     keys.setJournalMaxMemorySizeMb(32);
     // No native library, unlike the storage on RocksDB.
     keys.setLedgerStorageClass(SortedLedgerStorage.class.getName());
