@@ -124,9 +124,9 @@ public final class RedisComparison implements Callable<Integer> {
   @Option(
       names = "--ranges",
       paramLabel = "N",
-      defaultValue = "64",
+      defaultValue = "8",
       description = "Into how many ranges its keys are cut. Default: ${DEFAULT-VALUE}.")
-  private int ranges = 64;
+  private int ranges = 8;
 
   @Option(
       names = "--data",
