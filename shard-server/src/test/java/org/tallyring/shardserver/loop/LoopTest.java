@@ -138,6 +138,7 @@ final class LoopTest {
   }
 
   @Test
+  @SuppressWarnings("ThreadPriorityCheck") // The yield invites an overlap; nothing relies on it.
   void tasksOfManyThreadsRunOneAtATimeAndThoseOfEachInOrder() throws Exception {
     int each = 1_000;
     AtomicInteger inside = new AtomicInteger();
