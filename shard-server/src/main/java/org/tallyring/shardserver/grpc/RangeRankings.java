@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
@@ -106,17 +105,27 @@ final class RangeRankings {
     return later.build();
   }
 
+  /**
+   * Not by a set of versions: the first hash code of a message builds the descriptors of its file
+   * and of all that it imports, for which a loop of a new process stands still for up to half a
+   * second.
+   */
   private static boolean knowsAll(CollectTopKRequest request, CollectTopKResponse response) {
+    Map<Integer, RangeVersion> known = knownByRange(request);
     return response.getRangesCount() == request.getKnownCount()
         && response.getRangesList().stream()
             .map(CollectedRange::getVersion)
-            .collect(Collectors.toSet())
-            .equals(Set.copyOf(request.getKnownList()));
+            .allMatch(version -> version.equals(known.get(version.getRangeId())));
+  }
+
+  private static Map<Integer, RangeVersion> knownByRange(CollectTopKRequest request) {
+    Map<Integer, RangeVersion> known = new HashMap<>();
+    request.getKnownList().forEach(version -> known.put(version.getRangeId(), version));
+    return known;
   }
 
   private CompletableFuture<CollectTopKResponse> present(CollectTopKRequest request) {
-    Map<Integer, RangeVersion> known = new HashMap<>();
-    request.getKnownList().forEach(version -> known.put(version.getRangeId(), version));
+    Map<Integer, RangeVersion> known = knownByRange(request);
     RankingFloors floors = RankingMessages.floors(request.getFloorsList());
     CollectTopKResponse.Builder response = CollectTopKResponse.newBuilder().setShardId(shardId);
     return AskedRanges.fromEach(

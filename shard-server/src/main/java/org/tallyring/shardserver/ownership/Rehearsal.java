@@ -185,9 +185,8 @@ public final class Rehearsal {
       throws ExecutionException, TimeoutException, InterruptedException {
     List<CompletableFuture<RecordStreamResponse>> answers = new ArrayList<>();
     for (int i = 0; i < BATCHES; i++) {
-      CompletableFuture<RecordStreamResponse> answer = new CompletableFuture<>();
-      owner.submit(new Submission(session, ReceivedBatch.of(batch()), NAMESPACE, answer::complete));
-      answers.add(answer);
+      sequence++;
+      answers.add(submitTo(owner));
     }
     for (CompletableFuture<RecordStreamResponse> answer : answers) {
       RecordStreamResponse.Outcome outcome = await(answer).getOutcome();
@@ -200,6 +199,12 @@ public final class Rehearsal {
     while (isSnapshotDue(owner)) {
       await(CompletableFuture.runAsync(() -> {}, SOON));
     }
+  }
+
+  private CompletableFuture<RecordStreamResponse> submitTo(OwnedRange range) {
+    CompletableFuture<RecordStreamResponse> answer = new CompletableFuture<>();
+    range.submit(new Submission(session, ReceivedBatch.of(batch()), NAMESPACE, answer::complete));
+    return answer;
   }
 
   private boolean isSnapshotDue(OwnedRange owner)
@@ -225,6 +230,8 @@ public final class Rehearsal {
     await(CompletableFuture.supplyAsync(heir::prepare, loop).thenCompose(Function.identity()));
     await(CompletableFuture.supplyAsync(heir::advance, loop).thenCompose(Function.identity()));
     Optional<HandedOff> left = await(owner.tenure().release());
+    // Producers are refused in every pause, and the first refusal takes long to word.
+    await(submitTo(next));
     await(
         CompletableFuture.supplyAsync(() -> heir.take(left), loop)
             .thenCompose(Function.identity()));
@@ -252,7 +259,6 @@ public final class Rehearsal {
   }
 
   private RecordBatch batch() {
-    sequence++;
     RecordBatch.Builder batch =
         RecordBatch.newBuilder()
             .setNamespace(SHARD)
