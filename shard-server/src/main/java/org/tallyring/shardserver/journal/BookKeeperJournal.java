@@ -118,6 +118,11 @@ final class BookKeeperJournal implements RangeJournal {
   }
 
   @Override
+  public void expectFollower(boolean expected) {
+    entries.expectFollower(expected);
+  }
+
+  @Override
   public long bytesSinceSnapshot() {
     return bytesOffset + bytes.sum();
   }

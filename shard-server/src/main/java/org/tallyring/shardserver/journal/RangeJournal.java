@@ -33,6 +33,12 @@ public interface RangeJournal {
   }
 
   /**
+   * Says whether another shard is going to follow the journal and take it. Then small entries get
+   * sooner to where it reads them: what it has not read by the hand-off, producers wait for.
+   */
+  default void expectFollower(boolean expected) {}
+
+  /**
    * Stores a state of the range, drops the segments that the snapshot before this one makes
    * unnecessary and deletes their ledgers. A failure leaves the journal as it was. One at a time.
    *

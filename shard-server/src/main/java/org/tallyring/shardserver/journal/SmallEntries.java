@@ -52,6 +52,12 @@ final class SmallEntries {
 
   private static final int TAILS_IN_SEGMENT = 16;
 
+  /**
+   * A follower reads neither the tail nor the segment's last entry before the hand-off. At low
+   * rates each would have hundreds of parts.
+   */
+  private static final int PARTS_OF_FOLLOWED_TAIL = 16;
+
   /** After how long a range that could not use a shared ledger tries again. */
   private static final long RETRY_MILLIS = 1_000;
 
@@ -102,6 +108,7 @@ final class SmallEntries {
   /** Whether the record is being told. */
   private boolean changingRecord;
 
+  private volatile boolean followed;
   private boolean ended;
   private long notBeforeMillis = Long.MIN_VALUE;
 
@@ -201,8 +208,13 @@ final class SmallEntries {
     return change.getAsBoolean();
   }
 
+  /** See {@link RangeJournal#expectFollower}. */
+  void expectFollower(boolean expected) {
+    followed = expected;
+  }
+
   private synchronized boolean isTailFull() {
-    return tailBytes >= mostTailBytes;
+    return tailBytes >= mostTailBytes || (followed && tail.size() >= PARTS_OF_FOLLOWED_TAIL);
   }
 
   /** Begins to use a shared ledger, unless that is under way or has just failed. */

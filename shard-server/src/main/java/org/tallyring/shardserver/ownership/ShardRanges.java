@@ -183,6 +183,8 @@ public final class ShardRanges {
     boolean awaited = range.state() == RangeState.SERVING && view.members().containsKey(assigned);
     if (taken || !(assigned.equals(shardId) || awaited)) {
       release(range);
+    } else {
+      range.tenure().expectHandOff(!assigned.equals(shardId));
     }
   }
 

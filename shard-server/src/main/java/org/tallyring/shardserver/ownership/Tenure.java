@@ -117,6 +117,14 @@ final class Tenure {
     return open == null ? 0 : open.journal().epoch();
   }
 
+  /** Says whether the range is to be handed off. From any thread. */
+  void expectHandOff(boolean expected) {
+    ServedRange open = serving();
+    if (open != null) {
+      open.journal().expectFollower(expected);
+    }
+  }
+
   /** Whether new entries get fewer copies than there should be. */
   boolean isDegraded() {
     ServedRange open = served;

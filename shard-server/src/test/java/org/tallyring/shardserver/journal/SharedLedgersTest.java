@@ -275,4 +275,23 @@ final class SharedLedgersTest {
           .isEqualTo(expected.get(i));
     }
   }
+
+  @Test
+  void aFollowerThatIsExpectedLacksTwoShortTailsAtMost() {
+    int range = newRange();
+    List<String> entries = new ArrayList<>();
+    RangeJournal journal = sharing(owner, range, entries);
+    journal.expectFollower(true);
+    for (int i = 0; i < 100; i++) {
+      appendTo(journal, entries, "entry-" + i);
+    }
+    RecordingReplay replay = new RecordingReplay();
+    JournalFollower follower = heir.follow(range, "heir", replay, executor);
+
+    get(follower.advance());
+
+    assertThat(replay.state).hasSizeGreaterThanOrEqualTo(entries.size() - 32);
+    get(follower.take());
+    assertThat(replay.state).isEqualTo(entries);
+  }
 }
