@@ -220,6 +220,9 @@ final class BookKeeperFollower implements JournalFollower {
    * <p>That the record names the new segment before the others are fenced does no harm: nothing is
    * written to it before they are and have been replayed, and whoever takes the range meanwhile
    * ends and replays all of them. What is of no use in the record stays there until the next owner.
+   *
+   * <p>Producers wait meanwhile, so the segments are fenced and replayed beside the claim. That is
+   * complete if the claimed record names no others, and otherwise it is done for those afterwards.
    */
   @Override
   public CompletableFuture<RangeJournal> takeHandedOff() {
@@ -239,6 +242,7 @@ final class BookKeeperFollower implements JournalFollower {
                 discardIfUnnamed(kept, failure);
               }
             })
+        .thenCombine(recovery.runAhead(), (record, over) -> record)
         .thenCompose(
             record -> {
               if (record.epoch() != kept.epoch()) {

@@ -12,10 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
+import org.apache.bookkeeper.client.api.BKException;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.JournalSegment;
 import org.tallyring.proto.internal.v1.RangeRecord;
@@ -84,6 +86,13 @@ final class JournalRecovery {
   /** The last entry that is in the state; null before a snapshot was looked for. */
   private @Nullable Position reached;
 
+  /** The record as {@link #advance} saw it last. */
+  private @Nullable RangeRecord followed;
+
+  /** The segments that {@link #runAhead} has fenced and replayed, if it has. */
+  private CompletableFuture<Optional<List<JournalSegment>>> ahead =
+      CompletableFuture.completedFuture(Optional.empty());
+
   private boolean restoreCalled;
   private long bytes;
   private long entries;
@@ -103,8 +112,40 @@ final class JournalRecovery {
     this.turns = turns;
   }
 
+  /**
+   * Fences and replays the segments that were followed, before the record is claimed. If the claim
+   * finds the same ones, which it mostly does, nothing is left for {@link #run}.
+   *
+   * @return completes when this is over; a failure is told by {@link #run}
+   */
+  CompletableFuture<Void> runAhead() {
+    RangeRecord range = followed;
+    if (range != null) {
+      ahead =
+          fenceAndReplay(range)
+              .thenApply(replayed -> Optional.of(range.getSegmentsList()))
+              .exceptionallyCompose(
+                  failure ->
+                      // A segment may have been deleted since. What was replayed is whole entries.
+                      Errors.unwrap(failure) instanceof BKException
+                          ? CompletableFuture.completedFuture(Optional.empty())
+                          : CompletableFuture.failedFuture(failure));
+    }
+    return ahead.handle((segments, failure) -> null);
+  }
+
   /** Fences at once; restores and replays what is left when it is its turn. */
   CompletableFuture<Recovered> run(RangeRecord range) {
+    return ahead
+        .thenCompose(
+            done ->
+                done.equals(Optional.of(range.getSegmentsList()))
+                    ? CompletableFuture.<Void>completedFuture(null)
+                    : fenceAndReplay(range))
+        .thenApply(replayed -> new Recovered(bytes, snapshot, lost, headerOnly, lastEntries));
+  }
+
+  private CompletableFuture<Void> fenceAndReplay(RangeRecord range) {
     List<CompletableFuture<Opened>> fenced = new ArrayList<>();
     for (JournalSegment segment : range.getSegmentsList()) {
       fenced.add(
@@ -112,12 +153,8 @@ final class JournalRecovery {
               .recover(segment.getLedgerId())
               .thenApply(ledger -> new Opened(segment, ledger, ledger.getLastAddConfirmed())));
     }
-    Supplier<CompletableFuture<Recovered>> rebuild =
-        () ->
-            restoreOnce(range)
-                .thenCompose(restored -> replay(checked(fenced)))
-                .thenApply(
-                    replayed -> new Recovered(bytes, snapshot, lost, headerOnly, lastEntries));
+    Supplier<CompletableFuture<Void>> rebuild =
+        () -> restoreOnce(range).thenCompose(restored -> replay(checked(fenced)));
     // Little is left of a journal that was followed, and producers are waiting for it.
     boolean atOnce = reached != null;
     return CompletableFuture.allOf(fenced.toArray(CompletableFuture[]::new))
@@ -133,6 +170,7 @@ final class JournalRecovery {
    * @return how many entries were replayed
    */
   CompletableFuture<Long> advance(RangeRecord range) {
+    followed = range;
     List<Opened> opened = new ArrayList<>();
     return turns.run(
         () ->
@@ -281,8 +319,8 @@ final class JournalRecovery {
     Position from = from();
     List<Stretch> stretches = new ArrayList<>();
     long expected = segments.isEmpty() ? 0 : segments.get(0).segment().getNumber();
-    if (expected > from.segment() + 1) {
-      throw damaged("segment %d is missing".formatted(from.segment() + 1));
+    if (expected > from.segmentToRead()) {
+      throw damaged("segment %d is missing".formatted(from.segmentToRead()));
     }
     for (Opened opened : segments) {
       long number = opened.segment().getNumber();

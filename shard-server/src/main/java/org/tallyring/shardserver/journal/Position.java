@@ -22,6 +22,11 @@ public record Position(long segment, long entry, int part) implements Comparable
     return new Position(segment, entry, Integer.MAX_VALUE);
   }
 
+  /** Where a reader goes on. A place does not say whether it is the last of its segment. */
+  long segmentToRead() {
+    return Math.max(1, segment);
+  }
+
   @Override
   public int compareTo(Position other) {
     int bySegment = Long.compare(segment, other.segment);

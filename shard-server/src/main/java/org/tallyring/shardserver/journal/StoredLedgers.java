@@ -69,8 +69,8 @@ final class StoredLedgers implements StoredJournal {
       return CompletableFuture.completedFuture(List.of());
     }
     long first = range.getSegmentsCount() == 0 ? 0 : range.getSegments(0).getNumber();
-    if (position.segment() + 1 < first) {
-      return failed("segment %d is kept no more".formatted(position.segment() + 1));
+    if (position.segmentToRead() < first) {
+      return failed("segment %d is kept no more".formatted(position.segmentToRead()));
     }
     for (JournalSegment segment : range.getSegmentsList()) {
       if (segment.getNumber() >= position.segment()) {

@@ -317,4 +317,91 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     await().untilAsserted(() -> assertThat(ledgers()).isEqualTo(before));
     assertThat(store.record(0)).isEqualTo(recorded);
   }
+
+  @Test
+  void aFollowerDoesNotSkipTheRestOfASegmentThatIsGone() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    List<String> entries = new ArrayList<>();
+    List<JournalFollower> late = new ArrayList<>();
+    // Too large to share a ledger: it tells the bookies that the header is confirmed.
+    entries.addAll(appendMany(journal, "x".repeat(ROLL_BYTES / 8), 1));
+    for (int i = 0; i < 3; i++) {
+      late.add(followed(range, new RecordingReplay()));
+    }
+    dropFirstSegment(range, journal, entries);
+
+    assertThatThrownBy(() -> get(late.get(0).advance())).hasMessageContaining("1 is missing");
+    assertThatThrownBy(() -> get(late.get(1).takeHandedOff())).hasMessageContaining("1 is missing");
+    assertThatThrownBy(() -> get(late.get(2).take())).hasMessageContaining("1 is missing");
+    assertThat(reopened(range)).isEqualTo(entries);
+  }
+
+  @Test
+  void aReaderDoesNotSkipTheRestOfASegmentThatIsGone() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    Position read = append(journal, "first");
+    dropFirstSegment(range, journal, new ArrayList<>());
+
+    try (StoredJournal stored = get(journals.stored(range))) {
+      assertThatThrownBy(() -> get(stored.after(read, stored.snapshots().get(0))))
+          .hasMessageContaining("segment 1 is kept no more");
+    }
+  }
+
+  @Test
+  void aHandOffFindsASegmentThatWasBegunAfterTheLastLook() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    RecordingReplay replay = new RecordingReplay();
+    JournalFollower follower = followed(range, replay);
+    List<String> entries = new ArrayList<>();
+    appendIntoSecondSegment(journal, entries);
+    get(journal.close());
+
+    get(follower.takeHandedOff());
+
+    assertThat(replay.state).isEqualTo(entries);
+  }
+
+  @Test
+  void aHandOffDoesNotMindThatASegmentIsGoneWhichItHasReplayed() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    List<String> entries = new ArrayList<>();
+    Position upTo = appendIntoSecondSegment(journal, entries);
+    get(journal.snapshot(upTo, RecordingReplay.snapshotOf(entries)));
+    RecordingReplay replay = new RecordingReplay();
+    JournalFollower follower = followed(range, replay);
+    dropFirstSegment(range, journal, entries);
+    get(journal.close());
+
+    get(follower.takeHandedOff());
+
+    assertThat(replay.state).isEqualTo(entries);
+  }
+
+  private JournalFollower followed(int range, RecordingReplay replay) {
+    JournalFollower follower = othersJournals.follow(range, "shard-2", replay, Runnable::run);
+    get(follower.prepare());
+    get(follower.advance());
+    return follower;
+  }
+
+  private static Position appendIntoSecondSegment(RangeJournal journal, List<String> entries) {
+    Position last;
+    do {
+      entries.add(entries.size() + "x".repeat(200));
+      last = append(journal, entries.get(entries.size() - 1));
+    } while (last.segment() < 2);
+    return last;
+  }
+
+  private void dropFirstSegment(int range, RangeJournal journal, List<String> entries) {
+    while (store.record(range).getSegments(0).getNumber() < 2) {
+      Position upTo = appendIntoSecondSegment(journal, entries);
+      get(journal.snapshot(upTo, RecordingReplay.snapshotOf(entries)));
+    }
+  }
 }
