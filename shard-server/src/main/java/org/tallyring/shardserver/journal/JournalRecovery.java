@@ -83,7 +83,10 @@ final class JournalRecovery {
   private final Set<SnapshotReference> lost = new HashSet<>();
   private Optional<SnapshotReference> snapshot = Optional.empty();
 
-  /** The last entry that is in the state; null before a snapshot was looked for. */
+  /**
+   * The last entry that is in the state; null before a snapshot was looked for. A header does not
+   * move it: another owner may drop empty segments, and write to new ones with their numbers.
+   */
   private @Nullable Position reached;
 
   /** The record as {@link #advance} saw it last. */
@@ -341,7 +344,6 @@ final class JournalRecovery {
       if (position.compareTo(from()) > 0) {
         bytes += entry.length;
         checkHeader(position, entry);
-        reached = position;
       }
       return;
     }

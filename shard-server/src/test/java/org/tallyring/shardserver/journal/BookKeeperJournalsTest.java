@@ -324,8 +324,10 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     RangeJournal journal = open(range);
     List<String> entries = new ArrayList<>();
     List<JournalFollower> late = new ArrayList<>();
-    // Too large to share a ledger: it tells the bookies that the header is confirmed.
-    entries.addAll(appendMany(journal, "x".repeat(ROLL_BYTES / 8), 1));
+    // Too large to share a ledger; the second tells the bookies that the first is confirmed.
+    for (int i = 0; i < 2; i++) {
+      entries.addAll(appendMany(journal, i + "x".repeat(ROLL_BYTES / 8), 1));
+    }
     for (int i = 0; i < 3; i++) {
       late.add(followed(range, new RecordingReplay()));
     }
@@ -348,6 +350,27 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
       assertThatThrownBy(() -> get(stored.after(read, stored.snapshots().get(0))))
           .hasMessageContaining("segment 1 is kept no more");
     }
+  }
+
+  @Test
+  void aFollowerFindsEntriesInASegmentWhoseNumberAnEmptyOneHad() {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    for (int i = 0; i < 3; i++) {
+      JournalFollower next = followed(range, new RecordingReplay());
+      get(journal.close());
+      journal = get(next.takeHandedOff());
+    }
+    RecordingReplay replay = new RecordingReplay();
+    JournalFollower follower = followed(range, replay);
+    // Who takes a range without a hand-off drops the empty segments at the end.
+    RangeJournal reopened = open(range);
+    assertThat(append(reopened, "entry").segment()).isEqualTo(1);
+    get(reopened.close());
+
+    get(follower.take());
+
+    assertThat(replay.state).containsExactly("entry");
   }
 
   @Test

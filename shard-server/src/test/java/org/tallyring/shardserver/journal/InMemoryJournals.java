@@ -39,6 +39,7 @@ public final class InMemoryJournals implements RangeJournals {
     boolean holding;
     boolean failNext;
     boolean keepFailed;
+    boolean followerExpected;
   }
 
   private final Map<Integer, Range> ranges = new HashMap<>();
@@ -87,6 +88,11 @@ public final class InMemoryJournals implements RangeJournals {
     List<Runnable> held = List.copyOf(range.heldAcks);
     range.heldAcks.clear();
     held.forEach(acks::execute);
+  }
+
+  /** What the range's journal was told last. */
+  public synchronized boolean expectsFollower(int rangeId) {
+    return range(rangeId).followerExpected;
   }
 
   /** How many entries of a range are kept. */
@@ -391,6 +397,13 @@ public final class InMemoryJournals implements RangeJournals {
     @Override
     public long epoch() {
       return record.epoch();
+    }
+
+    @Override
+    public void expectFollower(boolean expected) {
+      synchronized (InMemoryJournals.this) {
+        range(rangeId).followerExpected = expected;
+      }
     }
 
     @Override

@@ -555,6 +555,20 @@ final class ShardRangesTest {
   }
 
   @Test
+  void aJournalExpectsAFollowerWhileItsRangeIsAssignedToAnotherShard() {
+    InMemoryJournals told = new InMemoryJournals(store);
+    ShardRanges ranges = ranges(1, told);
+    ranges.reconcile(view(List.of(ME), BOTH));
+    serving(ranges, 0);
+
+    ranges.reconcile(view(List.of(OTHER), BOTH));
+    assertThat(told.expectsFollower(0)).isTrue();
+
+    ranges.reconcile(view(List.of(ME), BOTH));
+    assertThat(told.expectsFollower(0)).isFalse();
+  }
+
+  @Test
   void whatIsAssignedToAShardThatIsGoneIsReleased() {
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
