@@ -288,9 +288,13 @@ final class SharedLedgersTest {
     RecordingReplay replay = new RecordingReplay();
     JournalFollower follower = heir.follow(range, "heir", replay, executor);
 
-    get(follower.advance());
+    await()
+        .untilAsserted(
+            () -> {
+              get(follower.advance());
+              assertThat(replay.state).hasSizeGreaterThanOrEqualTo(entries.size() - 32);
+            });
 
-    assertThat(replay.state).hasSizeGreaterThanOrEqualTo(entries.size() - 32);
     get(follower.take());
     assertThat(replay.state).isEqualTo(entries);
   }
