@@ -289,7 +289,6 @@ final class BookKeeperJournal implements RangeJournal {
 
   /** What BookKeeper logs of a fenced writer is a page of stack traces; this line replaces it. */
   private void lost(Throwable cause) {
-    onEnd.accept(this);
     entries.lost();
     if (Ledgers.isFenced(cause)) {
       log.info(

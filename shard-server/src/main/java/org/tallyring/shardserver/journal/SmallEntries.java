@@ -327,6 +327,9 @@ final class SmallEntries {
       used = null;
       left = named;
       named = null;
+      // It fails there. Otherwise an entry that fails in the shared ledger from now on would wait
+      // for ever for its second answer, and its range would never hear of the loss.
+      join();
     }
     if (left != null) {
       ledgers.lost(left, this);

@@ -2,12 +2,14 @@ package org.tallyring.shardserver.journal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.netty.util.ReferenceCountUtil;
 import java.lang.reflect.Proxy;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import org.apache.bookkeeper.client.api.BookKeeper;
 import org.apache.bookkeeper.client.api.CreateBuilder;
 import org.apache.bookkeeper.client.api.DeleteBuilder;
@@ -21,7 +23,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 
-/** When a shared ledger is deleted, with bookies that are made up. */
+/** What becomes of a shared ledger and its users when they end, with bookies that are made up. */
 final class SharedLedgerUsersTest {
 
   private static final long LEDGER = 7;
@@ -29,6 +31,8 @@ final class SharedLedgerUsersTest {
   private final List<String> calls = new ArrayList<>();
   private final SmallEntries one = journal(1);
   private final SmallEntries other = journal(2);
+  private final List<CompletableFuture<Long>> appends = new ArrayList<>();
+  private final List<BookKeeperJournal> ended = new ArrayList<>();
   private SharedLedgers ledgers;
 
   @BeforeEach
@@ -68,6 +72,11 @@ final class SharedLedgerUsersTest {
                   case "newCreateLedgerOp" -> fake(CreateBuilder.class);
                   case "newDeleteLedgerOp" -> fake(DeleteBuilder.class);
                   case "getId" -> LEDGER;
+                  case "appendAsync" -> {
+                    ReferenceCountUtil.release(arguments[0]);
+                    appends.add(new CompletableFuture<>());
+                    yield lastAppend();
+                  }
                   case "hashCode" -> System.identityHashCode(self);
                   case "closeAsync" -> {
                     calls.add("close");
@@ -110,5 +119,76 @@ final class SharedLedgerUsersTest {
     assertThat(calls).containsExactly("close");
     ledgers.left(ledger, one);
     assertThat(calls).as("the other's record still names it").containsExactly("close");
+  }
+
+  @Test
+  void anEntryFailsWhenItsSharedLedgerDoesAfterItsJournalWasLost() {
+    BookKeeperJournal journal = sharingJournal();
+    CompletableFuture<Position> first = journal.append(entry());
+    lastAppend().complete(1L);
+    assertThat(first).isCompleted();
+    CompletableFuture<Void> settled = journal.settle();
+    CompletableFuture<Long> inSegment = lastAppend();
+    CompletableFuture<Position> second = journal.append(entry());
+    CompletableFuture<Long> inSharedLedger = lastAppend();
+
+    inSegment.completeExceptionally(new IllegalStateException("no bookies"));
+    inSharedLedger.completeExceptionally(new IllegalStateException("no bookies"));
+
+    assertThat(settled).isCompletedExceptionally();
+    assertThat(second).as("by which its range hears of the loss").isCompletedExceptionally();
+  }
+
+  /** Until it has ended it is looked at for answers that stay away. */
+  @Test
+  void aLostJournalEndsOnlyWhenAllItsEntriesAreAnswered() {
+    BookKeeperJournal journal = sharingJournal();
+    ledgers.allow(false);
+    CompletableFuture<Position> unanswered = journal.append(entry());
+    CompletableFuture<Position> failed = journal.append(entry());
+    lastAppend().completeExceptionally(new IllegalStateException("no bookies"));
+    CompletableFuture<Void> closed = journal.close();
+    assertThat(failed).isCompletedExceptionally();
+    assertThat(ended).isEmpty();
+
+    journal.loseIfSilent(0);
+
+    assertThat(unanswered).isCompletedExceptionally();
+    assertThat(closed).isCompleted();
+    assertThat(ended).containsExactly(journal);
+  }
+
+  /** It neither rolls nor stores a snapshot, and has nothing to do that with. */
+  @SuppressWarnings("NullAway")
+  private BookKeeperJournal sharingJournal() {
+    OwnedRecord record = OwnedRecord.claim(new InMemoryRangeStore(), 0, "shard").join();
+    BookKeeperJournal journal =
+        new BookKeeperJournal(
+            JournalSettings.defaults("test", "zookeeper"),
+            null,
+            null,
+            null,
+            null,
+            record,
+            0,
+            new Segment(1, fake(WriteHandle.class), new Quorum(1, 1, 1)),
+            0,
+            ledgers,
+            InstantSource.system(),
+            new LongAdder(),
+            ended::add);
+    CompletableFuture<Position> alone = journal.append(entry());
+    appends.forEach(append -> append.complete(1L));
+    assertThat(alone).isCompleted();
+    assertThat(record.value().getSharedLedger().getInUse()).isTrue();
+    return journal;
+  }
+
+  private static EntryBytes entry() {
+    return new StoredBytes(new byte[] {8, 1});
+  }
+
+  private CompletableFuture<Long> lastAppend() {
+    return appends.get(appends.size() - 1);
   }
 }
