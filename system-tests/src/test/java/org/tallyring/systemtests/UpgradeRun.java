@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -23,7 +24,8 @@ import org.tallyring.systemtests.process.TallyProcess;
 
 /**
  * A cluster of an earlier release becomes one of this release, process by process, while clients of
- * the earlier one go on. Run by the Maven profile {@code upgrade}, with {@code upgrade.from}.
+ * the earlier one go on; then its shards and a bookie are killed in turn. Run by the Maven profile
+ * {@code upgrade}, with {@code upgrade.from}.
  */
 final class UpgradeRun {
 
@@ -45,6 +47,12 @@ final class UpgradeRun {
       for (String name : cluster.names()) {
         cluster.upgrade(name);
         clients.printGap(name);
+      }
+      // The journals are now partly of one release and partly of the other.
+      for (String name : List.of("shard-1", "bookie-1", "shard-2", "shard-3")) {
+        cluster.role(name).kill9();
+        cluster.startAll();
+        clients.printGap("kill of " + name);
       }
       assertThat(clients.end()).as("exit code of the clients (seed %d)", seed).isZero();
       assertThatAllCountsOnce(cluster, sent);
