@@ -49,10 +49,10 @@ final class UpgradeRun {
         clients.printGap(name);
       }
       // The journals are now partly of one release and partly of the other.
+      // The topology shows a death only later, so these outages overlap.
       for (String name : List.of("shard-1", "bookie-1", "shard-2", "shard-3")) {
         cluster.role(name).kill9();
         cluster.startAll();
-        clients.printGap("kill of " + name);
       }
       assertThat(clients.end()).as("exit code of the clients (seed %d)", seed).isZero();
       assertThatAllCountsOnce(cluster, sent);
