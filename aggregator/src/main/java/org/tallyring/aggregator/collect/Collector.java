@@ -15,7 +15,6 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
-import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RankingFloor;
 import org.tallyring.proto.v1.ErrorReason;
@@ -51,7 +50,7 @@ public final class Collector implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(Collector.class);
 
   private final Cluster cluster;
-  private final ShardCalls calls;
+  private final CollectCalls calls;
   private final Holdings holdings;
   private final OpenRankings rankings;
   private final CollectorMetrics metrics;
@@ -70,7 +69,7 @@ public final class Collector implements AutoCloseable {
       CollectorMetrics metrics,
       EventLoop loop) {
     this.cluster = cluster;
-    this.calls = calls;
+    this.calls = new CollectCalls(calls, loop);
     this.holdings = holdings;
     this.rankings = rankings;
     this.metrics = metrics;
@@ -94,6 +93,11 @@ public final class Collector implements AutoCloseable {
       loop.schedule(this::round, PERIOD);
       collect();
     }
+  }
+
+  /** Collects without gRPC from the shard that listens on an address, {@code host:port}. */
+  public void meet(String address, NearShard shard) {
+    calls.meet(address, shard);
   }
 
   /** Completes when a collection has covered every range for the first time. */
@@ -153,9 +157,8 @@ public final class Collector implements AutoCloseable {
       long askedAt = loop.nanoTime();
       CollectorMetrics.Sample sample = metrics.begin();
       calls
-          .to(
+          .ask(
               address,
-              RangeServiceGrpc.getCollectTopKMethod(),
               CollectTopKRequest.newBuilder()
                   .addAllKnown(known)
                   .addAllFloors(floors)

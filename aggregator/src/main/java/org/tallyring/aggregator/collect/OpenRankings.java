@@ -57,6 +57,9 @@ public final class OpenRankings {
 
   private static final long NEVER = -2;
 
+  /** A window that nobody asks for is merged once in so many rounds, for its floor. */
+  static final int ROUNDS_OF_FLOOR = 8;
+
   private final Holdings holdings;
   private final Map<WindowKey, Merged> merged = new ConcurrentHashMap<>();
 
@@ -125,6 +128,8 @@ public final class OpenRankings {
     // Somebody may ask for a window that nobody counted in; that is not worth keeping.
     if (newer.open.topK().ranking().size() > 0) {
       merged.put(window, newer);
+    } else {
+      merged.remove(window);
     }
     return newer;
   }
@@ -134,12 +139,12 @@ public final class OpenRankings {
    * publishes any more.
    */
   List<RankingFloor> floors() {
-    round.incrementAndGet();
+    long now = round.incrementAndGet();
     Set<WindowKey> windows = holdings.windows();
     merged.keySet().retainAll(windows);
     List<RankingFloor> floors = new ArrayList<>();
     for (WindowKey window : windows) {
-      long floor = next(present(window).open.topK());
+      long floor = next(forFloor(window, now));
       if (floor > 0) {
         floors.add(
             RankingFloor.newBuilder()
@@ -152,6 +157,15 @@ public final class OpenRankings {
       }
     }
     return floors;
+  }
+
+  /** The floor of an earlier merge costs a few more keys in each answer, far less than a merge. */
+  private MergedTopK forFloor(WindowKey window, long now) {
+    @Nullable Merged known = merged.get(window);
+    if (known != null && known.open.topK().ranking().size() == K && now % ROUNDS_OF_FLOOR != 0) {
+      return known.open.topK();
+    }
+    return present(window).open.topK();
   }
 
   /** Below which counts the next collection may leave keys out; 0 if it may not. */

@@ -31,6 +31,7 @@ import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.aggregator.collect.NearShard;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
@@ -201,6 +202,11 @@ public final class AggregatorServer implements AutoCloseable {
   /** Looks for the cluster at once, since one of its shards has just started. */
   public void lookNow() {
     services.lookNow();
+  }
+
+  /** Tells of a shard of this process, which listens on an address, {@code host:port}. */
+  public void meet(String address, NearShard shard) {
+    services.meet(address, shard);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

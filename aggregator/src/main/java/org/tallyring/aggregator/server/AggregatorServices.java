@@ -6,6 +6,7 @@ import io.grpc.Grpc;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.tallyring.access.CallsUnderWay;
 import org.tallyring.aggregator.answer.AnswerMetrics;
 import org.tallyring.aggregator.answer.BreakdownAnswers;
@@ -22,6 +23,7 @@ import org.tallyring.aggregator.collect.CollectorMetrics;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.NearShard;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.RankQueries;
 import org.tallyring.aggregator.collect.SeededCluster;
@@ -41,6 +43,12 @@ import org.tallyring.client.loop.NetworkLoop;
  * is the usual one. Thread-safe.
  */
 public final class AggregatorServices implements AutoCloseable {
+
+  /**
+   * From here on gRPC keeps a connection that has no calls. A shard of this process may get none
+   * for long, and may have no room for a new connection then.
+   */
+  private static final long NEVER_IDLE_DAYS = 30;
 
   private final AggregatorConfig config;
   private final EventLoop loop;
@@ -66,6 +74,7 @@ public final class AggregatorServices implements AutoCloseable {
             new ShardChannels(
                 address ->
                     Grpc.newChannelBuilder(address, config.security().peers().forChannel())
+                        .idleTimeout(NEVER_IDLE_DAYS, TimeUnit.DAYS)
                         .intercept(new OnBehalf())),
             loop);
     calls = new ShardCalls(cluster);
@@ -150,6 +159,10 @@ public final class AggregatorServices implements AutoCloseable {
   /** Looks for the cluster at once, since one of its shards has just started. */
   public void lookNow() {
     cluster.lookNow();
+  }
+
+  void meet(String address, NearShard shard) {
+    collector.meet(address, shard);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */

@@ -1,13 +1,16 @@
 package org.tallyring.aggregator.collect;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Status.Code;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -17,8 +20,10 @@ import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.HandTurnedLoop;
 import org.tallyring.aggregator.merge.MergedTopK;
 import org.tallyring.aggregator.merge.RangeMerge;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -288,12 +293,25 @@ final class CollectorTest {
     for (int i = 0; i < halvings + 2; i++) {
       countInEveryRange();
       loop.turn(Collector.PERIOD);
+      rankings.read(ALL);
     }
 
     List<CollectTopKRequest> asked = shards.collections("shard-1");
     assertThat(asked.get(halvings + 2).getFloors(0).getCount()).isEqualTo(1);
     assertThat(asked.get(halvings + 3).getFloorsList()).isEmpty();
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
+  }
+
+  @Test
+  void theFloorOfAWindowThatNobodyAsksForFollowsOnceInSomeRounds() {
+    collectWithAFloor();
+    countAllItems(5);
+
+    loop.turn(Collector.PERIOD.multipliedBy(OpenRankings.ROUNDS_OF_FLOOR - 2));
+
+    assertThat(shards.collections("shard-1").stream().skip(1))
+        .extracting(request -> request.getFloors(0).getCount())
+        .endsWith(FLOOR, FLOOR + 5);
   }
 
   @Test
@@ -373,6 +391,51 @@ final class CollectorTest {
     loop.turn(Duration.ofMillis(1));
 
     assertThat(rankings.read(ALL).coverage().rangesIncluded()).isZero();
+  }
+
+  @Test
+  void aShardOfTheSameProcessIsAskedWithoutACall() {
+    collector.start();
+    meet("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
+    cluster.stop("shard-2");
+    countInEveryRange();
+
+    loop.turn(Holdings.MAX_AGE.multipliedBy(2));
+
+    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(top(20))
+        .isEqualTo(IntStream.range(0, 20).mapToObj(i -> "key-" + i + "=" + (101 - i)).toList());
+  }
+
+  @Test
+  void aShardOfTheSameProcessThatLeavesAQuestionUnansweredIsAskedAgain() {
+    collector.start();
+    meet("shard-2", request -> new CompletableFuture<>());
+    loop.turn(Holdings.MAX_AGE.plus(Collector.PERIOD));
+    assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
+
+    meet("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
+    loop.turn(Holdings.MAX_AGE);
+
+    assertThat(holdings.coverage().isComplete()).isTrue();
+  }
+
+  @Test
+  void aShardOfTheSameProcessCanSayThatItIsOutOfTouch() {
+    collector.start();
+    meet(
+        "shard-2",
+        request -> {
+          throw Errors.of(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, "session: LOST");
+        });
+
+    loop.turn(Holdings.MAX_AGE.plus(Collector.PERIOD));
+
+    assertThat(holdings.coverage().rangesOutdated()).isEqualTo(RANGES / 2);
+  }
+
+  private void meet(String shardId, NearShard shard) {
+    collector.meet(holdings.picture().addresses().get(shardId), shard);
   }
 
   @Test

@@ -151,7 +151,10 @@ public final class StandaloneCluster implements AutoCloseable {
     }
     ShardServer.introduce(shards);
     journals.register(metrics.join());
-    awaitReady(requireNonNull(aggregator.join()));
+    AggregatorServer started = requireNonNull(aggregator.join());
+    awaitReady(started);
+    // Not before: the first collection makes the connections that all other questions need.
+    shards.forEach(shard -> started.meet(HOST + ":" + shard.port(), shard::collectTopK));
   }
 
   private Coordination join(String zooKeeper) {

@@ -100,9 +100,13 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void collectTopK(CollectTopKRequest request, StreamObserver<CollectTopKResponse> call) {
+    Calls.answer(call, collectTopK(request));
+  }
+
+  CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     guard.check();
     pages.forgetIdle();
-    Calls.answer(call, rankings.collect(request).thenApply(guard::checked));
+    return rankings.collect(request).thenApply(guard::checked);
   }
 
   @Override

@@ -7,11 +7,14 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.access.CallsUnderWay;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
@@ -122,6 +125,11 @@ public final class ShardEndpoint implements AutoCloseable {
   /** Learns which shards this process has, this one among them. */
   public void meet(List<ShardEndpoint> neighbours) {
     services.meet(neighbours.stream().map(each -> each.services).toList());
+  }
+
+  /** Answers an aggregator of this process as the call of that name does. */
+  public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
+    return services.collectTopK(request);
   }
 
   /** The port that is listened on. */

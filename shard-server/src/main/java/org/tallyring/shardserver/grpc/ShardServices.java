@@ -8,6 +8,7 @@ import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -20,6 +21,8 @@ import org.tallyring.access.CallsUnderWay;
 import org.tallyring.access.GateInterceptor;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
@@ -179,6 +182,10 @@ final class ShardServices implements AutoCloseable {
   void meet(List<ShardServices> neighbours) {
     router.meet(neighbours.stream().map(each -> each.router).toList());
     topology.meet(neighbours.stream().map(each -> each.shardId).toList());
+  }
+
+  CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
+    return rangeEndpoint.collectTopK(request);
   }
 
   /** Adds everything that a shard serves. */

@@ -6,6 +6,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executors;
@@ -20,6 +21,8 @@ import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.alert.Alerts;
 import org.tallyring.shardserver.controller.Controller;
@@ -352,6 +355,11 @@ public final class ShardServer implements AutoCloseable {
   /** How many ranges of the cluster nobody serves, as far as this shard knows. */
   long unservedRanges() {
     return coordination.watch().view().unserved();
+  }
+
+  /** Answers an aggregator of this process as the call of that name does. */
+  public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
+    return endpoint.collectTopK(request);
   }
 
   /** The port that is listened on. */

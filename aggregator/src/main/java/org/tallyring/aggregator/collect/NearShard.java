@@ -1,0 +1,13 @@
+package org.tallyring.aggregator.collect;
+
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.proto.internal.v1.CollectTopKRequest;
+import org.tallyring.proto.internal.v1.CollectTopKResponse;
+
+/** A shard in the aggregator's own process. */
+@FunctionalInterface
+public interface NearShard {
+
+  /** Answers or fails as the call {@code CollectTopK} does. Must not block. */
+  CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request);
+}
