@@ -323,7 +323,12 @@ final class JournalRecovery {
     List<Stretch> stretches = new ArrayList<>();
     long expected = segments.isEmpty() ? 0 : segments.get(0).segment().getNumber();
     if (expected > from.segmentToRead()) {
-      throw damaged("segment %d is missing".formatted(from.segmentToRead()));
+      String missing = "segment %d is missing".formatted(from.segmentToRead());
+      throw followed == null
+          ? damaged(missing)
+          : new IllegalStateException(
+              "Range %d: %s; its owner has dropped it before it was read here"
+                  .formatted(rangeId, missing));
     }
     for (Opened opened : segments) {
       long number = opened.segment().getNumber();

@@ -5,6 +5,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ScheduledExecutorService;
@@ -70,6 +71,9 @@ public final class ShardRanges {
 
   /** What other shards serve and are to hand off. */
   private final Map<Integer, HandOff> incoming = new ConcurrentHashMap<>();
+
+  /** What is in the last step of its hand-off: held, and not served yet. */
+  private final Set<OwnedRange> arriving = ConcurrentHashMap.newKeySet();
 
   /** What is released and has not closed its journal yet. */
   private final Map<OwnedRange, CompletableFuture<Optional<HandedOff>>> leaving =
@@ -231,7 +235,7 @@ public final class ShardRanges {
         held.put(rangeId, range);
         range.tenure().open(journals).thenRun(() -> opened(range));
       }
-    } else if (incoming.size() < HAND_OFFS_AT_ONCE) {
+    } else if (incoming.size() + arriving.size() < HAND_OFFS_AT_ONCE) {
       OwnedRange range = newRange(rangeId);
       if (!hasRoom(range, record)) {
         return;
@@ -298,6 +302,7 @@ public final class ShardRanges {
         return CompletableFuture.completedFuture(null);
       }
       held.put(range.rangeId(), range);
+      arriving.add(range);
     }
     return range.tenure().take(handedOff).thenRun(() -> opened(range)).thenRun(this::fetchNext);
   }
@@ -310,6 +315,7 @@ public final class ShardRanges {
   }
 
   private synchronized void opened(OwnedRange range) {
+    arriving.remove(range);
     lost.opened();
     if (latest != null) {
       // Views that came while it was being opened found nobody to tell.
@@ -320,6 +326,7 @@ public final class ShardRanges {
 
   private CompletableFuture<Optional<HandedOff>> release(OwnedRange range) {
     held.remove(range.rangeId(), range);
+    arriving.remove(range);
     return leave(range);
   }
 
@@ -379,6 +386,7 @@ public final class ShardRanges {
       held.remove(range.rangeId(), range);
     }
     incoming.values().removeIf(handOff -> handOff.range() == range);
+    arriving.remove(range);
     if (!closed) {
       lost.add(range.rangeId(), range.state() == RangeState.FENCED);
     }

@@ -534,6 +534,48 @@ final class ShardRangesTest {
   }
 
   @Test
+  void aFollowerThatCannotGoOnBeginsAnewAndTheOwnerServesMeanwhile() throws InterruptedException {
+    RangeJournal theirs = servedByOther(1).get(0);
+    RangeRecord whole = store.record(0);
+    ShardRanges ranges = ranges(1, journals);
+    store.tamper(
+        0,
+        record ->
+            record.toBuilder()
+                .setSegments(0, record.getSegments(0).toBuilder().setNumber(3))
+                .build());
+    ranges.reconcile(view(List.of(ME), BOTH));
+    ManualScheduler.Scheduled retry = scheduler.take();
+    assertThat(requests.isEmpty()).isTrue();
+
+    store.tamper(0, record -> whole);
+    retry.task().run();
+
+    assertThat(requests.take().rangeId()).isZero();
+    assertThat(writes(theirs)).isTrue();
+  }
+
+  @Test
+  void noViewBeginsTheNextHandOffWhileProducersWaitForOne() throws InterruptedException {
+    servedByOther(2);
+    ShardRanges ranges = ranges(2, journals);
+    ranges.reconcile(view(List.of(ME, ME), BOTH));
+    FakeHandOffRequests.Asked first = requests.take();
+    CompletableFuture<Void> replayersGoOn = new CompletableFuture<>();
+    loops.replayer().execute(replayersGoOn::join);
+    loops.replayer().execute(replayersGoOn::join);
+    first.answer().complete(Optional.empty());
+    await().until(() -> inState("recovering") == 1);
+
+    ranges.reconcile(view(List.of(ME, ME), BOTH));
+    double following = inState("following");
+    replayersGoOn.complete(null);
+
+    assertThat(following).isZero();
+    assertThat(requests.take().rangeId()).isEqualTo(1);
+  }
+
+  @Test
   void whatIsAssignedToALiveShardIsServedUntilThatOneAsksForIt() {
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
