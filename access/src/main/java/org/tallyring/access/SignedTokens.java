@@ -30,6 +30,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * Callers by signed tokens (JWT). The issuer's keys are fetched in the background, so that no call
@@ -118,7 +119,8 @@ final class SignedTokens {
 
   /** Fetches the keys again when it is time. Does not wait for them. */
   void readAgain() {
-    if (!fetching && fetched.plus(FETCH_EVERY).isBefore(clock.instant())) {
+    if (!fetching
+        && Elapsed.atLeast(FETCH_EVERY.toMillis(), fetched.toEpochMilli(), clock.millis())) {
       fetching = true;
       CompletableFuture.runAsync(this::renew);
     }

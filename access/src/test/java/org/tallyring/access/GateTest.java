@@ -2,6 +2,7 @@ package org.tallyring.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.nimbusds.jose.JOSEException;
 import com.nimbusds.jose.JWSAlgorithm;
@@ -87,6 +88,28 @@ final class GateTest {
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith(callers + ", line 3: ");
     }
+  }
+
+  @Test
+  void keysAreFetchedAgainAlsoAfterTheClockWasSetBack() throws Exception {
+    ECKey old = new ECKeyGenerator(Curve.P_256).keyID("old").generate();
+    ECKey next = new ECKeyGenerator(Curve.P_256).keyID("next").generate();
+    Path keys =
+        Files.writeString(folder.resolve("keys.json"), new JWKSet(old.toPublicJWK()).toString());
+    new CallerFile(folder.resolve("callers")).add("one", grants("admin:*"), null);
+    Gate gate =
+        gate(
+            new SignedTokenSettings(
+                keys.toUri(), "https://login.example", "", "email", "access.roles", "count-"));
+    Files.writeString(keys, new JWKSet(next.toPublicJWK()).toString());
+    now = now.minusSeconds(3_600);
+    String shown = "Bearer " + signed(next, "https://login.example", now.plusSeconds(60));
+
+    gate.readAgain();
+
+    await()
+        .ignoreExceptions()
+        .until(() -> gate.identify(shown, null).name().equals("ada@shop.example"));
   }
 
   @Test

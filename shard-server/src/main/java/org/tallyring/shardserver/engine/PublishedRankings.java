@@ -8,7 +8,7 @@ import java.util.List;
  *
  * @param version rises by one with each publication that differs from the one before it; 0 for a
  *     range that has nothing to publish. Not part of the state: a new owner begins again at 0
- * @param publishedAtMillis when this content was first published
+ * @param publishedAtMillis everything acknowledged before this moment is in it
  * @param rankings the windows in which anything was counted
  * @param lateCorrections the metrics that were ever corrected
  */
@@ -31,6 +31,11 @@ public record PublishedRankings(
   public PublishedRankings {
     rankings = List.copyOf(rankings);
     lateCorrections = List.copyOf(lateCorrections);
+  }
+
+  /** The same, found to be still true at another moment. */
+  public PublishedRankings asOf(long millis) {
+    return new PublishedRankings(version, millis, rankings, lateCorrections);
   }
 
   /** The rankings whose content is newer than a version. */

@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.grpc;
 
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
+
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
@@ -86,7 +88,10 @@ final class RangeRankings {
                     told -> {
                       // In this order, or something could have happened before the present moment.
                       long now = clock.millis();
-                      if (told || ranges.news().latest() != latest) {
+                      if (told
+                          || ranges.news().latest() != latest
+                          || !isOfSameMinute(response, now)) {
+                        quiet = null;
                         return present(request);
                       }
                       quiet = new Quiet(latest, request, response);
@@ -96,6 +101,13 @@ final class RangeRankings {
               news.complete(false);
               return CompletableFuture.completedFuture(response);
             });
+  }
+
+  /** With any minute a window may open that has counts already, of events that came ahead of it. */
+  private static boolean isOfSameMinute(CollectTopKResponse response, long nowMillis) {
+    long minute = MILLISECONDS.toMinutes(nowMillis);
+    return response.getRangesList().stream()
+        .allMatch(range -> MILLISECONDS.toMinutes(range.getPublishedAtMillis()) == minute);
   }
 
   /** The same rankings at a later moment. */
@@ -134,11 +146,7 @@ final class RangeRankings {
         (range, rankings) ->
             response.addRanges(
                 RankingMessages.collected(
-                    range.rangeId(),
-                    range.readEpoch(),
-                    rankings,
-                    known.get(range.rangeId()),
-                    clock.millis())),
+                    range.rangeId(), range.readEpoch(), rankings, known.get(range.rangeId()))),
         response::build);
   }
 

@@ -45,11 +45,7 @@ final class RankingMessages {
 
   /** One range's answer to a collector that knows {@code known}, or nothing. */
   static CollectedRange collected(
-      int rangeId,
-      long epoch,
-      PublishedRankings rankings,
-      @Nullable RangeVersion known,
-      long nowMillis) {
+      int rangeId, long epoch, PublishedRankings rankings, @Nullable RangeVersion known) {
     CollectedRange.Builder range =
         CollectedRange.newBuilder()
             .setVersion(
@@ -57,7 +53,7 @@ final class RankingMessages {
                     .setRangeId(rangeId)
                     .setEpoch(epoch)
                     .setVersion(rankings.version()))
-            .setPublishedAtMillis(nowMillis);
+            .setPublishedAtMillis(rankings.publishedAtMillis());
     long since = known != null && known.getEpoch() == epoch ? known.getVersion() : 0;
     for (PublishedRanking changed : rankings.changedSince(since)) {
       RangeRanking.Builder ranking =

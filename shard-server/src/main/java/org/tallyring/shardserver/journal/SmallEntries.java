@@ -16,6 +16,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.SharedEntry;
 import org.tallyring.proto.internal.v1.SharedLedgerUse;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * The way of small entries into a range's journal: first into a {@link SharedLedger}, which makes
@@ -110,7 +111,7 @@ final class SmallEntries {
 
   private volatile boolean followed;
   private boolean ended;
-  private long notBeforeMillis = Long.MIN_VALUE;
+  private long triedAtMillis = Elapsed.LONG_AGO;
 
   /**
    * In front of a journal whose record names no shared ledger.
@@ -221,10 +222,13 @@ final class SmallEntries {
   private void startSharing() {
     boolean anew;
     synchronized (this) {
-      if (changingRecord || ended || used != null || clock.millis() < notBeforeMillis) {
+      if (changingRecord
+          || ended
+          || used != null
+          || !Elapsed.atLeast(RETRY_MILLIS, triedAtMillis, clock.millis())) {
         return;
       }
-      notBeforeMillis = clock.millis() + RETRY_MILLIS;
+      triedAtMillis = clock.millis();
       anew = named == null;
       changingRecord = anew;
     }

@@ -28,6 +28,7 @@ import org.tallyring.shardserver.engine.RowViolation;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * The way of a batch into a serving range: admitted, brought into the journal and the engine by
@@ -170,7 +171,7 @@ final class RangeIntake {
    */
   void letTimePass() {
     long now = clock.millis();
-    if (!groupAppend.isOver() && now - timePassedAtMillis >= TIME_EVERY_MILLIS) {
+    if (!groupAppend.isOver() && Elapsed.atLeast(TIME_EVERY_MILLIS, timePassedAtMillis, now)) {
       timePassedAtMillis = now;
       JournalEntry time = engine.passageOfTime(now);
       if (time != null) {
@@ -285,7 +286,7 @@ final class RangeIntake {
    * flight then is repeated, and what was sent after it may arrive first.
    */
   private boolean isAfterMove() {
-    return clock.millis() - begunAtMillis < AFTER_MOVE_MILLIS;
+    return !Elapsed.atLeast(AFTER_MOVE_MILLIS, begunAtMillis, clock.millis());
   }
 
   /**

@@ -11,6 +11,7 @@ import org.tallyring.proto.limit.Limits;
 import org.tallyring.shardserver.engine.PublishedRankings;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.RankingFloors;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * What a range's applied state answers, until it is ended. Belongs to the range's loop.
@@ -31,7 +32,7 @@ final class RangeQueries {
   private final InstantSource clock;
   private final RankedViews views;
   private final long publishedBytes;
-  private long publishedAtMillis = Long.MIN_VALUE;
+
   private @Nullable PublishedRankings latest;
   private RankingFloors latestFloors = RankingFloors.OF_NOTHING;
   private boolean ended;
@@ -87,13 +88,12 @@ final class RangeQueries {
     views.drop(now);
     PublishedRankings known = latest;
     if (known != null
-        && now - publishedAtMillis < PUBLISH_EVERY.toMillis()
+        && !Elapsed.atLeast(PUBLISH_EVERY.toMillis(), known.publishedAtMillis(), now)
         && floors.isServedBy(latestFloors)) {
       return known;
     }
-    publishedAtMillis = now;
     latestFloors = floors;
-    PublishedRankings fresh = engine.publish(now, PUBLISHED_K, floors, publishedBytes);
+    PublishedRankings fresh = engine.publish(now, PUBLISHED_K, floors, publishedBytes).asOf(now);
     latest = fresh;
     return fresh;
   }

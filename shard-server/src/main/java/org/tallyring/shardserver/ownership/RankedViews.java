@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.RankedView;
 import org.tallyring.shardserver.engine.RankedViewBuild;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * The sorted views of one range: made when somebody asks, used again while the counts are the same,
@@ -99,7 +100,7 @@ final class RankedViews {
                   engine
                       .rankings()
                       .state(interval.namespaceUid(), interval.metric(), interval.interval()));
-      if (unchanged || now - known.asOfMillis() < FRESH_MILLIS) {
+      if (unchanged || !Elapsed.atLeast(FRESH_MILLIS, known.asOfMillis(), now)) {
         known.held().use();
         return CompletableFuture.completedFuture(unchanged ? known.asOf(now) : known);
       }

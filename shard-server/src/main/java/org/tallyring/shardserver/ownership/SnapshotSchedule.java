@@ -11,6 +11,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * When a range's snapshots are taken, and taking them: cut on the range's loop, written down and
@@ -41,8 +42,8 @@ final class SnapshotSchedule {
   private final ShardMeters meters;
   private final BooleanSupplier serving;
   private boolean underWay;
-  private long notBeforeMillis = Long.MIN_VALUE;
-  private long notByNumberBeforeMillis = Long.MIN_VALUE;
+  private long failedAtMillis = Elapsed.LONG_AGO;
+  private long begunAtMillis = Elapsed.LONG_AGO;
 
   /** Entries that a replay would have to go through, and the bytes of the snapshot before them. */
   private long entries;
@@ -99,19 +100,20 @@ final class SnapshotSchedule {
 
   private boolean isDue(long journalBytes) {
     long now = clock.millis();
-    if (now < notBeforeMillis) {
+    if (!Elapsed.atLeast(RETRY_MILLIS, failedAtMillis, now)) {
       return false;
     }
     return journalBytes >= snapshotBytes
         && (journalBytes >= settings.snapshotBytes()
-            || (now >= notByNumberBeforeMillis && entries >= settings.snapshotEntries()));
+            || (Elapsed.atLeast(BY_NUMBER_EVERY_MILLIS, begunAtMillis, now)
+                && entries >= settings.snapshotEntries()));
   }
 
   /** Stores what is written beside the loop, which goes on with the next entries meanwhile. */
   private void store(
       RangeJournal journal, Position position, CompletableFuture<List<byte[]>> written) {
     entries = 0;
-    notByNumberBeforeMillis = clock.millis() + BY_NUMBER_EVERY_MILLIS;
+    begunAtMillis = clock.millis();
     Timer.Sample begun = meters.begin();
     written
         .thenComposeAsync(
@@ -129,7 +131,7 @@ final class SnapshotSchedule {
               }
               // One that a release or a loss overtakes is not missed.
               if (failure != null && serving.getAsBoolean()) {
-                notBeforeMillis = clock.millis() + RETRY_MILLIS;
+                failedAtMillis = clock.millis();
                 log.warn(
                     "range {}: snapshot not stored, the next one is tried later", rangeId, failure);
               }

@@ -189,6 +189,52 @@ final class RangeServiceTest {
             () -> assertThat(rankings(ranges.collectTopK(patient.build()))).isNotEmpty());
   }
 
+  @Test
+  void rankingsAreOfTheMomentAtWhichTheyWereMade() {
+    assertThat(momentsOfRankings()).containsOnly(ShardCluster.NOW);
+
+    cluster.pass(Duration.ofMillis(199));
+    assertThat(momentsOfRankings()).as("not made anew").containsOnly(ShardCluster.NOW);
+
+    cluster.pass(Duration.ofMillis(1));
+    assertThat(momentsOfRankings()).as("found the same").containsOnly(ShardCluster.NOW + 200);
+  }
+
+  private List<Long> momentsOfRankings() {
+    return ranges.collectTopK(CollectTopKRequest.getDefaultInstance()).getRangesList().stream()
+        .map(CollectedRange::getPublishedAtMillis)
+        .toList();
+  }
+
+  @Test
+  void anHourThatBeginsInAQuietTimeHasWhatWasRecordedAheadOfIt() {
+    long nextHour = ShardCluster.NOW + Duration.ofMinutes(30).toMillis();
+    cluster.pass(Duration.ofMinutes(30).minusSeconds(1));
+    CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+        .record(
+            RecordRequest.newBuilder()
+                .addIncrements(
+                    Increment.newBuilder()
+                        .setKey(key(0))
+                        .setMetric("clicks")
+                        .setEventTimeMillis(nextHour))
+                .build());
+    CollectTopKRequest.Builder patient = CollectTopKRequest.newBuilder().setPatienceMillis(250);
+    ranges
+        .collectTopK(patient.build())
+        .getRangesList()
+        .forEach(range -> patient.addKnown(range.getVersion()));
+    for (int question = 0; question < 2; question++) {
+      assertThat(rankings(ranges.collectTopK(patient.build()))).isEmpty();
+    }
+
+    cluster.pass(Duration.ofSeconds(1));
+
+    assertThat(rankings(ranges.collectTopK(patient.build())))
+        .extracting(RangeRanking::getStartMillis)
+        .containsExactly(nextHour);
+  }
+
   private static List<RangeRanking> rankings(CollectTopKResponse response) {
     return response.getRangesList().stream()
         .flatMap(range -> range.getRankingsList().stream())

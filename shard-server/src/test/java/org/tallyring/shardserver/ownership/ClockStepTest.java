@@ -4,9 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.engine.PublishedRankings;
+import org.tallyring.shardserver.engine.RankingFloors;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -79,5 +82,32 @@ final class ClockStepTest {
 
     assertThat(inHour(next, 1)).isEqualTo(2);
     assertThat(inHour(next, -2)).isZero();
+  }
+
+  @Test
+  void rankingsGoOnAfterTheClockWasSetBack() {
+    record(range, RangeHarness.batch(1, "x"));
+    long before = publishedVersion();
+    harness.now -= 5 * HOUR;
+    record(range, RangeHarness.batch(2, "x"));
+
+    assertThat(publishedVersion()).isGreaterThan(before);
+  }
+
+  @Test
+  void snapshotsGoOnAfterTheClockWasSetBack() {
+    harness.settings = new RangeSettings(Long.MAX_VALUE, 1, Long.MAX_VALUE);
+    OwnedRange owner = harness.open();
+    record(owner, RangeHarness.batch(1, "x"));
+    harness.now -= 5 * HOUR;
+    record(owner, RangeHarness.large(2, 5_000));
+
+    assertThat(harness.store.record(RangeHarness.RANGE).getSnapshot().getEntry()).isEqualTo(2);
+  }
+
+  private long publishedVersion() {
+    CompletableFuture<PublishedRankings> published = range.published(RankingFloors.OF_NOTHING);
+    harness.loop.runAll();
+    return published.join().version();
   }
 }

@@ -60,6 +60,16 @@ final class RankedViewsTest {
   }
 
   @Test
+  void aViewOfChangedCountsIsMadeAnewAfterTheClockWasSetBack() {
+    count("a", 1);
+    read(CLICKS);
+    count("a", 1);
+    nowMillis -= 3_600_000;
+
+    assertThat(read(CLICKS).view().count(0)).isEqualTo(2);
+  }
+
+  @Test
   void aPinnedViewStaysAsItWasForAMinuteAfterItsLastUse() {
     count("a", 1);
     long number = read(CLICKS).number();
