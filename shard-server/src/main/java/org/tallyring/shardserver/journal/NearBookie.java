@@ -36,7 +36,8 @@ import org.apache.bookkeeper.util.ByteBufList;
  */
 final class NearBookie implements BookieClient {
 
-  private static final int SMALL_BYTES = 32 << 10;
+  /** Room for a full tail of {@link SmallEntries}. */
+  private static final int SMALL_BYTES = 80 << 10;
 
   /** No recovery of a ledger and nothing that a read-only bookie would still take. */
   private static final int ORDINARY = BookieProtocol.FLAG_NONE;
