@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -115,12 +116,18 @@ final class ArchiveIT {
             .sorted()
             .toList();
     Set<String> listed = new LinkedHashSet<>(Files.readAllLines(BuildPaths.classList()));
-    // The lambdas of questions, which are worth listing since a question is short.
-    Stream<String> lambdas = listed.stream().filter(line -> line.startsWith("@"));
+    // What only questions, hand-offs and snapshots load stays in the list; so do lambdas, at its
+    // end.
     Path renewed =
         Files.write(
             processes.directory().resolve("classes.list"),
-            Stream.concat(loaded.stream(), lambdas).toList());
+            Stream.concat(
+                    loaded.stream().filter(name -> !name.contains("/$Proxy")), listed.stream())
+                .distinct()
+                .sorted(
+                    Comparator.comparing((String line) -> line.startsWith("@"))
+                        .thenComparing(Comparator.naturalOrder()))
+                .toList());
     List<String> missing = loaded.stream().filter(name -> !listed.contains(name)).toList();
 
     assertThat(missing)
