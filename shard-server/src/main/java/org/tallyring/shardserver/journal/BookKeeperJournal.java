@@ -123,6 +123,11 @@ final class BookKeeperJournal implements RangeJournal {
   }
 
   @Override
+  public void expectClose() {
+    entries.end();
+  }
+
+  @Override
   public long bytesSinceSnapshot() {
     return bytesOffset + bytes.sum();
   }

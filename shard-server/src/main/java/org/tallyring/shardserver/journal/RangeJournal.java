@@ -39,6 +39,12 @@ public interface RangeJournal {
   default void expectFollower(boolean expected) {}
 
   /**
+   * Says that a few appends at most will come before {@link #close}. They and those before go to
+   * the segment at once, so that closing has nothing left to write.
+   */
+  default void expectClose() {}
+
+  /**
    * Stores a state of the range, drops the segments that the snapshot before this one makes
    * unnecessary and deletes their ledgers. A failure leaves the journal as it was. One at a time.
    *

@@ -321,6 +321,7 @@ final class Tenure {
     long stoppedAtMillis = clock.millis();
     questions.end();
     eventListeners.wake();
+    open.journal().expectClose();
     open.intake()
         .drained()
         .thenCompose(drained -> open.journal().close())

@@ -298,4 +298,25 @@ final class SharedLedgersTest {
     get(follower.take());
     assertThat(replay.state).isEqualTo(entries);
   }
+
+  @Test
+  void whatIsAppendedJustBeforeTheCloseGoesToTheSegmentBehindTheTail() {
+    int range = newRange();
+    List<String> entries = new ArrayList<>();
+    RangeJournal journal = sharing(owner, range, entries);
+    Position shared;
+    do {
+      entries.add("shared-" + entries.size());
+      shared = append(journal, entries.get(entries.size() - 1));
+    } while (shared.part() == 0);
+
+    journal.expectClose();
+    entries.add("last");
+
+    assertThat(append(journal, "last"))
+        .isEqualTo(new Position(shared.segment(), shared.entry() + 1));
+    get(journal.close());
+    assertThat(store.record(range).hasSharedLedger()).isFalse();
+    assertThat(taken(heir, range)).isEqualTo(entries);
+  }
 }
