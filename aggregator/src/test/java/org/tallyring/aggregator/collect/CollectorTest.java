@@ -1,6 +1,7 @@
 package org.tallyring.aggregator.collect;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -435,7 +436,7 @@ final class CollectorTest {
   }
 
   private void meet(String shardId, NearShard shard) {
-    collector.meet(holdings.picture().addresses().get(shardId), shard);
+    collector.meet(requireNonNull(holdings.picture().addresses().get(shardId)), shard);
   }
 
   @Test
