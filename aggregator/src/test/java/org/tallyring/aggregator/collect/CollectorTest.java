@@ -316,6 +316,21 @@ final class CollectorTest {
   }
 
   @Test
+  void aFloorThatNothingReachesFallsAlsoWhileNobodyAsks() {
+    collectWithAFloor();
+    for (int i = 0; i < 3 * OpenRankings.K; i++) {
+      shards.count(ALL, "item-" + i, -10 - i);
+    }
+    int halvings = 64 - Long.numberOfLeadingZeros(FLOOR);
+    for (int i = 0; i < halvings + OpenRankings.ROUNDS_OF_FLOOR; i++) {
+      countInEveryRange();
+      loop.turn(Collector.PERIOD);
+    }
+
+    assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
+  }
+
+  @Test
   void aRangeThatMovesBringsNothingElseBack() {
     collectWithAFloor();
     shards.move(0, "shard-2");
