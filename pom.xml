@@ -13,22 +13,26 @@
   <description>Exactly-once counting and exact top-K over a sharded cluster.</description>
 
   <modules>
-    <module>bom</module>
     <module>proto</module>
     <module>topology</module>
     <module>access</module>
-    <module>client</module>
-    <module>client-shaded</module>
-    <module>spring-boot-starter</module>
     <module>shard-server</module>
     <module>aggregator</module>
-    <module>benchmarks</module>
-    <module>deploy/standalone</module>
-    <module>testing</module>
-    <module>kafka</module>
-    <module>deploy/cli</module>
+    <module>client</module>
+    <module>standalone</module>
+    <module>integrations/bom</module>
+    <module>integrations/client-shaded</module>
+    <module>integrations/spring-boot-starter</module>
+    <module>integrations/testing</module>
+    <module>console</module>
+    <module>connectors/files</module>
+    <module>connectors/kafka</module>
+    <module>connectors/export</module>
+    <module>load</module>
+    <module>cli</module>
     <module>deploy/archive</module>
     <module>deploy/images</module>
+    <module>benchmarks</module>
     <module>system-tests</module>
   </modules>
 
@@ -329,7 +333,22 @@
       </dependency>
       <dependency>
         <groupId>org.tallyring</groupId>
-        <artifactId>tallyring-benchmarks</artifactId>
+        <artifactId>tallyring-console</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-files</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-export</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-load</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>
@@ -389,7 +408,7 @@
 
       <!--
         Coordination and journal. ZooKeeper, BookKeeper and Armeria each bring Netty's native libraries for every platform;
-        an exclusion cannot name a classifier, so they are excluded in all places and deploy/cli adds the one for Linux on x86-64 back.
+        an exclusion cannot name a classifier, so they are excluded in all places and cli adds the one for Linux on x86-64 back.
         A native has to be excluded everywhere: one place left brings it back.
       -->
       <dependency>

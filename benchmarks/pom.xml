@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-benchmarks</artifactId>
   <name>Tallyring: benchmarks</name>
-  <description>JMH benchmarks, run by hand, and the load driver that the command line offers.</description>
+  <description>JMH benchmarks, engine harnesses and the comparison with Redis. Not part of the product.</description>
 
   <dependencies>
     <dependency>
@@ -22,25 +22,15 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
-      <artifactId>tallyring-client</artifactId>
+      <artifactId>tallyring-load</artifactId>
     </dependency>
     <dependency>
       <groupId>org.openjdk.jmh</groupId>
       <artifactId>jmh-core</artifactId>
-      <!-- The load driver works without it, and the command line that offers it ships without it. -->
-      <optional>true</optional>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>me.tongfei</groupId>
-      <artifactId>progressbar</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>org.hdrhistogram</groupId>
-      <artifactId>HdrHistogram</artifactId>
     </dependency>
     <dependency>
       <groupId>ch.qos.logback</groupId>

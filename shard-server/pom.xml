@@ -152,30 +152,6 @@
           </systemPropertyVariables>
         </configuration>
       </plugin>
-      <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-jar-plugin</artifactId>
-        <executions>
-          <execution>
-            <!-- What the tests keep in memory in place of ZooKeeper and BookKeeper: tallyring-test runs a shard on it. -->
-            <id>in-memory</id>
-            <goals>
-              <goal>test-jar</goal>
-            </goals>
-            <configuration>
-              <includes>
-                <include>**/coordination/InMemory*.class</include>
-                <include>**/coordination/Mishap.class</include>
-                <include>**/journal/InMemory*.class</include>
-                <include>**/journal/StoredBytes.class</include>
-              </includes>
-              <excludes>
-                <exclude>**/*Test.class</exclude>
-              </excludes>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
     </plugins>
   </build>
 </project>

@@ -128,7 +128,7 @@
           <forkCount>2</forkCount>
           <systemPropertyVariables>
             <tally.root>${project.basedir}/..</tally.root>
-            <tally.jar>${project.basedir}/../deploy/cli/target/tallyring/tally.jar</tally.jar>
+            <tally.jar>${project.basedir}/../cli/target/tallyring/tally.jar</tally.jar>
             <tally.archive>${project.basedir}/../deploy/archive/target/tallyring-${project.version}.tar.gz</tally.archive>
             <tally.data>${tally.data}</tally.data>
             <tally.version>${project.version}</tally.version>

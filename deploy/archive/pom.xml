@@ -48,7 +48,7 @@
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>-XX:+UseSerialGC</argument>
                 <argument>-jar</argument>
-                <argument>${project.basedir}/../cli/target/tallyring/tally.jar</argument>
+                <argument>${project.basedir}/../../cli/target/tallyring/tally.jar</argument>
                 <argument>completion</argument>
               </arguments>
               <outputFile>${project.build.directory}/completion/tally.sh</outputFile>

@@ -22,19 +22,11 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
-      <directory>../bin</directory>
-      <outputDirectory>bin</outputDirectory>
-      <includes>
-        <include>classes.list</include>
-      </includes>
-      <fileMode>0644</fileMode>
-      <directoryMode>0755</directoryMode>
-    </fileSet>
-    <fileSet>
-      <directory>../cli/target/tallyring</directory>
+      <directory>../../cli/target/tallyring</directory>
       <outputDirectory>.</outputDirectory>
       <includes>
         <include>**/*.jar</include>
+        <include>classes.list</include>
       </includes>
       <fileMode>0644</fileMode>
       <directoryMode>0755</directoryMode>

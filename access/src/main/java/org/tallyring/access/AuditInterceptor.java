@@ -60,7 +60,7 @@ public final class AuditInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     String method = call.getMethodDescriptor().getFullMethodName();
-    Need need = CallNeeds.of(method);
+    RequiredPermission need = RpcPermissions.of(method);
     CallContext context = CallContext.KEY.get();
     if (need == null || need.role() != Role.ADMIN || context == null) {
       return next.startCall(call, headers);
@@ -101,14 +101,14 @@ public final class AuditInterceptor implements ServerInterceptor {
   private final class Entry {
 
     private final String method;
-    private final Need need;
+    private final RequiredPermission need;
     private final CallContext context;
     private volatile @Nullable Message request;
     private volatile @Nullable Message answer;
     private volatile @Nullable Message replaced;
     private boolean ended;
 
-    Entry(String method, Need need, CallContext context) {
+    Entry(String method, RequiredPermission need, CallContext context) {
       this.method = method;
       this.need = need;
       this.context = context;
@@ -119,9 +119,9 @@ public final class AuditInterceptor implements ServerInterceptor {
       if (request == null) {
         request = message;
         if (need.dependsOnNamespace()) {
-          NamespaceOfCall.each(
+          RequestNamespaces.each(
               message,
-              NamespaceOfCall.ifNone(need),
+              RequestNamespaces.ifNone(need),
               namespace -> replaced = before.apply(namespace).orElse(null));
         }
       }

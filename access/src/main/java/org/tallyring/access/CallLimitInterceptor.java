@@ -16,10 +16,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 public final class CallLimitInterceptor implements ServerInterceptor {
 
-  private final CallsUnderWay calls;
+  private final InFlightCalls calls;
 
   /** In front of a server's services. */
-  public CallLimitInterceptor(CallsUnderWay calls) {
+  public CallLimitInterceptor(InFlightCalls calls) {
     this.calls = calls;
   }
 
@@ -45,20 +45,20 @@ public final class CallLimitInterceptor implements ServerInterceptor {
   }
 
   private static boolean isCounted(MethodDescriptor<?, ?> method) {
-    Need need = CallNeeds.of(method.getFullMethodName());
+    RequiredPermission need = RpcPermissions.of(method.getFullMethodName());
     return need == null
         || (need.role() != Role.PEER
-            && !(need.where() == Need.Where.NOWHERE
+            && !(need.where() == RequiredPermission.Where.NOWHERE
                 && method.getType() == MethodDescriptor.MethodType.UNARY));
   }
 
   /** Hears of the end of a call, whoever ended it. */
   private static final class CountedListener<Q> extends SimpleForwardingServerCallListener<Q> {
 
-    private final CallsUnderWay calls;
+    private final InFlightCalls calls;
     private final AtomicBoolean over = new AtomicBoolean();
 
-    CountedListener(ServerCall.Listener<Q> next, CallsUnderWay calls) {
+    CountedListener(ServerCall.Listener<Q> next, InFlightCalls calls) {
       super(next);
       this.calls = calls;
     }

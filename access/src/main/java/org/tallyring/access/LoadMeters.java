@@ -21,19 +21,19 @@ public final class LoadMeters {
       MeterRegistry registry,
       String server,
       ServerLimits limits,
-      CallsUnderWay calls,
+      InFlightCalls calls,
       Supplier<Number> connections) {
     Tags tags = Tags.of("server", server);
     int mostConnections = limits.mostConnections();
-    Gauge.builder("tallyring.calls", calls, CallsUnderWay::open)
+    Gauge.builder("tallyring.calls", calls, InFlightCalls::open)
         .description("Calls under way, streams among them")
         .tags(tags)
         .register(registry);
-    Gauge.builder("tallyring.max.calls", calls, CallsUnderWay::most)
+    Gauge.builder("tallyring.max.calls", calls, InFlightCalls::most)
         .description("From how many calls under way on others are refused")
         .tags(tags)
         .register(registry);
-    FunctionCounter.builder("tallyring.refused.calls", calls, CallsUnderWay::refused)
+    FunctionCounter.builder("tallyring.refused.calls", calls, InFlightCalls::refused)
         .description("Calls refused because there were enough")
         .tags(tags)
         .register(registry);

@@ -25,13 +25,13 @@ import org.tallyring.proto.credential.Credentials;
  */
 public record ServerSecurity(
     @Nullable CertificateFiles certificates,
-    Gate gate,
+    Authenticator gate,
     Credentials peers,
     @Nullable Consumer<String> audit) {
 
   /** Everybody may do everything, and read what others send. */
   public static final ServerSecurity NONE =
-      new ServerSecurity(null, Gate.OPEN, Credentials.NONE, null);
+      new ServerSecurity(null, Authenticator.OPEN, Credentials.NONE, null);
 
   /** Refuses a server that would show nothing. */
   public ServerSecurity {

@@ -1,6 +1,6 @@
 /**
- * Who may do what: callers by token, signed token or certificate, their roles, and what each call
- * needs.
+ * Authentication and authorization: tokens, JWTs and client certificates, roles, the permission
+ * that each RPC requires, concurrency limits and the audit log.
  */
 @NullMarked
 package org.tallyring.access;

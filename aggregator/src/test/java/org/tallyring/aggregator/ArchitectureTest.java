@@ -1,10 +1,18 @@
 package org.tallyring.aggregator;
 
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
+import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
+import java.util.Calendar;
+import java.util.Date;
+import java.util.Set;
+import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.Test;
 
 final class ArchitectureTest {
@@ -13,6 +21,20 @@ final class ArchitectureTest {
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("org.tallyring.aggregator");
+
+  /** Calls into the JDK whose results do not depend on their arguments alone. */
+  private static final DescribedPredicate<JavaAccess<?>> AMBIENT_STATE =
+      DescribedPredicate.describe(
+          "the clock, randomness or the environment is read",
+          access -> {
+            JavaClass owner = access.getTargetOwner();
+            return owner.getName().startsWith("java.")
+                && (owner.isAssignableTo(RandomGenerator.class)
+                    || belongToAnyOf(Runtime.class, Date.class, Calendar.class).test(owner)
+                    || (owner.isEquivalentTo(System.class) && !access.getName().equals("arraycopy"))
+                    || Set.of("random", "randomUUID", "shuffle", "getDefault")
+                        .contains(access.getName()));
+          });
 
   @Test
   void mergingIsPure() {
@@ -34,6 +56,8 @@ final class ArchitectureTest {
         .should()
         .dependOnClassesThat()
         .areAssignableTo(Thread.class)
+        .orShould()
+        .accessTargetWhere(AMBIENT_STATE)
         .check(CLASSES);
   }
 

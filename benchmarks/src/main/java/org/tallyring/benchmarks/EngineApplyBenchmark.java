@@ -27,11 +27,11 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.BatchColumns;
-import org.tallyring.shardserver.engine.BatchValidator;
-import org.tallyring.shardserver.engine.BatchViolation;
-import org.tallyring.shardserver.engine.PublishedRankings;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.topology.range.RangeTable;
 
 /**

@@ -21,7 +21,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.Ranking;
+import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 

@@ -21,9 +21,9 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.BatchColumns;
-import org.tallyring.shardserver.engine.IdentifiedRow;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.IdentifiedRow;
 
 /**
  * What an event id costs a row, in the engine: the same batches of 1,000 rows of 16 thousand keys,

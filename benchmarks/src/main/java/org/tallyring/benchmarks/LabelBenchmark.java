@@ -28,8 +28,8 @@ import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.Breakdown;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.state.Breakdown;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 

@@ -24,9 +24,9 @@ import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.RankedView;
-import org.tallyring.shardserver.engine.RankedViewBuild;
-import org.tallyring.shardserver.engine.Ranking;
+import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.query.RankedView;
+import org.tallyring.shardserver.engine.query.RankedViewBuilder;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -83,7 +83,7 @@ public class RankBenchmark {
     for (int from = 0; from < keys; from += ROWS) {
       engine.apply(entry(order.subList(from, Math.min(keys, from + ROWS))));
     }
-    RankedViewBuild build = engine.rankings().view(1, "clicks", ALL);
+    RankedViewBuilder build = engine.rankings().view(1, "clicks", ALL);
     build.advance(Integer.MAX_VALUE);
     view = build.view();
     asked = new byte[1_000][];
@@ -94,14 +94,14 @@ public class RankBenchmark {
 
   /** Copies the counts: the one step that cannot be divided. */
   @Benchmark
-  public RankedViewBuild copy() {
+  public RankedViewBuilder copy() {
     return engine.rankings().view(1, "clicks", ALL);
   }
 
   /** Makes a whole view. */
   @Benchmark
   public RankedView make() {
-    RankedViewBuild build = engine.rankings().view(1, "clicks", ALL);
+    RankedViewBuilder build = engine.rankings().view(1, "clicks", ALL);
     while (!build.advance(SLICE_ROWS)) {
       // Between slices others would have their turn.
     }

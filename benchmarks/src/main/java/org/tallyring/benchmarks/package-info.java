@@ -1,4 +1,4 @@
-/** Benchmarks, run by hand. */
+/** JMH benchmarks of the engine. */
 @NullMarked
 package org.tallyring.benchmarks;
 

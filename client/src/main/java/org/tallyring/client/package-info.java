@@ -2,7 +2,7 @@
  * The client library: records increments exactly once and reads counts and rankings.
  *
  * <p>A {@linkplain org.tallyring.client.TallyringClient client} records for one namespace. It needs
- * the addresses of a few servers; everything else it learns from them. Make one and keep it:
+ * the addresses of a few servers; it discovers the others. Create one and reuse it:
  *
  * <pre>{@code
  * try (TallyringClient client =
@@ -12,7 +12,7 @@
  *         .onFailure(failure -> log.warn("not recorded: {}", failure))
  *         .build()) {
  *
- *   // Fire and forget: a failure goes to onFailure, nothing is lost in silence.
+ *   // Fire and forget: a failure goes to onFailure, and is never dropped silently.
  *   client.record("clicks", "product-42");
  *
  *   // With a result, an amount and a time of its own; and with an id of the event, by which it
@@ -30,11 +30,11 @@
  *   // a moment later.
  *   client.flush();
  *   long clicks = client.count("clicks", "product-42");
- *   TopK best = client.topK("clicks", WindowSelection.current(WindowLevel.HOUR), 10);
+ *   TopK top = client.topK("clicks", WindowSelection.current(WindowLevel.HOUR), 10);
  * }
  * }</pre>
  *
- * <h2>What is promised</h2>
+ * <h2>Guarantees</h2>
  *
  * <ul>
  *   <li>An increment whose future completes, or that is flushed without a failure, is durable and
@@ -44,19 +44,19 @@
  *   <li>The increments of a key that one thread records are applied in that order.
  *   <li>A failure is definite, nothing was recorded, unless {@link
  *       org.tallyring.client.TallyringException#isInDoubt()} says otherwise.
- *   <li>Memory is bounded: when {@code maxBytesInFlight} wait for their answers, recording waits
- *       too.
+ *   <li>Memory is bounded: recording blocks while {@code maxBytesInFlight} are unacknowledged
+ *       (backpressure).
  * </ul>
  *
  * <h2>Packages</h2>
  *
  * <ul>
- *   <li>{@link org.tallyring.client}: what services use.
+ *   <li>{@link org.tallyring.client}: the public API.
  *   <li>{@link org.tallyring.client.recording}: batches, sessions and retry.
  *   <li>{@link org.tallyring.client.topology}: who owns which range; the aggregator uses it as
  *       well.
  *   <li>{@link org.tallyring.client.channel}: connections; the aggregator uses it as well.
- *   <li>{@link org.tallyring.client.loop}: the thread and the clock behind all of this.
+ *   <li>{@link org.tallyring.client.loop}: the event loop and its clock.
  * </ul>
  */
 @NullMarked

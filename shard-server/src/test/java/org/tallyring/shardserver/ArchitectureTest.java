@@ -5,8 +5,10 @@ import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyO
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.Architectures.layeredArchitecture;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
 import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.importer.ImportOption.DoNotIncludeTests;
 import com.tngtech.archunit.junit.AnalyzeClasses;
@@ -16,8 +18,12 @@ import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.Calendar;
+import java.util.Date;
+import java.util.Set;
+import java.util.random.RandomGenerator;
 
-/** Who may know whom inside a shard. */
+/** The allowed dependencies between the packages of a shard server. */
 @AnalyzeClasses(packages = "org.tallyring.shardserver", importOptions = DoNotIncludeTests.class)
 final class ArchitectureTest {
 
@@ -30,6 +36,20 @@ final class ArchitectureTest {
           ByteArrayOutputStream.class,
           IOException.class,
           UncheckedIOException.class);
+
+  /** Calls into the JDK whose results do not depend on their arguments alone. */
+  private static final DescribedPredicate<JavaAccess<?>> AMBIENT_STATE =
+      DescribedPredicate.describe(
+          "the clock, randomness or the environment is read",
+          access -> {
+            JavaClass owner = access.getTargetOwner();
+            return owner.getName().startsWith("java.")
+                && (owner.isAssignableTo(RandomGenerator.class)
+                    || belongToAnyOf(Runtime.class, Date.class, Calendar.class).test(owner)
+                    || (owner.isEquivalentTo(System.class) && !access.getName().equals("arraycopy"))
+                    || Set.of("random", "randomUUID", "shuffle", "getDefault")
+                        .contains(access.getName()));
+          });
 
   /** A state that is a fold over the journal must not see anything that replay cannot repeat. */
   @ArchTest
@@ -46,6 +66,7 @@ final class ArchitectureTest {
               "org.apache.curator..",
               "org.apache.zookeeper..",
               "java.net..",
+              "java.security..",
               "java.nio.channels..",
               "java.nio.file..",
               "java.time..",
@@ -63,7 +84,13 @@ final class ArchitectureTest {
           .dependOnClassesThat()
           .areAssignableTo(Thread.class)
           .orShould()
-          .dependOnClassesThat(resideInAPackage("java.io..").and(not(IN_MEMORY_IO)));
+          .dependOnClassesThat(resideInAPackage("java.io..").and(not(IN_MEMORY_IO)))
+          .orShould()
+          .accessTargetWhere(AMBIENT_STATE);
+
+  @ArchTest
+  static final ArchRule subpackagesAreFreeOfCycles =
+      slices().matching("org.tallyring.shardserver.(**)").should().beFreeOfCycles();
 
   @ArchTest
   static final ArchRule sketchesStayBehindTheStrategies =
@@ -142,9 +169,9 @@ final class ArchitectureTest {
               "org.tallyring.shardserver.grpc..",
               "org.tallyring.shardserver.server..");
 
-  /** A door for each room: who changes one sees here whom it can concern. */
+  /** Lists the users of each gRPC subpackage, which a change to it can affect. */
   @ArchTest
-  static final ArchRule servicesKnowOnlyTheRoomsBelowThem =
+  static final ArchRule grpcPackagesAreLayered =
       layeredArchitecture()
           .consideringOnlyDependenciesInLayers()
           .layer("server")

@@ -6,11 +6,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.Comparator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -97,10 +96,7 @@ final class ArchiveIT {
     assertThat(bash.stdout()).isEqualTo("shards shard-server\n");
   }
 
-  /**
-   * What class-data archives are made of goes out of date with every upgrade, and starts get slower
-   * without anybody noticing.
-   */
+  /** A class list that misses a common code path makes start-up slower without any error. */
   @Test
   void nearlyAllClassesThatAClusterLoadsAreListed() throws IOException {
     Tally tally = new Tally(processes, "127.0.0.1:" + port);
@@ -115,23 +111,14 @@ final class ArchiveIT {
             .distinct()
             .sorted()
             .toList();
-    Set<String> listed = new LinkedHashSet<>(Files.readAllLines(BuildPaths.classList()));
-    // What only questions, hand-offs and snapshots load stays in the list; so do lambdas, at its
-    // end.
-    Path renewed =
-        Files.write(
-            processes.directory().resolve("classes.list"),
-            Stream.concat(
-                    loaded.stream().filter(name -> !name.contains("/$Proxy")), listed.stream())
-                .distinct()
-                .sorted(
-                    Comparator.comparing((String line) -> line.startsWith("@"))
-                        .thenComparing(Comparator.naturalOrder()))
-                .toList());
+    Set<String> listed =
+        Files.readAllLines(processes.directory().resolve("program/classes.list")).stream()
+            .map(line -> line.split(" ")[0])
+            .collect(Collectors.toSet());
     List<String> missing = loaded.stream().filter(name -> !listed.contains(name)).toList();
 
     assertThat(missing)
-        .as("copy %s to %s; it lacks these", renewed, BuildPaths.classList())
+        .as("classes that ClassListRun does not load")
         .hasSizeLessThan(loaded.size() / 10);
   }
 }

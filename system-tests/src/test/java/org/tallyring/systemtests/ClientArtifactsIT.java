@@ -71,19 +71,19 @@ final class ClientArtifactsIT {
         LocalRepository.create(
             where, Path.of(System.getProperty("tally.maven.repository")), VERSION);
     repository.install("tallyring-parent", root.resolve("pom.xml"));
-    repository.install("tallyring-bom", root.resolve("bom/pom.xml"));
+    repository.install("tallyring-bom", root.resolve("integrations/bom/pom.xml"));
     for (String module : List.of("proto", "topology", "client")) {
       Path folder = root.resolve(module);
       repository.install(
           "tallyring-" + module, folder.resolve("pom.xml"), folder.resolve("target"));
     }
-    Path shaded = root.resolve("client-shaded/target");
+    Path shaded = root.resolve("integrations/client-shaded/target");
     repository.install(
         "tallyring-client-shaded", shaded.resolve("dependency-reduced-pom.xml"), shaded);
-    Path starter = root.resolve("spring-boot-starter");
+    Path starter = root.resolve("integrations/spring-boot-starter");
     repository.install(
         "tallyring-spring-boot-starter", starter.resolve("pom.xml"), starter.resolve("target"));
-    Path testing = root.resolve("testing");
+    Path testing = root.resolve("integrations/testing");
     repository.install("tallyring-test", testing.resolve("pom.xml"), testing.resolve("target"));
     return repository.root();
   }
@@ -101,7 +101,8 @@ final class ClientArtifactsIT {
   void theShadedClientHasNothingThatCouldClash() throws IOException {
     Path jar =
         BuildPaths.root()
-            .resolve("client-shaded/target/tallyring-client-shaded-" + VERSION + ".jar");
+            .resolve(
+                "integrations/client-shaded/target/tallyring-client-shaded-" + VERSION + ".jar");
     List<String> others;
     try (JarFile shaded = new JarFile(jar.toFile())) {
       others =

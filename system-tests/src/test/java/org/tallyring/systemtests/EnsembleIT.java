@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.tallyring.cli.security.SecurityFolder;
+import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.systemtests.cluster.CertifiedEnsemble;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
@@ -22,7 +22,7 @@ final class EnsembleIT {
   @Test
   void aServerWithoutACertificateOfTheAuthorityStaysOutside() throws IOException {
     CertifiedEnsemble ensemble = new CertifiedEnsemble(processes);
-    SecurityFolder other = ensemble.authority("other");
+    SecurityDirectory other = ensemble.authority("other");
     TallyProcess first = ensemble.start(1, REQUIRED);
     ensemble.start(2, REQUIRED);
     // It trusts the others. They see a certificate for its name, by an authority of its own.

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
-import org.tallyring.cli.security.SecurityFolder;
+import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
@@ -49,7 +49,7 @@ final class SecurityIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  private static SecurityFolder security;
+  private static SecurityDirectory security;
   private static String address;
 
   @BeforeAll
@@ -57,7 +57,7 @@ final class SecurityIT {
     Path data = processes.directory().resolve("data");
     int port = Ports.base(0, 1, 2, 3, 20);
     address = "127.0.0.1:" + port;
-    security = new SecurityFolder(data.resolve("security"));
+    security = new SecurityDirectory(data.resolve("security"));
     processes
         .start(
             "standalone",

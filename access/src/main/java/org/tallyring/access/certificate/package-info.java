@@ -1,4 +1,4 @@
-/** Certificates for a cluster that has no authority of its own yet. */
+/** Generates a certificate authority (CA) and certificates for clusters that have none. */
 @NullMarked
 package org.tallyring.access.certificate;
 

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.BreakdownQueries;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.CountedMetric;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.IntervalParts;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -41,9 +41,9 @@ public final class BreakdownAnswers {
 
   private final InstantSource clock;
   private final NamespaceDirectory namespaces;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final BreakdownQueries queries;
-  private final KeptChoices choices;
+  private final BucketSelector choices;
 
   /** What the shards said of all keys of late: many readers of a page cost them one answer. */
   private final Cache<QueryBreakdownRequest, Asked> asked =
@@ -59,9 +59,9 @@ public final class BreakdownAnswers {
   public BreakdownAnswers(
       InstantSource clock,
       NamespaceDirectory namespaces,
-      Holdings holdings,
+      CollectedRankings holdings,
       BreakdownQueries queries,
-      KeptChoices choices) {
+      BucketSelector choices) {
     this.clock = clock;
     this.namespaces = namespaces;
     this.holdings = holdings;
@@ -86,7 +86,7 @@ public final class BreakdownAnswers {
         .thenCompose(metric -> answer(request, metric, request.getBy().isEmpty() ? 0 : k))
         .thenApply(
             answer -> {
-              Labels.check(answer.label(), request.getRequireComplete());
+              ResponseMetadata.check(answer.label(), request.getRequireComplete());
               return answer;
             });
   }
@@ -112,7 +112,7 @@ public final class BreakdownAnswers {
       LabelNames.check(metric, "by", List.of(request.getBy()));
     }
     return choices.ask(
-        AskedMetrics.of(metric),
+        QueriedMetrics.of(metric),
         kept ->
             Selections.resolve(
                 Selections.of(request.getWindow()),
@@ -123,7 +123,7 @@ public final class BreakdownAnswers {
         resolved -> asked(request, metric, resolved, rows));
   }
 
-  private CompletableFuture<KeptChoices.Answered<BreakdownAnswer>> asked(
+  private CompletableFuture<BucketSelector.Answered<BreakdownAnswer>> asked(
       GetBreakdownRequest request, CountedMetric metric, Resolved resolved, int rows) {
     QueryBreakdownRequest question =
         QueryBreakdownRequest.newBuilder()
@@ -145,10 +145,10 @@ public final class BreakdownAnswers {
                 throw noOwner();
               }
               MergedBreakdown merged = merged(found, rows, request.getLabelsCount() == 0);
-              return new KeptChoices.Answered<>(
+              return new BucketSelector.Answered<>(
                   new BreakdownAnswer(
                       metric,
-                      Labels.of(
+                      ResponseMetadata.of(
                           resolved,
                           answer.atMillis(),
                           merged.revision(),

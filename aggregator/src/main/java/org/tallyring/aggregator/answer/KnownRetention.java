@@ -25,7 +25,7 @@ final class KnownRetention {
 
   private static final long MAX_ENTRIES = 10_000;
 
-  private final Cache<AskedMetrics, KeptBuckets> known;
+  private final Cache<QueriedMetrics, KeptBuckets> known;
 
   /**
    * Nothing known.
@@ -43,13 +43,13 @@ final class KnownRetention {
   }
 
   /** What is known to be kept. */
-  KeptBuckets of(AskedMetrics metrics) {
+  KeptBuckets of(QueriedMetrics metrics) {
     @Nullable KeptBuckets kept = known.getIfPresent(metrics);
     return kept == null ? KeptBuckets.EVERYTHING : kept;
   }
 
   /** Takes in what ranges have said. */
-  void learn(AskedMetrics metrics, KeptBuckets kept) {
+  void learn(QueriedMetrics metrics, KeptBuckets kept) {
     known.asMap().merge(metrics, kept, KeptBuckets::and);
   }
 }

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.CountedMetric;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.RankQueries;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -50,9 +50,9 @@ public final class RankAnswers {
 
   private final InstantSource clock;
   private final NamespaceDirectory namespaces;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final RankQueries queries;
-  private final KeptChoices choices;
+  private final BucketSelector choices;
 
   /**
    * Answers from these sources.
@@ -62,9 +62,9 @@ public final class RankAnswers {
   public RankAnswers(
       InstantSource clock,
       NamespaceDirectory namespaces,
-      Holdings holdings,
+      CollectedRankings holdings,
       RankQueries queries,
-      KeptChoices choices) {
+      BucketSelector choices) {
     this.clock = clock;
     this.namespaces = namespaces;
     this.holdings = holdings;
@@ -89,7 +89,7 @@ public final class RankAnswers {
         .thenCompose(metric -> answer(request, metric, Selections.of(request.getWindow())))
         .thenApply(
             answer -> {
-              Labels.check(answer.label(), request.getRequireComplete());
+              ResponseMetadata.check(answer.label(), request.getRequireComplete());
               return answer;
             });
   }
@@ -98,7 +98,7 @@ public final class RankAnswers {
       GetRankRequest request, CountedMetric metric, TimeSelection selection) {
     return choices
         .ask(
-            AskedMetrics.of(metric),
+            QueriedMetrics.of(metric),
             kept -> chosen(request, metric, selection, kept),
             chosen -> placed(request, metric, chosen))
         .thenApply(placed -> answer(request, metric, placed));
@@ -182,7 +182,7 @@ public final class RankAnswers {
     }
   }
 
-  private CompletableFuture<KeptChoices.Answered<Placed>> placed(
+  private CompletableFuture<BucketSelector.Answered<Placed>> placed(
       GetRankRequest request, CountedMetric metric, Comparison chosen) {
     Interval before = chosen.before();
     return merged(request, metric, chosen.present().interval(), request.getNeighbors())
@@ -190,17 +190,17 @@ public final class RankAnswers {
             found ->
                 before == null || !found.kept().equals(KeptBuckets.EVERYTHING)
                     ? CompletableFuture.completedFuture(
-                        new KeptChoices.Answered<>(
+                        new BucketSelector.Answered<>(
                             new Placed(chosen, found.answer(), null), found.kept()))
                     : merged(request, metric, before, 0)
                         .thenApply(
                             earlier ->
-                                new KeptChoices.Answered<>(
+                                new BucketSelector.Answered<>(
                                     new Placed(chosen, found.answer(), earlier.answer()),
                                     earlier.kept())));
   }
 
-  private CompletableFuture<KeptChoices.Answered<MergedRank>> merged(
+  private CompletableFuture<BucketSelector.Answered<MergedRank>> merged(
       GetRankRequest request, CountedMetric metric, Interval interval, int neighbors) {
     QueryRankRequest question =
         QueryRankRequest.newBuilder()
@@ -221,7 +221,7 @@ public final class RankAnswers {
               if (!found.kept().equals(KeptBuckets.EVERYTHING)) {
                 // Other buckets are to be chosen; nobody sees this.
                 return CompletableFuture.completedFuture(
-                    new KeptChoices.Answered<>(NOWHERE, found.kept()));
+                    new BucketSelector.Answered<>(NOWHERE, found.kept()));
               }
               if (holder == null) {
                 throw noOwner();
@@ -230,13 +230,13 @@ public final class RankAnswers {
                   .positions(question.toBuilder().setCount(holder.count()).build())
                   .thenApply(
                       all ->
-                          new KeptChoices.Answered<>(
+                          new BucketSelector.Answered<>(
                               RankMerge.merge(holder, all.parts(), neighbors), all.kept()));
             });
   }
 
   private AnswerLabel label(Resolved resolved, MergedRank merged, Quality quality) {
-    return Labels.of(
+    return ResponseMetadata.of(
         resolved,
         merged.asOfMillis(),
         merged.revision(),

@@ -6,8 +6,8 @@ import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.CountedMetric;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.PagePart;
 import org.tallyring.aggregator.collect.RankQueries;
@@ -48,9 +48,9 @@ public final class RankingPages {
 
   private final InstantSource clock;
   private final NamespaceDirectory namespaces;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final RankQueries queries;
-  private final KeptChoices choices;
+  private final BucketSelector choices;
   private final SecureRandom random = new SecureRandom();
 
   /**
@@ -61,9 +61,9 @@ public final class RankingPages {
   public RankingPages(
       InstantSource clock,
       NamespaceDirectory namespaces,
-      Holdings holdings,
+      CollectedRankings holdings,
       RankQueries queries,
-      KeptChoices choices) {
+      BucketSelector choices) {
     this.clock = clock;
     this.namespaces = namespaces;
     this.holdings = holdings;
@@ -99,7 +99,7 @@ public final class RankingPages {
                     : later(request, metric, capped))
         .thenApply(
             page -> {
-              Labels.check(page.label(), request.getRequireComplete());
+              ResponseMetadata.check(page.label(), request.getRequireComplete());
               return page;
             });
   }
@@ -108,7 +108,7 @@ public final class RankingPages {
       ListRankingRequest request, CountedMetric metric, int size) {
     TimeSelection selection = Selections.of(request.getWindow());
     return choices.ask(
-        AskedMetrics.of(metric),
+        QueriedMetrics.of(metric),
         kept ->
             Selections.resolve(
                 selection, clock.millis(), metric.latenessMillis(), metric.bucketWidth(), kept),
@@ -129,7 +129,7 @@ public final class RankingPages {
                     PageViews views = PageViews.first(answered.parts());
                     RankingCursor.Builder described = cursor.toBuilder();
                     views.describe(described);
-                    return new KeptChoices.Answered<>(
+                    return new BucketSelector.Answered<>(
                         page(metric, described.build(), views.parts(), size), answered.kept());
                   });
         });
@@ -166,7 +166,8 @@ public final class RankingPages {
     PageViews views = PageViews.later(cursor, parts);
     int unanswered = views.unanswered(cursor);
     if (!views.isExpired() && unanswered >= 0) {
-      throw Labels.incomplete("range " + unanswered + " of the first page cannot be included now");
+      throw ResponseMetadata.incomplete(
+          "range " + unanswered + " of the first page cannot be included now");
     }
     if (views.isExpired() || !views.areOf(cursor)) {
       throw Errors.of(
@@ -189,7 +190,7 @@ public final class RankingPages {
         interval.level() != WindowLevel.ALL
             && interval.endMillis() + metric.latenessMillis() <= clock.millis();
     AnswerLabel label =
-        Labels.of(
+        ResponseMetadata.of(
             new Resolved(
                 interval,
                 cursor.getWindow().hasLast(),

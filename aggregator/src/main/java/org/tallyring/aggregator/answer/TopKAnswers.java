@@ -6,10 +6,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.cache.AnswerCache;
 import org.tallyring.aggregator.cache.CachedTopK;
-import org.tallyring.aggregator.cache.Question;
+import org.tallyring.aggregator.cache.TopKCacheKey;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.CountedMetric;
 import org.tallyring.aggregator.collect.Coverage;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -52,12 +52,12 @@ public final class TopKAnswers {
 
   private final InstantSource clock;
   private final NamespaceDirectory namespaces;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final OpenRankings rankings;
   private final WindowQueries queries;
   private final AnswerCache cache;
   private final AnswerMetrics metrics;
-  private final KeptChoices choices;
+  private final BucketSelector choices;
 
   /**
    * Answers from these sources.
@@ -67,11 +67,11 @@ public final class TopKAnswers {
   public TopKAnswers(
       InstantSource clock,
       NamespaceDirectory namespaces,
-      Holdings holdings,
+      CollectedRankings holdings,
       OpenRankings rankings,
       WindowQueries queries,
       AnswerCache cache,
-      KeptChoices choices,
+      BucketSelector choices,
       AnswerMetrics metrics) {
     this.clock = clock;
     this.namespaces = namespaces;
@@ -142,7 +142,7 @@ public final class TopKAnswers {
                                 sample)))
         .thenApply(
             answer -> {
-              Labels.check(answer.label(), request.getRequireComplete());
+              ResponseMetadata.check(answer.label(), request.getRequireComplete());
               return answer.with(request.getTies());
             });
   }
@@ -155,7 +155,7 @@ public final class TopKAnswers {
       int k,
       AnswerMetrics.Sample sample) {
     Criterion criterion = checked.criterion();
-    AskedMetrics asked = AskedMetrics.of(metric, checked.metrics());
+    QueriedMetrics asked = QueriedMetrics.of(metric, checked.metrics());
     if (compare != CompareWith.COMPARE_WITH_UNSPECIFIED) {
       return choices.ask(
           asked,
@@ -184,7 +184,7 @@ public final class TopKAnswers {
             OpenRankings.Open open = rankings.read(window(metric, resolved.interval()));
             if (open.topK().holds(k)) {
               return CompletableFuture.completedFuture(
-                  new KeptChoices.Answered<>(
+                  new BucketSelector.Answered<>(
                       open(metric, resolved, open, k), KeptBuckets.EVERYTHING));
             }
           }
@@ -193,9 +193,13 @@ public final class TopKAnswers {
   }
 
   /** Both times, of the earlier one as many keys as there can be. */
-  private CompletableFuture<KeptChoices.Answered<TopKAnswer>> compared(
-      CountedMetric metric, AskedMetrics asked, Criterion criterion, Comparison comparison, int k) {
-    CompletableFuture<KeptChoices.Answered<TopKAnswer>> present =
+  private CompletableFuture<BucketSelector.Answered<TopKAnswer>> compared(
+      CountedMetric metric,
+      QueriedMetrics asked,
+      Criterion criterion,
+      Comparison comparison,
+      int k) {
+    CompletableFuture<BucketSelector.Answered<TopKAnswer>> present =
         asked(metric, asked, criterion, comparison.present(), k);
     Interval before = comparison.before();
     if (before == null) {
@@ -205,14 +209,14 @@ public final class TopKAnswers {
     return present.thenCombine(
         asked(metric, asked, criterion, earlier, MAX_K),
         (now, then) ->
-            new KeptChoices.Answered<>(
+            new BucketSelector.Answered<>(
                 now.answer().comparedWith(then.answer()), now.kept().and(then.kept())));
   }
 
-  private CompletableFuture<KeptChoices.Answered<TopKAnswer>> asked(
-      CountedMetric metric, AskedMetrics asked, Criterion criterion, Resolved resolved, int k) {
-    Question question =
-        new Question(
+  private CompletableFuture<BucketSelector.Answered<TopKAnswer>> asked(
+      CountedMetric metric, QueriedMetrics asked, Criterion criterion, Resolved resolved, int k) {
+    TopKCacheKey question =
+        new TopKCacheKey(
             metric.namespaceUid(),
             metric.definitionRevision(),
             metric.metric(),
@@ -226,7 +230,7 @@ public final class TopKAnswers {
         .get(question, () -> ask(metric, question))
         .thenApply(
             cached ->
-                new KeptChoices.Answered<>(
+                new BucketSelector.Answered<>(
                     answer(
                         metric,
                         resolved,
@@ -238,7 +242,7 @@ public final class TopKAnswers {
                     cached.kept()));
   }
 
-  private long lateCorrections(AskedMetrics asked) {
+  private long lateCorrections(QueriedMetrics asked) {
     return asked.definitions().stream()
         .mapToLong(each -> holdings.lateCorrections(asked.namespaceUid(), each.getName()))
         .sum();
@@ -268,7 +272,7 @@ public final class TopKAnswers {
         .withOutdated(coverage.rangesOutdated());
   }
 
-  private CompletableFuture<CachedTopK> ask(CountedMetric metric, Question question) {
+  private CompletableFuture<CachedTopK> ask(CountedMetric metric, TopKCacheKey question) {
     long askedAt = clock.millis();
     QueryTopKRequest.Builder request =
         QueryTopKRequest.newBuilder()
@@ -300,7 +304,7 @@ public final class TopKAnswers {
       int k) {
     return new TopKAnswer(
         metric,
-        Labels.of(
+        ResponseMetadata.of(
             resolved,
             asOfMillis,
             merged.revision(),

@@ -7,9 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.cache.AnswerCache;
 import org.tallyring.aggregator.cache.CachedTopK;
-import org.tallyring.aggregator.cache.Question;
+import org.tallyring.aggregator.cache.TopKCacheKey;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.CountedMetric;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.WindowQueries;
@@ -48,10 +48,10 @@ public final class TrendingAnswers {
 
   private final InstantSource clock;
   private final NamespaceDirectory namespaces;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final WindowQueries queries;
   private final AnswerCache cache;
-  private final KeptChoices choices;
+  private final BucketSelector choices;
 
   /**
    * Answers from these sources.
@@ -61,10 +61,10 @@ public final class TrendingAnswers {
   public TrendingAnswers(
       InstantSource clock,
       NamespaceDirectory namespaces,
-      Holdings holdings,
+      CollectedRankings holdings,
       WindowQueries queries,
       AnswerCache cache,
-      KeptChoices choices) {
+      BucketSelector choices) {
     this.clock = clock;
     this.namespaces = namespaces;
     this.holdings = holdings;
@@ -101,13 +101,13 @@ public final class TrendingAnswers {
               return weeks.thenCompose(
                   counted ->
                       choices.ask(
-                          AskedMetrics.of(metric),
+                          QueriedMetrics.of(metric),
                           kept -> Baseline.of(hour, counted, hours, width, kept),
                           baseline -> asked(metric, hour, now, baseline, minCount, k)));
             })
         .thenApply(
             answer -> {
-              Labels.check(answer.label(), request.getRequireComplete());
+              ResponseMetadata.check(answer.label(), request.getRequireComplete());
               return answer;
             });
   }
@@ -136,7 +136,7 @@ public final class TrendingAnswers {
 
   /** The same hour of the weekday in the weeks before, as far as anything is known of it. */
   private CompletableFuture<List<Interval>> countedWeeks(CountedMetric metric, Interval hour) {
-    KeptBuckets known = choices.known(AskedMetrics.of(metric));
+    KeptBuckets known = choices.known(QueriedMetrics.of(metric));
     List<CompletableFuture<List<Interval>>> weeks = new ArrayList<>();
     for (int week = 1; week <= MAX_WEEKS; week++) {
       Interval before = hour.weeksBefore(week);
@@ -152,21 +152,21 @@ public final class TrendingAnswers {
 
   /** Whether there is an hour that all ranges keep and something was counted in; it is cached. */
   private CompletableFuture<Boolean> isCounted(CountedMetric metric, Interval hour) {
-    Question question =
+    TopKCacheKey question =
         question(metric, hour, TopKAnswers.DEFAULT_K, Criterion.getDefaultInstance(), true);
     return cache
         .get(question, () -> ask(metric, question))
         .thenApply(
             cached -> {
-              choices.learn(AskedMetrics.of(metric), cached.kept());
+              choices.learn(QueriedMetrics.of(metric), cached.kept());
               return cached.kept().equals(KeptBuckets.EVERYTHING)
                   && cached.merged().ranking().size() > 0;
             });
   }
 
-  private Question question(
+  private TopKCacheKey question(
       CountedMetric metric, Interval interval, int k, Criterion criterion, boolean isSettled) {
-    return new Question(
+    return new TopKCacheKey(
         metric.namespaceUid(),
         metric.definitionRevision(),
         metric.metric(),
@@ -183,7 +183,7 @@ public final class TrendingAnswers {
     return Math.max(1, seconds) * SECOND_MILLIS;
   }
 
-  private CompletableFuture<KeptChoices.Answered<TrendingAnswer>> asked(
+  private CompletableFuture<BucketSelector.Answered<TrendingAnswer>> asked(
       CountedMetric metric, Interval hour, long now, Baseline baseline, long minCount, int k) {
     Criterion criterion =
         Criterion.newBuilder()
@@ -195,15 +195,15 @@ public final class TrendingAnswers {
                     .setElapsedMillis(elapsedMillis(hour, now))
                     .setMinCount(minCount))
             .build();
-    Question question = question(metric, hour, k, criterion, false);
+    TopKCacheKey question = question(metric, hour, k, criterion, false);
     return cache
         .get(question, () -> ask(metric, question))
         .thenApply(
             cached ->
-                new KeptChoices.Answered<>(
+                new BucketSelector.Answered<>(
                     new TrendingAnswer(
                         metric,
-                        Labels.of(
+                        ResponseMetadata.of(
                             new Resolved(hour, false, Resolved.State.OPEN),
                             cached.askedAtMillis(),
                             cached.merged().revision(),
@@ -215,7 +215,7 @@ public final class TrendingAnswers {
                     cached.kept()));
   }
 
-  private CompletableFuture<CachedTopK> ask(CountedMetric metric, Question question) {
+  private CompletableFuture<CachedTopK> ask(CountedMetric metric, TopKCacheKey question) {
     long askedAt = clock.millis();
     QueryTopKRequest.Builder request =
         QueryTopKRequest.newBuilder()

@@ -1,4 +1,7 @@
-/** Choosing the window that a question means, finding its answer and labelling it. */
+/**
+ * Evaluates queries: resolves the time range, gets the result from collected rankings, the cache or
+ * the shards, and adds response metadata.
+ */
 @NullMarked
 package org.tallyring.aggregator.answer;
 

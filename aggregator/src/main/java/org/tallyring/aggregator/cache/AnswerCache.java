@@ -38,7 +38,7 @@ public final class AnswerCache {
   private static final long MAX_BYTES = 64L << 20;
   private static final int BYTES_PER_ENTRY = 500;
 
-  private final AsyncCache<Question, CachedTopK> answers;
+  private final AsyncCache<TopKCacheKey, CachedTopK> answers;
 
   /**
    * An empty cache.
@@ -51,7 +51,7 @@ public final class AnswerCache {
             .ticker(ticker)
             .maximumWeight(MAX_BYTES)
             .weigher(
-                (Question question, CachedTopK answer) ->
+                (TopKCacheKey question, CachedTopK answer) ->
                     answer.merged().ranking().byteSize() + BYTES_PER_ENTRY)
             .expireAfter(Expiry.creating(AnswerCache::lifetime))
             .recordStats()
@@ -75,7 +75,7 @@ public final class AnswerCache {
     MISS
   }
 
-  private static Duration lifetime(Question question, CachedTopK answer) {
+  private static Duration lifetime(TopKCacheKey question, CachedTopK answer) {
     return question.isSettled() && answer.isComplete() ? FINAL_LIFETIME : LIVE_LIFETIME;
   }
 
@@ -84,7 +84,7 @@ public final class AnswerCache {
    * same time share one question to the shards.
    */
   public CompletableFuture<CachedTopK> get(
-      Question question, Supplier<CompletableFuture<CachedTopK>> shards) {
+      TopKCacheKey question, Supplier<CompletableFuture<CachedTopK>> shards) {
     // A copy: a caller who gives up must not take the answer away from the others.
     return answers.get(question, (key, executor) -> shards.get()).copy();
   }

@@ -1,4 +1,4 @@
-/** Keeping answers for as long as they stay true. */
+/** Caches query results under keys that change whenever the result can. */
 @NullMarked
 package org.tallyring.aggregator.cache;
 

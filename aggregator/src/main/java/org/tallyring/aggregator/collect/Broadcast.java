@@ -113,7 +113,7 @@ final class Broadcast {
 
   private <P extends OfRange> IntervalParts<P> together(List<IntervalParts<P>> all) {
     // An owner that has been replaced meanwhile may have missed increments.
-    ClusterPicture picture = cluster.picture();
+    TopologySnapshot picture = cluster.picture();
     return new IntervalParts<>(
         all.stream()
             .flatMap(answer -> answer.parts().stream())

@@ -6,8 +6,8 @@ import java.util.function.Consumer;
 /** The cluster as the aggregator reaches it. Thread-safe. */
 public interface Cluster {
 
-  /** The newest picture; {@link ClusterPicture#UNKNOWN} before the first. */
-  ClusterPicture picture();
+  /** The newest picture; {@link TopologySnapshot#UNKNOWN} before the first. */
+  TopologySnapshot picture();
 
   /**
    * Tells the listener the present picture, if there is one, and from then on every newer one, one
@@ -15,7 +15,7 @@ public interface Cluster {
    *
    * @return ends it
    */
-  Watch watch(Consumer<ClusterPicture> listener);
+  Watch watch(Consumer<TopologySnapshot> listener);
 
   /**
    * A connection to a shard; connecting happens with the first call.

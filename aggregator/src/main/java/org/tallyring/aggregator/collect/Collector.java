@@ -32,7 +32,10 @@ import org.tallyring.proto.v1.ErrorReason;
  * at rest is asked little, and what is recorded after a while of nothing is seen at once.
  */
 
-/** Collects what the shards publish, period after period, into {@link Holdings}. Thread-safe. */
+/**
+ * Collects what the shards publish, period after period, into {@link CollectedRankings}.
+ * Thread-safe.
+ */
 public final class Collector implements AutoCloseable {
 
   /** How often every shard is asked. */
@@ -43,7 +46,7 @@ public final class Collector implements AutoCloseable {
 
   /**
    * How long a shard may wait for something to happen. When its answer is lost after that, there is
-   * time for another question within {@link Holdings#MAX_AGE}.
+   * time for another question within {@link CollectedRankings#MAX_AGE}.
    */
   static final Duration PATIENCE = Duration.ofSeconds(3);
 
@@ -51,7 +54,7 @@ public final class Collector implements AutoCloseable {
 
   private final Cluster cluster;
   private final CollectCalls calls;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final OpenRankings rankings;
   private final CollectorMetrics metrics;
   private final EventLoop loop;
@@ -64,7 +67,7 @@ public final class Collector implements AutoCloseable {
   public Collector(
       Cluster cluster,
       ShardCalls calls,
-      Holdings holdings,
+      CollectedRankings holdings,
       OpenRankings rankings,
       CollectorMetrics metrics,
       EventLoop loop) {
@@ -234,7 +237,7 @@ public final class Collector implements AutoCloseable {
       if (failingSinceNanos == null) {
         failingSinceNanos = now;
       }
-      if (!told && !closed && now - failingSinceNanos >= Holdings.MAX_AGE.toNanos()) {
+      if (!told && !closed && now - failingSinceNanos >= CollectedRankings.MAX_AGE.toNanos()) {
         told = true;
         logger.warn(
             "{} at {} cannot be collected from, its ranges are missing or outdated in answers: {}",

@@ -22,7 +22,7 @@ public final class CollectorMetrics {
   private final Map<Outcome, Timer> durations = new EnumMap<>(Outcome.class);
 
   /** Registers the meters. */
-  public CollectorMetrics(MeterRegistry registry, Holdings holdings, InstantSource clock) {
+  public CollectorMetrics(MeterRegistry registry, CollectedRankings holdings, InstantSource clock) {
     for (Outcome outcome : Outcome.values()) {
       durations.put(
           outcome,
@@ -44,7 +44,7 @@ public final class CollectorMetrics {
         .register(registry);
   }
 
-  private static double stalenessSeconds(Holdings holdings, InstantSource clock) {
+  private static double stalenessSeconds(CollectedRankings holdings, InstantSource clock) {
     Coverage coverage = holdings.coverage();
     return coverage.rangesIncluded() == 0
         ? Double.NaN

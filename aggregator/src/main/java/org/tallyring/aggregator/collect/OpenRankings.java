@@ -60,14 +60,14 @@ public final class OpenRankings {
   /** A window that nobody asks for is merged once in so many rounds, for its floor. */
   static final int ROUNDS_OF_FLOOR = 8;
 
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final Map<WindowKey, Merged> merged = new ConcurrentHashMap<>();
 
   /** Counts the times that all shards are asked. */
   private final AtomicLong round = new AtomicLong();
 
   /** Of what is held. */
-  public OpenRankings(Holdings holdings) {
+  public OpenRankings(CollectedRankings holdings) {
     this.holdings = holdings;
   }
 

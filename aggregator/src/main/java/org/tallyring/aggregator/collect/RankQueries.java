@@ -76,7 +76,7 @@ public final class RankQueries {
                     position.getTotal(),
                     ranking(position.getAbove()),
                     ranking(position.getBelow()),
-                    Qualities.of(position.getQuality())))
+                    QualityMessages.of(position.getQuality())))
         .toList();
   }
 
@@ -89,7 +89,7 @@ public final class RankQueries {
                         page.getView().getRangeId(),
                         page.getView().getEpoch(),
                         page.getRevision(),
-                        ranking(page.getRows()).with(Qualities.of(page.getQuality()))),
+                        ranking(page.getRows()).with(QualityMessages.of(page.getQuality()))),
                     page.getView().getVersion(),
                     page.getExpired(),
                     later && !page.getExpired(),

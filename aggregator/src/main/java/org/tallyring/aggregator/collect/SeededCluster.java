@@ -15,8 +15,8 @@ public final class SeededCluster implements Cluster, AutoCloseable {
   private final EventLoop loop;
   private final ShardChannels channels;
   private final TopologyFeed feed;
-  private final List<Consumer<ClusterPicture>> listeners = new CopyOnWriteArrayList<>();
-  private volatile ClusterPicture picture = ClusterPicture.UNKNOWN;
+  private final List<Consumer<TopologySnapshot>> listeners = new CopyOnWriteArrayList<>();
+  private volatile TopologySnapshot picture = TopologySnapshot.UNKNOWN;
 
   /**
    * Begins to look for the cluster.
@@ -31,19 +31,19 @@ public final class SeededCluster implements Cluster, AutoCloseable {
     feed = new TopologyFeed(seeds, channels, loop, new SecureRandom());
     feed.addListener(
         topology -> {
-          picture = ClusterPicture.of(topology.picture());
+          picture = TopologySnapshot.of(topology.picture());
           listeners.forEach(listener -> listener.accept(picture));
         });
     feed.start();
   }
 
   @Override
-  public ClusterPicture picture() {
+  public TopologySnapshot picture() {
     return picture;
   }
 
   @Override
-  public Watch watch(Consumer<ClusterPicture> listener) {
+  public Watch watch(Consumer<TopologySnapshot> listener) {
     loop.execute(
         () -> {
           listeners.add(listener);

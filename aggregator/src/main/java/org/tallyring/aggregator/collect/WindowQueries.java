@@ -52,7 +52,7 @@ public final class WindowQueries {
         throw new IllegalArgumentException(
             "versions: none for range " + ranking.getRangeId() + " (expected: one per ranking)");
       }
-      parts.add(RangeHolding.part(ranking.getRangeId(), epoch, ranking));
+      parts.add(RangePublication.part(ranking.getRangeId(), epoch, ranking));
     }
     return parts;
   }

@@ -1,4 +1,7 @@
-/** What the aggregator learns from the shards: the open windows, any other window, definitions. */
+/**
+ * Reads from the shards: polls the rankings of open windows, queries other intervals on demand, and
+ * tracks namespace definitions and the topology.
+ */
 @NullMarked
 package org.tallyring.aggregator.collect;
 

@@ -255,7 +255,7 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
         (shard, answers) ->
             shard.restoreSnapshot(
                 request,
-                new SeenAnswers<>(
+                new ResponseInspector<>(
                     answers,
                     response -> {
                       if (!response.getNamespace().isEmpty()) {

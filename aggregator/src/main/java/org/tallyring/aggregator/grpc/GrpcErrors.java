@@ -41,7 +41,7 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
   }
 
   private static Throwable known(RequestContext context, Status status, Throwable cause) {
-    if (HungUp.isCauseOf(cause)) {
+    if (ClientDisconnects.isCauseOf(cause)) {
       logger.debug("A caller did not wait for its answer: {}", context, cause);
       return Status.CANCELLED.withDescription("the caller hung up").asRuntimeException();
     }

@@ -5,8 +5,8 @@ import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.ClusterPicture;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
@@ -26,7 +26,7 @@ public final class TopologyService extends TopologyServiceGrpc.TopologyServiceIm
   @Override
   public void getTopology(
       GetTopologyRequest request, StreamObserver<GetTopologyResponse> observer) {
-    ClusterPicture picture = cluster.picture();
+    TopologySnapshot picture = cluster.picture();
     if (!picture.isKnown()) {
       observer.onError(ShardCalls.noShard());
       return;
@@ -50,7 +50,7 @@ public final class TopologyService extends TopologyServiceGrpc.TopologyServiceIm
   private final class Watcher {
 
     private final ServerCallStreamObserver<WatchTopologyResponse> reader;
-    private @Nullable ClusterPicture untold;
+    private @Nullable TopologySnapshot untold;
 
     Watcher(ServerCallStreamObserver<WatchTopologyResponse> reader) {
       this.reader = reader;
@@ -62,7 +62,7 @@ public final class TopologyService extends TopologyServiceGrpc.TopologyServiceIm
       reader.setOnCancelHandler(watch::close);
     }
 
-    private synchronized void update(ClusterPicture newest) {
+    private synchronized void update(TopologySnapshot newest) {
       untold = newest;
       send();
     }

@@ -1,4 +1,6 @@
-/** The gRPC services of the aggregator. */
+/**
+ * The aggregator's gRPC services. Rankings are served here; other calls are forwarded to a shard.
+ */
 @NullMarked
 package org.tallyring.aggregator.grpc;
 

@@ -1,4 +1,4 @@
-/** Merging the answers of ranges into one, as pure functions. */
+/** Merges per-range results into one result. Pure: no clock, randomness, threads or I/O. */
 @NullMarked
 package org.tallyring.aggregator.merge;
 

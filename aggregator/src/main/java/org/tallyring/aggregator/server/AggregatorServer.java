@@ -24,9 +24,9 @@ import java.util.function.Supplier;
 import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.AuthInterceptor;
 import org.tallyring.access.CallLimitInterceptor;
-import org.tallyring.access.CallsUnderWay;
-import org.tallyring.access.GateInterceptor;
+import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
@@ -82,7 +82,7 @@ public final class AggregatorServer implements AutoCloseable {
     services.complete().thenRun(() -> health.setHealthy(true));
 
     ServerLimits limits = config.limits();
-    CallsUnderWay underWay = new CallsUnderWay(limits.calls());
+    InFlightCalls underWay = new InFlightCalls(limits.calls());
     ServerBuilder builder =
         listening(new InetSocketAddress(config.host(), config.port()), security)
             .blockingTaskExecutor(4)
@@ -100,10 +100,10 @@ public final class AggregatorServer implements AutoCloseable {
                     .addServices(services.overGrpc())
                     .addService(healthService())
                     .addService(ProtoReflectionServiceV1.newInstance())
-                    .jsonMarshallerFactory(LateJson::new)
+                    .jsonMarshallerFactory(LazyJsonMarshaller::new)
                     .maxRequestMessageLength(MAX_MESSAGE_BYTES)
                     .intercept(
-                        new GateInterceptor(security.gate()), new CallLimitInterceptor(underWay))
+                        new AuthInterceptor(security.gate()), new CallLimitInterceptor(underWay))
                     .exceptionHandler(new GrpcErrors())
                     .build());
     services.addRest(builder, underWay);

@@ -7,10 +7,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.access.CallsUnderWay;
+import org.tallyring.access.InFlightCalls;
 import org.tallyring.aggregator.answer.AnswerMetrics;
 import org.tallyring.aggregator.answer.BreakdownAnswers;
-import org.tallyring.aggregator.answer.KeptChoices;
+import org.tallyring.aggregator.answer.BucketSelector;
 import org.tallyring.aggregator.answer.RankAnswers;
 import org.tallyring.aggregator.answer.RankingPages;
 import org.tallyring.aggregator.answer.TopKAnswers;
@@ -18,10 +18,10 @@ import org.tallyring.aggregator.answer.TopKWatches;
 import org.tallyring.aggregator.answer.TrendingAnswers;
 import org.tallyring.aggregator.cache.AnswerCache;
 import org.tallyring.aggregator.collect.BreakdownQueries;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
 import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.NearShard;
 import org.tallyring.aggregator.collect.OpenRankings;
@@ -54,7 +54,7 @@ public final class AggregatorServices implements AutoCloseable {
   private final EventLoop loop;
   private final SeededCluster cluster;
   private final ShardCalls calls;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final NamespaceDirectory namespaces;
   private final Collector collector;
   private final DefinitionChanges changes;
@@ -75,10 +75,10 @@ public final class AggregatorServices implements AutoCloseable {
                 address ->
                     Grpc.newChannelBuilder(address, config.security().peers().forChannel())
                         .idleTimeout(NEVER_IDLE_DAYS, TimeUnit.DAYS)
-                        .intercept(new OnBehalf())),
+                        .intercept(new CallerPropagation())),
             loop);
     calls = new ShardCalls(cluster);
-    holdings = new Holdings(System::nanoTime);
+    holdings = new CollectedRankings(System::nanoTime);
     OpenRankings rankings = new OpenRankings(holdings);
     namespaces = new NamespaceDirectory(calls, loop);
     collector =
@@ -94,7 +94,7 @@ public final class AggregatorServices implements AutoCloseable {
     changes = new DefinitionChanges(calls, namespaces);
     WindowQueries windowQueries = new WindowQueries(cluster, calls, loop);
     RankQueries rankQueries = new RankQueries(cluster, calls, loop);
-    KeptChoices choices = new KeptChoices(System::nanoTime);
+    BucketSelector choices = new BucketSelector(System::nanoTime);
     AnswerCache cache = new AnswerCache(System::nanoTime, config.metrics());
     answers =
         new TopKAnswers(
@@ -135,7 +135,7 @@ public final class AggregatorServices implements AutoCloseable {
   }
 
   /** Adds the services that are called over plain HTTP. */
-  void addRest(ServerBuilder server, CallsUnderWay underWay) {
+  void addRest(ServerBuilder server, InFlightCalls underWay) {
     RestServices.addTo(
         server,
         config.clock(),

@@ -1,4 +1,4 @@
-/** The aggregator as one process: its parts put together, started and stopped. */
+/** Assembles, starts and stops an aggregator. */
 @NullMarked
 package org.tallyring.aggregator.server;
 

@@ -10,10 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.ClusterPicture;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Coverage;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ListRangesRequest;
 import org.tallyring.proto.v1.ListRangesResponse;
@@ -26,10 +26,10 @@ import org.tallyring.proto.v1.Topology;
 final class ClusterResource {
 
   private final Cluster cluster;
-  private final Holdings holdings;
+  private final CollectedRankings holdings;
   private final ShardCalls calls;
 
-  ClusterResource(Cluster cluster, Holdings holdings, ShardCalls calls) {
+  ClusterResource(Cluster cluster, CollectedRankings holdings, ShardCalls calls) {
     this.cluster = cluster;
     this.holdings = holdings;
     this.calls = calls;
@@ -39,7 +39,7 @@ final class ClusterResource {
   @Get("/v1/cluster")
   public HttpResponse cluster(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    ClusterPicture picture = cluster.picture();
+    TopologySnapshot picture = cluster.picture();
     if (!picture.isKnown()) {
       throw ShardCalls.noShard();
     }

@@ -57,7 +57,7 @@ final class NamespacesResource {
               ObjectNode document = Json.object();
               ArrayNode namespaces = document.putArray("namespaces");
               answer.getNamespacesList().stream()
-                  .filter(each -> RestGate.callerOf(context).knows(each.getName()))
+                  .filter(each -> RestAuthorizer.callerOf(context).knows(each.getName()))
                   .forEach(each -> DefinitionDocument.write(namespaces.addObject(), each));
               return parameters.reply().with(document);
             });
@@ -125,7 +125,7 @@ final class NamespacesResource {
     Parameters parameters = new Parameters(context, List.of());
     NamespaceDefinition definition =
         DefinitionDocument.namespace(RequestBody.of(body, DefinitionDocument.NAMESPACE));
-    RestGate.require(context, Role.ADMIN, definition.getName());
+    RestAuthorizer.require(context, Role.ADMIN, definition.getName());
     return changes
         .change(
             AdminServiceGrpc.getCreateNamespaceMethod(),

@@ -13,8 +13,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.ClusterPicture;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.collect.TopologySnapshot;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -42,7 +42,7 @@ final class PlacementResource {
   @Get("/v1/shards")
   public HttpResponse shards(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    ClusterPicture picture = cluster.picture();
+    TopologySnapshot picture = cluster.picture();
     if (!picture.isKnown()) {
       throw ShardCalls.noShard();
     }

@@ -24,7 +24,7 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.aggregator.grpc.HungUp;
+import org.tallyring.aggregator.grpc.ClientDisconnects;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -61,7 +61,7 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
               ErrorReason.ERROR_REASON_DEADLINE,
               "the time for the request is over");
     }
-    if (HungUp.isCauseOf(root)) {
+    if (ClientDisconnects.isCauseOf(root)) {
       logger.debug("A client did not wait for its answer: {}", context, cause);
       root = Status.CANCELLED.withDescription("the client hung up").asRuntimeException();
     }

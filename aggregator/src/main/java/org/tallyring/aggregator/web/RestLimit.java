@@ -8,7 +8,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.SimpleDecoratingHttpService;
 import com.linecorp.armeria.server.grpc.GrpcService;
 import java.util.Set;
-import org.tallyring.access.CallsUnderWay;
+import org.tallyring.access.InFlightCalls;
 
 /** Refuses requests while there are enough; gRPC calls count too, and are refused by gRPC. */
 final class RestLimit extends SimpleDecoratingHttpService {
@@ -16,15 +16,15 @@ final class RestLimit extends SimpleDecoratingHttpService {
   /** What a supervisor asks: it would restart a server that is merely busy. */
   private static final Set<String> ALWAYS = Set.of("/livez", "/readyz", "/healthz", "/metrics");
 
-  private final CallsUnderWay calls;
+  private final InFlightCalls calls;
 
-  private RestLimit(HttpService service, CallsUnderWay calls) {
+  private RestLimit(HttpService service, InFlightCalls calls) {
     super(service);
     this.calls = calls;
   }
 
   /** Guards a server that is being built. */
-  static void guard(ServerBuilder server, CallsUnderWay calls) {
+  static void guard(ServerBuilder server, InFlightCalls calls) {
     server.decorator(service -> new RestLimit(service, calls));
   }
 

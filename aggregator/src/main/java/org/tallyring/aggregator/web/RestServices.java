@@ -7,8 +7,8 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
-import org.tallyring.access.CallsUnderWay;
-import org.tallyring.access.Gate;
+import org.tallyring.access.Authenticator;
+import org.tallyring.access.InFlightCalls;
 import org.tallyring.aggregator.answer.BreakdownAnswers;
 import org.tallyring.aggregator.answer.RankAnswers;
 import org.tallyring.aggregator.answer.RankingPages;
@@ -16,8 +16,8 @@ import org.tallyring.aggregator.answer.TopKAnswers;
 import org.tallyring.aggregator.answer.TopKWatches;
 import org.tallyring.aggregator.answer.TrendingAnswers;
 import org.tallyring.aggregator.collect.Cluster;
+import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.DefinitionChanges;
-import org.tallyring.aggregator.collect.Holdings;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 
@@ -45,11 +45,11 @@ public final class RestServices {
       DefinitionChanges changes,
       ShardCalls calls,
       Cluster cluster,
-      Holdings holdings,
+      CollectedRankings holdings,
       PrometheusMeterRegistry registry,
       Set<String> sites,
-      Gate gate,
-      CallsUnderWay underWay) {
+      Authenticator gate,
+      InFlightCalls underWay) {
     RestErrors errors = new RestErrors();
     Breakdowns breakdowns = new Breakdowns(breakdownAnswers);
     RankResource rankResource = new RankResource(ranks);
@@ -87,10 +87,10 @@ public final class RestServices {
     }
     Pages.addTo(server);
     server.service("/metrics", PrometheusExpositionService.of(registry.getPrometheusRegistry()));
-    server.serviceUnder("/docs", new LateDocs());
+    server.serviceUnder("/docs", new LazyDocService());
     server.errorHandler(errors);
     RestLimit.guard(server, underWay);
-    RestGate.guard(server, gate);
-    Sites.guard(server, sites);
+    RestAuthorizer.guard(server, gate);
+    AllowedOrigins.guard(server, sites);
   }
 }

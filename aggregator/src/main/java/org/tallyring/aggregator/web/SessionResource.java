@@ -12,24 +12,26 @@ import com.linecorp.armeria.server.annotation.Delete;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
+import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
-import org.tallyring.access.Gate;
 
 /** Who a page calls as. */
 final class SessionResource {
 
   private static final String SAME_SITE = "Strict";
 
-  private final Gate gate;
+  private final Authenticator gate;
 
-  SessionResource(Gate gate) {
+  SessionResource(Authenticator gate) {
     this.gate = gate;
   }
 
   /** Who the caller is, and what he may do. */
   @Get("/v1/session")
   public HttpResponse describe(ServiceRequestContext context) {
-    return new Parameters(context, List.of()).reply().with(document(RestGate.callerOf(context)));
+    return new Parameters(context, List.of())
+        .reply()
+        .with(document(RestAuthorizer.callerOf(context)));
   }
 
   /** Has a browser show a token from now on. */
@@ -58,7 +60,7 @@ final class SessionResource {
   }
 
   private static CookieBuilder cookie(ServiceRequestContext context, String value) {
-    return Cookie.builder(RestGate.COOKIE, value)
+    return Cookie.builder(RestAuthorizer.COOKIE, value)
         .path("/")
         .httpOnly(true)
         .secure(context.sslSession() != null)

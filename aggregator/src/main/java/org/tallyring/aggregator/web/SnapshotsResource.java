@@ -61,7 +61,7 @@ final class SnapshotsResource {
     RequestBody body = RequestBody.of(request, List.of("name", "namespace"));
     String given = body.text("namespace");
     String of = given == null ? Namespaces.DEFAULT : given;
-    RestGate.require(context, Role.ADMIN, of);
+    RestAuthorizer.require(context, Role.ADMIN, of);
     context.clearRequestTimeout();
     return calls
         .toAnyForLast(

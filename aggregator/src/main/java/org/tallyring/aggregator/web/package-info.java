@@ -1,4 +1,4 @@
-/** REST, metrics, health and the documentation page. */
+/** The REST API, the web UI, and the metrics and health endpoints. */
 @NullMarked
 package org.tallyring.aggregator.web;
 

@@ -27,17 +27,17 @@ final class KnownRetentionTest {
 
   @Test
   void whatOneMetricKeepsSaysNothingOfAnotherNorOfTheSameAfterASwap() {
-    retention.learn(AskedMetrics.of(metric("hits", 4_000)), HORIZON);
+    retention.learn(QueriedMetrics.of(metric("hits", 4_000)), HORIZON);
 
-    assertThat(retention.of(AskedMetrics.of(metric("hits", 4_000)))).isEqualTo(HORIZON);
+    assertThat(retention.of(QueriedMetrics.of(metric("hits", 4_000)))).isEqualTo(HORIZON);
     for (CountedMetric other : List.of(metric("clicks", 4_000), metric("hits", 6_000))) {
-      assertThat(retention.of(AskedMetrics.of(other))).isEqualTo(KeptBuckets.EVERYTHING);
+      assertThat(retention.of(QueriedMetrics.of(other))).isEqualTo(KeptBuckets.EVERYTHING);
     }
   }
 
   @Test
   void isForgottenAfterAWhile() {
-    AskedMetrics hits = AskedMetrics.of(metric("hits", 4_000));
+    QueriedMetrics hits = QueriedMetrics.of(metric("hits", 4_000));
     retention.learn(hits, HORIZON);
 
     nanos.addAndGet(KnownRetention.LIFETIME.toNanos() - 1);
@@ -50,14 +50,15 @@ final class KnownRetentionTest {
   void aMetricBesideItselfIsOne() {
     CountedMetric clicks = metric("clicks", 4_000);
 
-    assertThat(AskedMetrics.of(clicks, List.of(clicks, metric("hits", 6_000))))
-        .isEqualTo(AskedMetrics.of(clicks, List.of(metric("hits", 6_000))));
+    assertThat(QueriedMetrics.of(clicks, List.of(clicks, metric("hits", 6_000))))
+        .isEqualTo(QueriedMetrics.of(clicks, List.of(metric("hits", 6_000))));
   }
 
   @Test
   void metricsTogetherAreAskedByBucketsThatAllOfThemAddUpTo() {
     assertThat(
-            AskedMetrics.of(metric("clicks", 4_000), List.of(metric("hits", 6_000))).bucketWidth())
+            QueriedMetrics.of(metric("clicks", 4_000), List.of(metric("hits", 6_000)))
+                .bucketWidth())
         .isEqualTo(new BucketWidth(12_000));
   }
 }

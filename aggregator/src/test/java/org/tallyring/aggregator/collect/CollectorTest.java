@@ -41,7 +41,7 @@ final class CollectorTest {
   private final InstantSource clock = () -> NOW.plusNanos(loop.nanoTime());
   private final FakeShards shards = new FakeShards(clock, RANGES, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
-  private final Holdings holdings = new Holdings(loop::nanoTime);
+  private final CollectedRankings holdings = new CollectedRankings(loop::nanoTime);
   private final OpenRankings rankings = new OpenRankings(holdings);
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final Collector collector =
@@ -122,7 +122,7 @@ final class CollectorTest {
   void whatAShardCannotVouchForAnyMoreIsUsedAsOutdated() {
     collector.start();
     shards.loseSession(true);
-    loop.turn(Holdings.MAX_AGE.plus(Collector.PERIOD));
+    loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
 
     assertThat(holdings.coverage()).isEqualTo(new Coverage(RANGES, 0, RANGES, NOW.toEpochMilli()));
     assertThat(top(2)).containsExactly("key-0=100", "key-1=99");
@@ -135,7 +135,7 @@ final class CollectorTest {
   @Test
   void everyRangeIsAskedForAsAWholeOnceInAWhile() {
     collector.start();
-    loop.turn(Holdings.REFRESH_PERIOD.plus(Collector.PERIOD));
+    loop.turn(CollectedRankings.REFRESH_PERIOD.plus(Collector.PERIOD));
 
     long whole =
         shards.collections("shard-1").stream()
@@ -153,7 +153,7 @@ final class CollectorTest {
 
     shards.move(range, newOwner);
     shards.count(ALL, "key-0", 1);
-    holdings.observe(ClusterPicture.of(shards.topology()));
+    holdings.observe(TopologySnapshot.of(shards.topology()));
 
     assertThat(holdings.coverage().isComplete()).isTrue();
     assertThat(top(1)).containsExactly("key-0=100");
@@ -169,7 +169,7 @@ final class CollectorTest {
     collector.start();
     shards.move(shards.rangeOf("key-0"), "nobody");
 
-    loop.turn(Holdings.MAX_AGE);
+    loop.turn(CollectedRankings.MAX_AGE);
     assertThat(top(1)).containsExactly("key-0=100");
     assertThat(holdings.coverage().isComplete()).isTrue();
 
@@ -198,7 +198,7 @@ final class CollectorTest {
     shards.leave("shard-2");
     cluster.publish();
 
-    loop.turn(Holdings.MAX_AGE);
+    loop.turn(CollectedRankings.MAX_AGE);
     assertThat(holdings.coverage().isComplete()).isTrue();
 
     loop.turn(Duration.ofMillis(1));
@@ -210,7 +210,7 @@ final class CollectorTest {
     collector.start();
     cluster.stop("shard-2");
 
-    loop.turn(Holdings.MAX_AGE);
+    loop.turn(CollectedRankings.MAX_AGE);
     assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES);
 
     loop.turn(Duration.ofMillis(1));
@@ -334,7 +334,7 @@ final class CollectorTest {
   void aRangeThatMovesBringsNothingElseBack() {
     collectWithAFloor();
     shards.move(0, "shard-2");
-    holdings.observe(ClusterPicture.of(shards.topology()));
+    holdings.observe(TopologySnapshot.of(shards.topology()));
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
 
     countInEveryRange();
@@ -401,7 +401,7 @@ final class CollectorTest {
   void whatWasMergedIsTooOldOnceNothingIsHeardAnyMore() {
     collector.start();
     collector.close();
-    loop.turn(Holdings.MAX_AGE);
+    loop.turn(CollectedRankings.MAX_AGE);
     assertThat(rankings.read(ALL).coverage().isComplete()).isTrue();
 
     loop.turn(Duration.ofMillis(1));
@@ -416,7 +416,7 @@ final class CollectorTest {
     cluster.stop("shard-2");
     countInEveryRange();
 
-    loop.turn(Holdings.MAX_AGE.multipliedBy(2));
+    loop.turn(CollectedRankings.MAX_AGE.multipliedBy(2));
 
     assertThat(holdings.coverage().isComplete()).isTrue();
     assertThat(top(20))
@@ -427,11 +427,11 @@ final class CollectorTest {
   void aShardOfTheSameProcessThatLeavesAQuestionUnansweredIsAskedAgain() {
     collector.start();
     meet("shard-2", request -> new CompletableFuture<>());
-    loop.turn(Holdings.MAX_AGE.plus(Collector.PERIOD));
+    loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
     assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
 
     meet("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
-    loop.turn(Holdings.MAX_AGE);
+    loop.turn(CollectedRankings.MAX_AGE);
 
     assertThat(holdings.coverage().isComplete()).isTrue();
   }
@@ -445,7 +445,7 @@ final class CollectorTest {
           throw Errors.of(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, "session: LOST");
         });
 
-    loop.turn(Holdings.MAX_AGE.plus(Collector.PERIOD));
+    loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
 
     assertThat(holdings.coverage().rangesOutdated()).isEqualTo(RANGES / 2);
   }

@@ -13,7 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.tallyring.aggregator.collect.Cluster;
-import org.tallyring.aggregator.collect.ClusterPicture;
+import org.tallyring.aggregator.collect.TopologySnapshot;
 
 /** {@link FakeShards} reached within the process, with calls that end before they return. */
 public final class FakeCluster implements Cluster, AutoCloseable {
@@ -21,8 +21,8 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   private final FakeShards shards;
   private final Map<String, Server> servers = new HashMap<>();
   private final Map<String, ManagedChannel> channels = new HashMap<>();
-  private final List<Consumer<ClusterPicture>> listeners = new ArrayList<>();
-  private ClusterPicture picture = ClusterPicture.UNKNOWN;
+  private final List<Consumer<TopologySnapshot>> listeners = new ArrayList<>();
+  private TopologySnapshot picture = TopologySnapshot.UNKNOWN;
   private int doubts;
 
   /** Starts these shards. */
@@ -57,7 +57,7 @@ public final class FakeCluster implements Cluster, AutoCloseable {
 
   /** Tells the topology as it is now. */
   public void publish() {
-    picture = ClusterPicture.of(shards.topology());
+    picture = TopologySnapshot.of(shards.topology());
     listeners.forEach(listener -> listener.accept(picture));
   }
 
@@ -67,12 +67,12 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   }
 
   @Override
-  public ClusterPicture picture() {
+  public TopologySnapshot picture() {
     return picture;
   }
 
   @Override
-  public Watch watch(Consumer<ClusterPicture> listener) {
+  public Watch watch(Consumer<TopologySnapshot> listener) {
     listeners.add(listener);
     listener.accept(picture);
     return () -> listeners.remove(listener);

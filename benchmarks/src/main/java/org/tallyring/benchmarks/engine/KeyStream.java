@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Random;
-import org.tallyring.benchmarks.keys.ZipfKeys;
+import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**

@@ -5,9 +5,9 @@ import java.util.List;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
-import org.tallyring.shardserver.engine.PublishedRanking;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.SnapshotCut;
+import org.tallyring.shardserver.engine.query.PublishedRanking;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 
 /** One range's engine, which holds all keys. */
 final class TallyringContender implements Contender {

@@ -1,4 +1,4 @@
-/** The engine as a whole, beside a map of arrays. */
+/** Harnesses that measure the whole engine and compare it with a hash map. */
 @NullMarked
 package org.tallyring.benchmarks.engine;
 

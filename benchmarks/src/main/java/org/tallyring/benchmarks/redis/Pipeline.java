@@ -2,7 +2,7 @@ package org.tallyring.benchmarks.redis;
 
 import java.io.IOException;
 import java.util.concurrent.atomic.LongAdder;
-import org.tallyring.benchmarks.load.Outcomes;
+import org.tallyring.load.Outcomes;
 
 /**
  * A connection with a bounded number of increments under way. Used by one thread, which sends and

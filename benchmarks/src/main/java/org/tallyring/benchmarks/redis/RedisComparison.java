@@ -9,17 +9,17 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.benchmarks.load.Clock;
-import org.tallyring.benchmarks.load.Destination;
-import org.tallyring.benchmarks.load.LoadPlan;
-import org.tallyring.benchmarks.load.LoadProgress;
-import org.tallyring.benchmarks.load.LoadReport;
-import org.tallyring.benchmarks.load.LoadRun;
-import org.tallyring.benchmarks.load.Outcomes;
-import org.tallyring.benchmarks.load.ReadPlan;
-import org.tallyring.benchmarks.load.TallyringLoad;
-import org.tallyring.benchmarks.load.Visitor;
-import org.tallyring.benchmarks.process.StandaloneProcess;
+import org.tallyring.load.Clock;
+import org.tallyring.load.Destination;
+import org.tallyring.load.LoadCredentials;
+import org.tallyring.load.LoadPlan;
+import org.tallyring.load.LoadProgress;
+import org.tallyring.load.LoadReport;
+import org.tallyring.load.LoadRun;
+import org.tallyring.load.Outcomes;
+import org.tallyring.load.ReadPlan;
+import org.tallyring.load.TallyringLoad;
+import org.tallyring.load.process.StandaloneProcess;
 import org.tallyring.proto.credential.Credentials;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -189,7 +189,7 @@ public final class RedisComparison implements Callable<Integer> {
       Destination destination =
           new Destination(
               cluster.address(),
-              Visitor.NOBODY,
+              LoadCredentials.NOBODY,
               "default",
               List.of("clicks"),
               scenario.isUnary() ? connections : 1,

@@ -6,9 +6,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.benchmarks.keys.ZipfKeys;
-import org.tallyring.benchmarks.process.FreePorts;
-import org.tallyring.benchmarks.process.ServerProcess;
+import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.load.process.FreePorts;
+import org.tallyring.load.process.ServerProcess;
 
 /**
  * A fresh {@code redis-server} with an append-only file, on loopback, in a directory of its own.

@@ -7,12 +7,12 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
-import org.tallyring.benchmarks.keys.ZipfKeys;
-import org.tallyring.benchmarks.load.Outcomes;
-import org.tallyring.benchmarks.load.Producer;
-import org.tallyring.benchmarks.load.ServerFigures;
-import org.tallyring.benchmarks.load.Shares;
-import org.tallyring.benchmarks.load.Target;
+import org.tallyring.load.Outcomes;
+import org.tallyring.load.Producer;
+import org.tallyring.load.ServerFigures;
+import org.tallyring.load.Shares;
+import org.tallyring.load.Target;
+import org.tallyring.load.keys.ZipfKeys;
 
 /** A Redis that a load goes to. */
 final class RedisTarget implements Target {

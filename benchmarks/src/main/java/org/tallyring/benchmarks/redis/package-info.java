@@ -1,4 +1,4 @@
-/** The same load into Redis, beside Tallyring. */
+/** Sends the same load to Redis and to Tallyring, and compares throughput and latency. */
 @NullMarked
 package org.tallyring.benchmarks.redis;
 

@@ -14,8 +14,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.tallyring.benchmarks.keys.ZipfKeys;
-import org.tallyring.benchmarks.load.Outcomes;
+import org.tallyring.load.Outcomes;
+import org.tallyring.load.keys.ZipfKeys;
 
 /** The protocol, against a socket that plays Redis. */
 final class PipelineTest {

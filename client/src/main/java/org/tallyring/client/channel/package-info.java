@@ -1,4 +1,4 @@
-/** Connections to shards and aggregators, one gRPC channel per address. */
+/** One gRPC channel per shard or aggregator address. */
 @NullMarked
 package org.tallyring.client.channel;
 

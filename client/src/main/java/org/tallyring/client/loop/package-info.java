@@ -1,7 +1,4 @@
-/**
- * The client's clock and threads: one event loop that owns all state, and the waits between
- * attempts.
- */
+/** The event loop that owns the client's state and clock, and the backoff between retries. */
 @NullMarked
 package org.tallyring.client.loop;
 

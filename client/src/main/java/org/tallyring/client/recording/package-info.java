@@ -1,7 +1,6 @@
 /**
- * Recording exactly once: increments are gathered into batches per range, numbered, sent in order
- * and sent again until there is a definite answer. {@link org.tallyring.client.recording.Recorder}
- * is the way in.
+ * Exactly-once writes: batches increments per range, numbers the batches, sends them in order and
+ * retries until the outcome is known. Start at {@link org.tallyring.client.recording.Recorder}.
  */
 @NullMarked
 package org.tallyring.client.recording;

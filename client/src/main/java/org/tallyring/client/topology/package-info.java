@@ -1,7 +1,4 @@
-/**
- * What a client knows of the cluster: who owns which range, learned from a stream of complete
- * pictures.
- */
+/** Tracks the owner of each range from a stream of topology snapshots. */
 @NullMarked
 package org.tallyring.client.topology;
 

@@ -1,4 +1,7 @@
-/** What becomes of calls on their way. */
+/**
+ * RPC helpers shared by servers and clients: retries of incomplete responses and detection of
+ * disconnected callers.
+ */
 @NullMarked
 package org.tallyring.proto.call;
 

@@ -1,4 +1,4 @@
-/** How a process shows who it is, and knows whom it talks to: certificates and tokens. */
+/** TLS certificates and bearer tokens of a process. */
 @NullMarked
 package org.tallyring.proto.credential;
 

@@ -1,4 +1,4 @@
-/** Conditions and scores as people write them. */
+/** Parses and formats ranking conditions and scores. */
 @NullMarked
 package org.tallyring.proto.criterion;
 

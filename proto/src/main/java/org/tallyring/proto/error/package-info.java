@@ -1,4 +1,4 @@
-/** The error model: reasons and details that every server sends and every client branches on. */
+/** The error model: the reasons and details that servers send and clients branch on. */
 @NullMarked
 package org.tallyring.proto.error;
 

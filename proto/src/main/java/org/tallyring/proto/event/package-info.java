@@ -1,4 +1,4 @@
-/** Events as texts and numbers. */
+/** Formats events as strings and numbers. */
 @NullMarked
 package org.tallyring.proto.event;
 

@@ -1,4 +1,4 @@
-/** What a call may ask for at most, wherever it is checked. */
+/** Request size limits, shared by all code that enforces them. */
 @NullMarked
 package org.tallyring.proto.limit;
 

@@ -1,4 +1,4 @@
-/** What namespace definitions mean. */
+/** Defaults, limits and derived values of namespace definitions. */
 @NullMarked
 package org.tallyring.proto.namespace;
 

@@ -1,4 +1,4 @@
-/** The stream of batches, for those who write and read their bytes themselves. */
+/** The record stream with raw message bytes, for code that encodes and decodes batches itself. */
 @NullMarked
 package org.tallyring.proto.recording;
 

@@ -1,4 +1,4 @@
-/** Times and durations as messages. */
+/** Parses and formats timestamps and durations, and converts them to and from protobuf. */
 @NullMarked
 package org.tallyring.proto.time;
 

@@ -1,4 +1,4 @@
-/** Windows, spans and intervals between messages and topology, which decides what they mean. */
+/** Converts windows, spans and intervals between protobuf messages and the topology module. */
 @NullMarked
 package org.tallyring.proto.window;
 

@@ -36,7 +36,7 @@ public final class Alerts implements AutoCloseable {
   private final ScheduledExecutorService executor;
   private final InstantSource clock;
   private final DeliveryMeters meters;
-  private final Map<Integer, RangePost> posts = new HashMap<>();
+  private final Map<Integer, RangeWebhooks> posts = new HashMap<>();
   private @Nullable ClusterView view;
   private @Nullable ByteString signingKey;
   private boolean askingForKey;
@@ -97,13 +97,13 @@ public final class Alerts implements AutoCloseable {
       askForKey();
       return;
     }
-    List<Target> targets = targets(now);
+    List<WebhookTarget> targets = targets(now);
     for (int rangeId = 0; rangeId < now.ranges().size(); rangeId++) {
       RangeRecord record = now.ranges().get(rangeId);
       boolean isOurs = record.getServing() && record.getOwner().equals(shardId);
       Optional<EventSource> source =
           isOurs && !targets.isEmpty() ? ranges.apply(rangeId) : Optional.empty();
-      RangePost post = posts.get(rangeId);
+      RangeWebhooks post = posts.get(rangeId);
       if (source.isEmpty()) {
         if (post != null) {
           post.close();
@@ -136,14 +136,14 @@ public final class Alerts implements AutoCloseable {
     }
   }
 
-  private List<Target> targets(ClusterView now) {
-    List<Target> targets = new ArrayList<>();
+  private List<WebhookTarget> targets(ClusterView now) {
+    List<WebhookTarget> targets = new ArrayList<>();
     ByteString key = signingKey;
     for (NamespaceDefinition namespace : now.namespaces().values()) {
       for (Webhook webhook : namespace.getWebhooksList()) {
         if (key != null) {
           targets.add(
-              new Target(
+              new WebhookTarget(
                   namespace.getName(),
                   namespace.getUid(),
                   webhook,
@@ -154,16 +154,17 @@ public final class Alerts implements AutoCloseable {
     return targets;
   }
 
-  private RangePost post(int rangeId, EventSource source) {
+  private RangeWebhooks post(int rangeId, EventSource source) {
     HttpSender known = sender;
     HttpSender used = known == null ? new HttpSender(clock, shardId + "-webhooks") : known;
     sender = used;
-    return new RangePost(
+    return new RangeWebhooks(
         rangeId,
         store,
         executor,
         (target, progress, save) ->
-            new Courier(target, cluster, source, used, progress, save, executor, clock, meters));
+            new WebhookDispatcher(
+                target, cluster, source, used, progress, save, executor, clock, meters));
   }
 
   /** Sends nothing more. */
@@ -172,7 +173,7 @@ public final class Alerts implements AutoCloseable {
     run(
         () -> {
           closed = true;
-          posts.values().forEach(RangePost::close);
+          posts.values().forEach(RangeWebhooks::close);
           posts.clear();
           if (sender != null) {
             sender.close();

@@ -20,7 +20,7 @@ import org.tallyring.proto.v1.Webhook;
  * Sends messages over HTTP, signed, with the headers of Standard Webhooks. Redirects are not
  * followed: whoever moves a receiver changes the webhook.
  */
-final class HttpSender implements Sender, AutoCloseable {
+final class HttpSender implements WebhookSender, AutoCloseable {
 
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
@@ -48,7 +48,8 @@ final class HttpSender implements Sender, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Void> send(Webhook webhook, WebhookSecret secret, Message message) {
+  public CompletableFuture<Void> send(
+      Webhook webhook, WebhookSecret secret, WebhookMessage message) {
     URI address = URI.create(webhook.getUrl());
     return CompletableFuture.runAsync(() -> requireReceiver(address), threads)
         .thenCompose(
@@ -67,7 +68,7 @@ final class HttpSender implements Sender, AutoCloseable {
             });
   }
 
-  private HttpRequest request(URI address, WebhookSecret secret, Message message) {
+  private HttpRequest request(URI address, WebhookSecret secret, WebhookMessage message) {
     long now = clock.instant().getEpochSecond();
     return HttpRequest.newBuilder(address)
         .timeout(ANSWER_LIMIT)

@@ -1,6 +1,4 @@
-/**
- * Threshold events on their way to webhooks, sent by whoever owns the range that they happened in.
- */
+/** Delivers threshold events to webhooks. The owner of a range delivers that range's events. */
 @NullMarked
 package org.tallyring.shardserver.alert;
 

@@ -178,7 +178,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
     if (!decides()) {
       return;
     }
-    Situation now = situation();
+    PlanningInput now = situation();
     AssignmentPlan plan = now.plan();
     AssignmentPlan step = plan.step(now.moving(), settings.movesAtOnce());
     if (!step.moves().isEmpty()) {
@@ -186,16 +186,16 @@ public final class Controller implements Rebalancer, AutoCloseable {
     }
   }
 
-  private Situation situation() {
+  private PlanningInput situation() {
     ClusterView view = coordination.watch().view();
     Versioned<AssignmentTarget> known = stored;
-    return Situation.of(
+    return PlanningInput.of(
         known != null && known.version() > view.assignment().version()
             ? view.withAssignment(known)
             : view);
   }
 
-  private boolean mustWait(Situation now) {
+  private boolean mustWait(PlanningInput now) {
     if (now.shards().isEmpty()) {
       return true;
     }
@@ -225,7 +225,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
     if (measured == null) {
       log.info("The loads of the ranges are not known: {}", String.valueOf(failure));
     } else if (decides()) {
-      Situation now = situation();
+      PlanningInput now = situation();
       AssignmentPlan plan = spread(now, measured, AssignmentPlanner.TOLERANCE_PERCENT);
       if (!plan.moves().isEmpty()) {
         write(now, plan, 0);
@@ -234,12 +234,12 @@ public final class Controller implements Rebalancer, AutoCloseable {
   }
 
   /** Loads are of use only where nothing else moves: what moves is not measured. */
-  private static boolean isAtRest(Situation now) {
+  private static boolean isAtRest(PlanningInput now) {
     return now.moving().isEmpty() && now.plan().moves().isEmpty();
   }
 
   private AssignmentPlan spread(
-      Situation now, Optional<RangeLoads> measured, int tolerancePercent) {
+      PlanningInput now, Optional<RangeLoads> measured, int tolerancePercent) {
     return measured.isEmpty() || !isAtRest(now)
         ? new AssignmentPlan(now.current(), List.of())
         : AssignmentPlanner.spread(
@@ -267,7 +267,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
       answer.completeExceptionally(notDeciding());
       return;
     }
-    Situation now = situation();
+    PlanningInput now = situation();
     boolean byLoad = measured.isPresent() && isAtRest(now);
     AssignmentPlan plan =
         byLoad ? spread(now, measured, AssignmentPlanner.TOLERANCE_PERCENT_WHEN_ASKED) : now.plan();
@@ -297,7 +297,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
 
   /** Stores a step; what it completes with is stored, or unknown when it fails. */
   private CompletableFuture<Versioned<AssignmentTarget>> write(
-      Situation now, AssignmentPlan step, int later) {
+      PlanningInput now, AssignmentPlan step, int later) {
     int expectedVersion = now.view().assignment().version();
     String reason = step.sentence() + (later == 0 ? "" : "; " + later + " more will follow");
     log.info("Plan on assignment version {}: {}.", expectedVersion, reason);

@@ -1,4 +1,4 @@
-/** The elected controller, which decides assignments. */
+/** The elected controller, which assigns ranges to shards. */
 @NullMarked
 package org.tallyring.shardserver.controller;
 

@@ -71,7 +71,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     cache =
         CuratorCache.builder(client, paths.root())
             .withStorage(
-                new ChangeTellingStorage(
+                new NotifyingStorage(
                     CuratorCacheStorage.standard(), () -> makeDue(COALESCING_MILLIS)))
             .build();
   }

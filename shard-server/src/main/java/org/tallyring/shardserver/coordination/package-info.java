@@ -1,4 +1,7 @@
-/** Membership, election and configuration; the only code that talks to ZooKeeper. */
+/**
+ * Membership, leader election and cluster metadata in ZooKeeper, with an in-memory implementation
+ * for test clusters.
+ */
 @NullMarked
 package org.tallyring.shardserver.coordination;
 

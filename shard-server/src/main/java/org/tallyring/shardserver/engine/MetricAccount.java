@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.engine;
 
+import org.tallyring.shardserver.engine.state.MetricStats;
+
 /**
  * One metric of one namespace in one range, for operators.
  *

@@ -8,6 +8,17 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.EventIdColumn;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
+import org.tallyring.shardserver.engine.deduplication.EventId;
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.LabelledCounts;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
@@ -131,7 +142,7 @@ final class OverflowCheck {
   private long edge(AcceptedBatch accepted, String metric, WindowLevel level) {
     NamespaceCounts namespace = state.namespaces.get(accepted.getNamespaceUid());
     return namespace == null
-        ? RetentionEdges.NONE
+        ? RetentionCutoffs.NONE
         : namespace.edgeAfter(columns.highestTimeMillis(accepted), metric, level);
   }
 

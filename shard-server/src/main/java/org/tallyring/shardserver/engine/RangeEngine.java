@@ -15,6 +15,38 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePart;
+import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.batch.IdentifiedRow;
+import org.tallyring.shardserver.engine.batch.PositionColumn;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.counts.CountSum;
+import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
+import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.SourcePositions;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.engine.query.RankingPublisher;
+import org.tallyring.shardserver.engine.query.RankingReads;
+import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
+import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
+import org.tallyring.shardserver.engine.snapshot.StateComparison;
+import org.tallyring.shardserver.engine.snapshot.StateDifferences;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.LabelledCounts;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.MetricStats;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
@@ -36,7 +68,7 @@ import org.tallyring.topology.window.WindowLevel;
 public final class RangeEngine {
 
   /** What {@link #definitionRevision} says of a namespace without a definition. */
-  public static final long UNDEFINED = -1;
+  public static final long UNDEFINED = NamespaceCounts.UNDEFINED;
 
   private static final int[] NO_ROWS = {};
 
@@ -97,7 +129,7 @@ public final class RangeEngine {
       case NAMESPACE_DEFINED -> define(entry.getNamespaceDefined().getDefinition());
       case NAMESPACE_RESTORED -> {
         if (!state.namespaces.containsKey(entry.getNamespaceRestored().getNamespaceUid())) {
-          long added = state.restores.apply(entry.getNamespaceRestored());
+          long added = state.restores.apply(entry.getNamespaceRestored(), NamespaceMerge::merge);
           state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
         }
       }
@@ -121,7 +153,8 @@ public final class RangeEngine {
   }
 
   /** The one place in the journal at which a restored namespace takes another one's. */
-  private void beginToServe(Restores.@Nullable Restore restored, NamespaceDefinition definition) {
+  private void beginToServe(
+      NamespaceRestores.@Nullable Restore restored, NamespaceDefinition definition) {
     if (restored != null) {
       NamespaceCounts counts = restored.counts();
       state.namespaces.put(counts.uid(), counts);
@@ -387,7 +420,7 @@ public final class RangeEngine {
    */
   public long keptFrom(long namespaceUid, WindowLevel level) {
     NamespaceCounts namespace = state.held(namespaceUid);
-    return namespace == null ? RetentionEdges.NONE : namespace.edges().of(level);
+    return namespace == null ? RetentionCutoffs.NONE : namespace.edges().of(level);
   }
 
   /**
@@ -568,7 +601,7 @@ public final class RangeEngine {
     for (NamespaceCounts namespace : state.namespaces.values()) {
       size = size.plus(namespace.size());
     }
-    for (Restores.Restore restore : state.restores.all()) {
+    for (NamespaceRestores.Restore restore : state.restores.all()) {
       size = size.plus(restore.counts().size());
     }
     return size;
@@ -581,7 +614,7 @@ public final class RangeEngine {
    * @param columns of the batch
    */
   public int[] rowsOfNewKeys(NamespaceDefinition namespace, BatchColumns columns) {
-    return NewKeys.rows(state.namespaces.get(namespace.getUid()), namespace, columns, false);
+    return NewKeyCheck.rows(state.namespaces.get(namespace.getUid()), namespace, columns, false);
   }
 
   /**
@@ -589,7 +622,7 @@ public final class RangeEngine {
    * without more memory.
    */
   public int[] rowsOfNewCounters(NamespaceDefinition namespace, BatchColumns columns) {
-    return NewKeys.rows(state.namespaces.get(namespace.getUid()), namespace, columns, true);
+    return NewKeyCheck.rows(state.namespaces.get(namespace.getUid()), namespace, columns, true);
   }
 
   /**
@@ -597,7 +630,7 @@ public final class RangeEngine {
    * null if there are no event ids. Some entries may be needed until all have left memory.
    */
   public @Nullable JournalEntry passageOfTime(long nowMillis) {
-    return PassageOfTime.entry(
+    return ClockEntries.entry(
         state.namespaces.values(), Math.max(nowMillis, state.journalTimeMillis));
   }
 

@@ -67,7 +67,7 @@ import org.tallyring.shardserver.grpc.audit.RangeVerifications;
 import org.tallyring.shardserver.grpc.event.EventWatches;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
-import org.tallyring.shardserver.grpc.namespace.NamespaceUses;
+import org.tallyring.shardserver.grpc.namespace.NamespaceUsageReader;
 import org.tallyring.shardserver.grpc.namespace.WebhookEditor;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
@@ -86,7 +86,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   private final RangeListing listing;
   private final PlacementEndpoint placement;
   private final MetricStatsReader stats;
-  private final NamespaceUses uses;
+  private final NamespaceUsageReader uses;
   private final EventWatches events;
   private final RangeVerifications verifications;
   private final JournalLogs logs;
@@ -123,7 +123,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
     this.logs = new JournalLogs(new RangeOwners(shardId, watch), watch, ranges, peers);
     this.snapshots = snapshots;
     this.bookies = bookies;
-    this.uses = new NamespaceUses(shardId, watch, namespaces, ranges, peers);
+    this.uses = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
     this.stats = new MetricStatsReader(shardId, watch, namespaces, ranges, peers, wholeAnswers);
   }
 

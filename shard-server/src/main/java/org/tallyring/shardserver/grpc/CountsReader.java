@@ -227,7 +227,8 @@ final class CountsReader {
     for (KeyCount count : found.getCountsList()) {
       counts.put(count.getKey(), count.getCount());
     }
-    Qualities.label(label, found.getRangesList().stream().map(RangeRevision::getQuality).toList());
+    QualityMessages.label(
+        label, found.getRangesList().stream().map(RangeRevision::getQuality).toList());
     GetCountsResponse.Builder response =
         GetCountsResponse.newBuilder()
             .setLabel(

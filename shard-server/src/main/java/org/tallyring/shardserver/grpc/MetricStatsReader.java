@@ -99,7 +99,7 @@ final class MetricStatsReader {
     GetMetricStatsResponse.Builder response =
         GetMetricStatsResponse.newBuilder().setRangesIncluded(1);
     for (MetricDefinition metric : namespace.getMetricsList()) {
-      org.tallyring.shardserver.engine.MetricStats stats =
+      org.tallyring.shardserver.engine.state.MetricStats stats =
           engine.stats(namespace.getUid(), metric.getName());
       response.addMetrics(
           MetricStats.newBuilder()

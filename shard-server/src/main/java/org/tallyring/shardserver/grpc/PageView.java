@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.QueryRankingPageRequest;
 import org.tallyring.proto.internal.v1.RangePage;
 import org.tallyring.proto.internal.v1.RangeVersion;
-import org.tallyring.shardserver.ownership.HeldView;
-import org.tallyring.shardserver.ownership.NumberedView;
-import org.tallyring.shardserver.ownership.RankedInterval;
+import org.tallyring.shardserver.ownership.view.HeldView;
+import org.tallyring.shardserver.ownership.view.NumberedView;
+import org.tallyring.shardserver.ownership.view.RankedInterval;
 
 /**
  * The view of one range that pages are read from.

@@ -13,8 +13,8 @@ import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
-import org.tallyring.shardserver.engine.Breakdown;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.state.Breakdown;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.window.Interval;
@@ -47,7 +47,7 @@ final class RangeBreakdowns {
               : reads.holderOf(namespace.getName(), request.getKey());
       Map<String, Integer> values = new LinkedHashMap<>();
       QueryBreakdownResponse.Builder response = QueryBreakdownResponse.newBuilder();
-      return AskedRanges.fromEach(
+      return RangeFanOut.fromEach(
           asked,
           range -> range.read(engine -> part(engine, namespace.getUid(), request, interval)),
           (range, answered) ->
@@ -59,9 +59,9 @@ final class RangeBreakdowns {
     };
   }
 
-  private static Kept<Part> part(
+  private static RetainedResult<Part> part(
       RangeEngine engine, long uid, QueryBreakdownRequest request, Interval interval) {
-    return Kept.ifKept(
+    return RetainedResult.ifKept(
         engine.kept(uid, request.getMetric(), interval),
         List.of(interval),
         () ->

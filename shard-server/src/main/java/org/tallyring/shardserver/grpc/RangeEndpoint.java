@@ -48,7 +48,7 @@ import org.tallyring.proto.window.Intervals;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
-import org.tallyring.shardserver.grpc.namespace.NamespaceUses;
+import org.tallyring.shardserver.grpc.namespace.NamespaceUsageReader;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.HandOffCalls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
@@ -117,7 +117,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   @Override
   public void tellUse(TellUseRequest request, StreamObserver<TellUseResponse> call) {
-    Calls.answer(call, NamespaceUses.here(ranges, request.getNamespaceUidsList()));
+    Calls.answer(call, NamespaceUsageReader.here(ranges, request.getNamespaceUidsList()));
   }
 
   @Override

@@ -20,15 +20,15 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
-import org.tallyring.shardserver.ownership.RankedInterval;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.view.RankedInterval;
 import org.tallyring.topology.window.Interval;
 
 /** Pages of rankings, read from views of the ranges held here. Thread-safe. */
 final class RangePages {
 
   private final ShardRanges ranges;
-  private final RankingReadings readings = new RankingReadings(Ticker.systemTicker());
+  private final PagingSessions readings = new PagingSessions(Ticker.systemTicker());
 
   RangePages(ShardRanges ranges) {
     this.ranges = ranges;
@@ -59,13 +59,13 @@ final class RangePages {
       QueryRankingPageRequest request, RankedInterval ranked) {
     QueryRankingPageResponse.Builder response = QueryRankingPageResponse.newBuilder();
     List<PageView> views = new ArrayList<>();
-    return AskedRanges.fromEach(
+    return RangeFanOut.fromEach(
         ranges.all(),
         range ->
             range.readRanked(
                 ranked,
                 (engine, view) ->
-                    Kept.ifKept(
+                    RetainedResult.ifKept(
                         engine,
                         ranked,
                         () -> {
@@ -127,7 +127,7 @@ final class RangePages {
     Map<Integer, RangeVersion> pinned = new HashMap<>();
     request.getPinnedList().forEach(version -> pinned.put(version.getRangeId(), version));
     QueryRankingPageResponse.Builder response = QueryRankingPageResponse.newBuilder();
-    return AskedRanges.fromEach(
+    return RangeFanOut.fromEach(
         ranges.all().stream().filter(range -> pinned.containsKey(range.rangeId())).toList(),
         range -> {
           RangeVersion version = Objects.requireNonNull(pinned.get(range.rangeId()));

@@ -29,10 +29,10 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.RankingFloors;
+import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.ownership.OwnedRange;
-import org.tallyring.shardserver.ownership.RankedInterval;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.view.RankedInterval;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
@@ -140,7 +140,7 @@ final class RangeRankings {
     Map<Integer, RangeVersion> known = knownByRange(request);
     RankingFloors floors = RankingMessages.floors(request.getFloorsList());
     CollectTopKResponse.Builder response = CollectTopKResponse.newBuilder().setShardId(shardId);
-    return AskedRanges.fromEach(
+    return RangeFanOut.fromEach(
         ranges.all(),
         range -> range.published(floors),
         (range, rankings) ->
@@ -178,13 +178,13 @@ final class RangeRankings {
               : engine ->
                   RankingMessages.ranking(
                       window, engine.ranking(window.namespaceUid(), window.metric(), interval, k));
-      return AskedRanges.fromEach(
+      return RangeFanOut.fromEach(
           ranges.all(),
           range ->
               range.read(
                   engine ->
-                      Kept.ifKept(
-                          Kept.ofAll(engine, namespace.getUid(), metrics, needed),
+                      RetainedResult.ifKept(
+                          RetainedResult.ofAll(engine, namespace.getUid(), metrics, needed),
                           needed,
                           () -> {
                             RangeRanking.Builder ranking = question.apply(engine);
@@ -228,13 +228,13 @@ final class RangeRankings {
       RankedInterval ranked = new RankedInterval(namespace.getUid(), request.getMetric(), interval);
       Collection<OwnedRange> asked =
           request.hasCount() ? ranges.all() : reads.holderOf(namespace.getName(), request.getKey());
-      return AskedRanges.fromEach(
+      return RangeFanOut.fromEach(
           asked,
           range ->
               range.readRanked(
                   ranked,
                   (engine, view) ->
-                      Kept.ifKept(
+                      RetainedResult.ifKept(
                           engine,
                           ranked,
                           () -> RankMessages.position(request, ranked, engine, view))),

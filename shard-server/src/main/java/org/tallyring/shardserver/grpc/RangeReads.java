@@ -76,7 +76,8 @@ final class RangeReads {
                                   .setServed(true)
                                   .setStartMillis(kept.startMillis())
                                   .setRevision(engine.revision(uid, metric, kept));
-                          Qualities.write(engine.quality(uid, metric, kept), series::setQuality);
+                          QualityMessages.write(
+                              engine.quality(uid, metric, kept), series::setQuality);
                           for (long count : engine.series(uid, metric, kept, key.toByteArray())) {
                             series.addCounts(count);
                           }
@@ -127,7 +128,7 @@ final class RangeReads {
                                 RangeRevision.newBuilder()
                                     .setRangeId(rangeId)
                                     .setRevision(engine.revision(uid, metric, interval));
-                            Qualities.write(
+                            QualityMessages.write(
                                 engine.quality(uid, metric, interval), revision::setQuality);
                             return part.addRanges(revision).build();
                           })));

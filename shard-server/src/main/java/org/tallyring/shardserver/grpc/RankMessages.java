@@ -10,10 +10,10 @@ import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.RankedView;
-import org.tallyring.shardserver.ownership.NumberedView;
+import org.tallyring.shardserver.engine.query.RankedView;
 import org.tallyring.shardserver.ownership.OwnedRange;
-import org.tallyring.shardserver.ownership.RankedInterval;
+import org.tallyring.shardserver.ownership.view.NumberedView;
+import org.tallyring.shardserver.ownership.view.RankedInterval;
 
 /**
  * Places and pages of one range on the wire between shards and aggregators; range and epoch are to
@@ -45,7 +45,7 @@ final class RankMessages {
             .setRevision(view.revision())
             .setAsOfMillis(numbered.asOfMillis())
             .setTotal(view.size());
-    Qualities.write(view.quality(), position::setQuality);
+    QualityMessages.write(view.quality(), position::setQuality);
     if (request.hasCount()) {
       int before = view.before(request.getCount(), key);
       return rows(request, view, before, before, position.setCount(request.getCount()));
@@ -86,7 +86,7 @@ final class RankMessages {
         from++;
       }
     }
-    Qualities.write(view.quality(), page::setQuality);
+    QualityMessages.write(view.quality(), page::setQuality);
     return page.setView(RangeVersion.newBuilder().setVersion(numbered.number()))
         .setRevision(view.revision())
         .setAsOfMillis(numbered.asOfMillis())

@@ -12,10 +12,10 @@ import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.proto.internal.v1.RankingFloor;
 import org.tallyring.proto.internal.v1.RankingRows;
 import org.tallyring.proto.window.Windows;
-import org.tallyring.shardserver.engine.PublishedRanking;
-import org.tallyring.shardserver.engine.PublishedRankings;
-import org.tallyring.shardserver.engine.Ranking;
-import org.tallyring.shardserver.engine.RankingFloors;
+import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.query.PublishedRanking;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.WindowKey;
 
 /** Rankings on the wire between shards and aggregators. */
@@ -89,7 +89,7 @@ final class RankingMessages {
             .setKeys(rows.getKeys())
             .addAllKeyLengths(rows.getKeyLengthsList())
             .addAllCounts(rows.getCountsList());
-    Qualities.write(ranking.quality(), message::setQuality);
+    QualityMessages.write(ranking.quality(), message::setQuality);
     return message;
   }
 

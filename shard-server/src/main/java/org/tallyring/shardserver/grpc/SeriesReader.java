@@ -186,7 +186,7 @@ final class SeriesReader {
             .setRevision(found.getRevision())
             .setRangesTotal(1)
             .setRangesIncluded(1);
-    Qualities.label(label, List.of(found.getQuality()));
+    QualityMessages.label(label, List.of(found.getQuality()));
     GetSeriesResponse.Builder response = GetSeriesResponse.newBuilder().setLabel(label);
     long start = found.getStartMillis();
     for (long count : found.getCountsList()) {

@@ -10,7 +10,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.access.CallsUnderWay;
+import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
@@ -38,8 +38,8 @@ public final class ShardEndpoint implements AutoCloseable {
   private static final Duration ASKED_AT_MOST_EVERY = Duration.ofSeconds(10);
 
   private final ReceivedBytes received = new ReceivedBytes();
-  private final CallsUnderWay calls;
-  private final Connections connections;
+  private final InFlightCalls calls;
+  private final ConnectionLimiter connections;
   private final CallThreads callThreads;
   private final ShardServices services;
   private final Server server;
@@ -62,8 +62,8 @@ public final class ShardEndpoint implements AutoCloseable {
       ScheduledExecutorService scheduler,
       ServerSecurity security,
       ServerLimits limits) {
-    calls = new CallsUnderWay(limits.calls());
-    connections = new Connections(limits.mostConnections());
+    calls = new InFlightCalls(limits.calls());
+    connections = new ConnectionLimiter(limits.mostConnections());
     callThreads = new CallThreads(shardId);
     services =
         new ShardServices(
@@ -138,7 +138,7 @@ public final class ShardEndpoint implements AutoCloseable {
   }
 
   /** The calls that are under way. */
-  public CallsUnderWay calls() {
+  public InFlightCalls calls() {
     return calls;
   }
 

@@ -16,9 +16,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.AuditInterceptor;
+import org.tallyring.access.AuthInterceptor;
 import org.tallyring.access.CallLimitInterceptor;
-import org.tallyring.access.CallsUnderWay;
-import org.tallyring.access.GateInterceptor;
+import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.call.WholeAnswers;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
@@ -29,7 +29,7 @@ import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.event.EventWatches;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
-import org.tallyring.shardserver.grpc.namespace.ShareRounds;
+import org.tallyring.shardserver.grpc.namespace.QuotaPoller;
 import org.tallyring.shardserver.grpc.namespace.WebhookEditor;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
@@ -63,7 +63,7 @@ final class ShardServices implements AutoCloseable {
 
   private final List<BindableService> services;
 
-  private final GateInterceptor gate;
+  private final AuthInterceptor gate;
 
   private final CallLimitInterceptor limit;
 
@@ -92,9 +92,9 @@ final class ShardServices implements AutoCloseable {
       ScheduledExecutorService scheduler,
       Executor executor,
       ServerSecurity security,
-      CallsUnderWay calls) {
+      InFlightCalls calls) {
     this.shardId = shardId;
-    gate = new GateInterceptor(security.gate());
+    gate = new AuthInterceptor(security.gate());
     limit = new CallLimitInterceptor(calls);
     NamespaceDirectory namespaces =
         new NamespaceDirectory(coordination.watch(), coordination.namespaces());
@@ -173,7 +173,7 @@ final class ShardServices implements AutoCloseable {
                 guard,
                 wholeAnswers),
             topology);
-    new ShareRounds(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);
+    new QuotaPoller(shardId, coordination.watch(), ranges.quotas(), peers).start(scheduler);
     health.setStatus(PeerChannels.healthName(shardId), ServingStatus.SERVING);
     healthy(false);
   }

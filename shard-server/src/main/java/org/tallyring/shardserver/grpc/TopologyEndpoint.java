@@ -38,7 +38,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
   }
 
   private Topology picture() {
-    return TopologyPictures.of(
+    return TopologyMessages.of(
         cluster, coordination.watch().view(), coordination.sessionState(), neighbours);
   }
 

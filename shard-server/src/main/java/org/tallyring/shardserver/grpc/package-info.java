@@ -1,8 +1,7 @@
 /**
- * The gRPC services of a shard. Here they are put together and questions about counts are answered;
- * what else they do has a room below: {@code record} takes increments, {@code event} sends events,
- * {@code snapshot} keeps and restores namespaces, {@code audit} shows and verifies journals, {@code
- * namespace} knows and changes what there is to count, {@code peer} asks other shards.
+ * Assembles the gRPC services of a shard and serves queries. Subpackages handle writes ({@code
+ * record}), event streams ({@code event}), named snapshots ({@code snapshot}), journal audits
+ * ({@code audit}), definitions ({@code namespace}) and calls to other shards ({@code peer}).
  */
 @NullMarked
 package org.tallyring.shardserver.grpc;

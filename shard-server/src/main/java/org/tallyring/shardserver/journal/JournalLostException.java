@@ -25,7 +25,7 @@ public final class JournalLostException extends RuntimeException {
   }
 
   /** The end that another epoch or the bookies' repair made. */
-  static JournalLostException fenced(String message, @Nullable Throwable cause) {
+  public static JournalLostException fenced(String message, @Nullable Throwable cause) {
     return new JournalLostException(message, cause, true);
   }
 

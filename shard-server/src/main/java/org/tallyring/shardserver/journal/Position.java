@@ -23,7 +23,7 @@ public record Position(long segment, long entry, int part) implements Comparable
   }
 
   /** Where a reader goes on. A place does not say whether it is the last of its segment. */
-  long segmentToRead() {
+  public long segmentToRead() {
     return Math.max(1, segment);
   }
 

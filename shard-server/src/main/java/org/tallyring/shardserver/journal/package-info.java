@@ -1,4 +1,7 @@
-/** The journal of a range: a fenced stream of ledgers with snapshots. */
+/**
+ * The interface of a range's journal: a fenced, append-only log with snapshots. Start at {@link
+ * RangeJournals}. The implementations are in {@code ledger} and {@code inmemory}.
+ */
 @NullMarked
 package org.tallyring.shardserver.journal;
 

@@ -52,7 +52,7 @@ public final class Loop extends ThreadPoolExecutor {
    * @param burst must not wait for any of the tasks
    */
   public static void together(Runnable burst) {
-    Turn.ofThisThread().gather(burst, Loop::enqueue);
+    DeferredWork.ofThisThread().gather(burst, Loop::enqueue);
   }
 
   /**
@@ -63,7 +63,7 @@ public final class Loop extends ThreadPoolExecutor {
    * @param bytes of the batches that the tasks are about
    */
   public static void together(int bytes, Runnable burst) {
-    Turn turn = Turn.ofThisThread();
+    DeferredWork turn = DeferredWork.ofThisThread();
     if (bytes > LIGHT_BYTES || turn.isOpen()) {
       together(burst);
       return;
@@ -78,19 +78,19 @@ public final class Loop extends ThreadPoolExecutor {
 
   /** Runs something at the end of the present turn; at once if this thread is in none. */
   public static void atEndOfTurn(Runnable task) {
-    Turn.ofThisThread().atEnd(task);
+    DeferredWork.ofThisThread().atEnd(task);
   }
 
   @Override
   public void execute(Runnable task) {
-    if (isShutdown() || !Turn.ofThisThread().keep(this, task)) {
+    if (isShutdown() || !DeferredWork.ofThisThread().keep(this, task)) {
       enqueue(List.of(task));
     }
   }
 
   private void enqueue(List<Runnable> tasks) {
     unfinished.incrementAndGet();
-    super.execute(tasks.size() == 1 ? tasks.get(0) : () -> tasks.forEach(Turn::runApart));
+    super.execute(tasks.size() == 1 ? tasks.get(0) : () -> tasks.forEach(DeferredWork::runApart));
   }
 
   private void runOrEnqueue(List<Runnable> tasks) {
@@ -99,7 +99,7 @@ public final class Loop extends ThreadPoolExecutor {
       return;
     }
     try {
-      tasks.forEach(Turn::runApart);
+      tasks.forEach(DeferredWork::runApart);
     } finally {
       running.unlock();
     }
@@ -108,7 +108,7 @@ public final class Loop extends ThreadPoolExecutor {
   @Override
   protected void beforeExecute(Thread thread, Runnable task) {
     super.beforeExecute(thread, task);
-    Turn.ofThisThread().begin();
+    DeferredWork.ofThisThread().begin();
     running.lock();
   }
 
@@ -119,7 +119,7 @@ public final class Loop extends ThreadPoolExecutor {
     // A failure ends the thread, and the next one knows nothing of this turn.
     if (unfinished.decrementAndGet() == 0 || ++tasks >= LONGEST_TURN || failure != null) {
       tasks = 0;
-      Turn.ofThisThread().end();
+      DeferredWork.ofThisThread().end();
     }
   }
 }

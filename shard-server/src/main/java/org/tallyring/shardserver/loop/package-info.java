@@ -1,4 +1,4 @@
-/** Threads that run tasks one after the other, and what they do once for many of them. */
+/** Event loops that run tasks in order and batch their side effects. */
 @NullMarked
 package org.tallyring.shardserver.loop;
 

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.shardserver.engine.BatchColumns;
-import org.tallyring.shardserver.engine.EventId;
-import org.tallyring.shardserver.engine.IdentifiedRow;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.RowViolation;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.IdentifiedRow;
+import org.tallyring.shardserver.engine.batch.RowViolation;
+import org.tallyring.shardserver.engine.deduplication.EventId;
 
 /**
  * The event ids of batches that are admitted and not yet applied, so that a contradiction is found

@@ -2,8 +2,8 @@ package org.tallyring.shardserver.ownership;
 
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.shardserver.engine.EventPage;
-import org.tallyring.shardserver.engine.EventQuery;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
 
 /**
  * The events of one tenure of a range. Thread-safe.

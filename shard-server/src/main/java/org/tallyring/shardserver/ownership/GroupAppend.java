@@ -37,12 +37,12 @@ final class GroupAppend {
   /** An entry that was appended, and what is answered when it is applied. */
   private static final class Appended {
     final JournalEntry entry;
-    final List<Pending> group;
+    final List<PendingWrite> group;
 
     /** Null until it is durable. */
     @Nullable Position position;
 
-    Appended(JournalEntry entry, List<Pending> group) {
+    Appended(JournalEntry entry, List<PendingWrite> group) {
       this.entry = entry;
       this.group = group;
     }
@@ -53,7 +53,7 @@ final class GroupAppend {
   private final Executor loop;
   private final ShardMeters meters;
   private final BiConsumer<Position, JournalEntry> onApplied;
-  private final Consumer<List<Pending>> answering;
+  private final Consumer<List<PendingWrite>> answering;
   private final Runnable onQuiet;
   private final Consumer<Throwable> onLost;
 
@@ -76,7 +76,7 @@ final class GroupAppend {
       Executor loop,
       ShardMeters meters,
       BiConsumer<Position, JournalEntry> onApplied,
-      Consumer<List<Pending>> answering,
+      Consumer<List<PendingWrite>> answering,
       Runnable onQuiet,
       Consumer<Throwable> onLost) {
     this.engine = engine;
@@ -101,7 +101,7 @@ final class GroupAppend {
   }
 
   /** Queues something; {@link #flush} sends it. */
-  void add(Pending pending) {
+  void add(PendingWrite pending) {
     queue.add(pending);
   }
 
@@ -111,7 +111,7 @@ final class GroupAppend {
         && !over
         && (inFlight.isEmpty()
             || (queue.isWorthwhile() && inFlight.size() < MAX_ENTRIES_IN_FLIGHT))) {
-      List<Pending> group = queue.nextGroup();
+      List<PendingWrite> group = queue.nextGroup();
       JournalEntry entry = PendingQueue.entryOf(group);
       if (entry != null) {
         append(new Appended(entry, group));
@@ -189,7 +189,7 @@ final class GroupAppend {
    * @param appended takes what may be in the journal
    * @param queued takes what is not
    */
-  void abandon(Consumer<Pending> appended, Consumer<Pending> queued) {
+  void abandon(Consumer<PendingWrite> appended, Consumer<PendingWrite> queued) {
     inFlight.forEach(each -> each.group.forEach(appended));
     inFlight.clear();
     queue.drainTo(queued);

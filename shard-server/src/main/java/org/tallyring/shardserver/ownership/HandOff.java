@@ -41,7 +41,7 @@ final class HandOff {
   private final Executor loop;
   private final ScheduledExecutorService scheduler;
   private final ShardMeters meters;
-  private final BiFunction<HandOff, Optional<HandedOff>, CompletableFuture<Void>> taking;
+  private final BiFunction<HandOff, Optional<HandOffResult>, CompletableFuture<Void>> taking;
 
   private String owner;
   private long epoch;
@@ -67,7 +67,7 @@ final class HandOff {
       Executor loop,
       ScheduledExecutorService scheduler,
       ShardMeters meters,
-      BiFunction<HandOff, Optional<HandedOff>, CompletableFuture<Void>> taking) {
+      BiFunction<HandOff, Optional<HandOffResult>, CompletableFuture<Void>> taking) {
     this.range = range;
     this.owner = owner;
     this.epoch = epoch;
@@ -194,7 +194,7 @@ final class HandOff {
     scheduler.schedule(() -> loop.execute(this::advance), RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  private void take(Optional<HandedOff> handedOff) {
+  private void take(Optional<HandOffResult> handedOff) {
     String from = owner;
     long answeredNanos = meters.nanos();
     taking

@@ -20,5 +20,5 @@ public interface HandOffRequests {
    *     HandOffRefusedException} if it goes on serving and is to be asked again, with any other
    *     exception if it gave no answer
    */
-  CompletableFuture<Optional<HandedOff>> handOff(String owner, int rangeId, long epoch);
+  CompletableFuture<Optional<HandOffResult>> handOff(String owner, int rangeId, long epoch);
 }

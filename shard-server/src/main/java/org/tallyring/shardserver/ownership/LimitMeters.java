@@ -19,6 +19,7 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 
 /**
  * Limits of namespaces, what is used of them on a shard, and how often they hold. Nothing is shown

@@ -16,17 +16,23 @@ import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeStatus;
-import org.tallyring.shardserver.engine.EventPage;
-import org.tallyring.shardserver.engine.EventQuery;
-import org.tallyring.shardserver.engine.PublishedRankings;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.RankingFloors;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.shardserver.ownership.memory.InFlightBudget;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quota;
+import org.tallyring.shardserver.ownership.quota.Quotas;
+import org.tallyring.shardserver.ownership.view.NumberedView;
+import org.tallyring.shardserver.ownership.view.RankedInterval;
 import org.tallyring.topology.range.RangeTable;
 
 /**
  * A range that this shard has, as its services see it: what they send into it and ask of it. How
- * the shard came by it, and how that ends, is its {@link Tenure}.
+ * the shard came by it, and how that ends, is its {@link OwnershipTerm}.
  *
  * <p>Methods may be called from any thread and do their work on the range's loop.
  */
@@ -35,13 +41,13 @@ public final class OwnedRange implements EventSource {
   private final int rangeId;
   private final String shardId;
   private final Executor loop;
-  private final SnapshotTurns snapshotTurns;
+  private final SnapshotThrottle snapshotTurns;
   private final InFlightBudget budget;
   private final StateMemory memory;
   private final Quotas quotas;
   private final ShardMeters meters;
-  private final Tenure tenure;
-  private final Questions questions;
+  private final OwnershipTerm tenure;
+  private final QueryDispatcher questions;
   private final EventListeners eventListeners;
 
   /** A range whose tenure has yet to begin. */
@@ -53,12 +59,12 @@ public final class OwnedRange implements EventSource {
       InstantSource clock,
       Executor loop,
       Executor replayer,
-      SnapshotTurns snapshotTurns,
+      SnapshotThrottle snapshotTurns,
       InFlightBudget budget,
       StateMemory memory,
       Quotas quotas,
       ShardMeters meters,
-      News news,
+      ChangeNotifier news,
       Consumer<OwnedRange> onLost) {
     this.rangeId = rangeId;
     this.shardId = shardId;
@@ -69,7 +75,7 @@ public final class OwnedRange implements EventSource {
     this.quotas = quotas;
     this.meters = meters;
     this.tenure =
-        new Tenure(
+        new OwnershipTerm(
             rangeId,
             shardId,
             table,
@@ -88,7 +94,7 @@ public final class OwnedRange implements EventSource {
   }
 
   /** The life of the range on this shard. */
-  Tenure tenure() {
+  OwnershipTerm tenure() {
     return tenure;
   }
 
@@ -128,7 +134,7 @@ public final class OwnedRange implements EventSource {
    */
   public void submit(Submission submission) {
     if (!memory.takesIncrements()) {
-      meters.counting(submission).answer(Answers.outOfMemory());
+      meters.counting(submission).answer(BatchResponses.outOfMemory());
       sendIn(RangeIntake::letTimePass);
       return;
     }
@@ -137,12 +143,12 @@ public final class OwnedRange implements EventSource {
     Quota quota = quotas.of(namespace);
     long ofNamespace = quota.takeBytes(namespace.getLimits(), bytes);
     if (ofNamespace == 0) {
-      meters.counting(submission).answer(Answers.tooManyBytes(namespace));
+      meters.counting(submission).answer(BatchResponses.tooManyBytes(namespace));
       return;
     }
     if (!budget.tryTake(bytes, ofNamespace)) {
       quota.giveBackBytes(bytes);
-      meters.counting(submission).answer(Answers.overloaded());
+      meters.counting(submission).answer(BatchResponses.overloaded());
       return;
     }
     Submission counted =
@@ -157,7 +163,7 @@ public final class OwnedRange implements EventSource {
         () -> {
           ServedRange open = tenure.serving();
           if (open == null) {
-            counted.answer(Answers.recovering(rangeId));
+            counted.answer(BatchResponses.recovering(rangeId));
           } else {
             open.intake().submit(counted);
           }

@@ -17,7 +17,7 @@ final class PendingQueue {
   private static final int WORTHWHILE_BYTES = 16 << 10;
   private static final int ENTRY_BYTES = 64 << 10;
 
-  private final ArrayDeque<Pending> queue = new ArrayDeque<>();
+  private final ArrayDeque<PendingWrite> queue = new ArrayDeque<>();
   private final int entryBytes;
   private int bytes;
 
@@ -26,7 +26,7 @@ final class PendingQueue {
     entryBytes = Math.min(ENTRY_BYTES, maxEntryBytes);
   }
 
-  void add(Pending pending) {
+  void add(PendingWrite pending) {
     queue.add(pending);
     bytes += pending.bytes();
   }
@@ -41,11 +41,11 @@ final class PendingQueue {
   }
 
   /** Takes what makes the next entry, 64 KiB at most or one batch; a control entry stands alone. */
-  List<Pending> nextGroup() {
-    List<Pending> group = new ArrayList<>();
+  List<PendingWrite> nextGroup() {
+    List<PendingWrite> group = new ArrayList<>();
     int groupBytes = 0;
     while (!queue.isEmpty()) {
-      Pending next = queue.element();
+      PendingWrite next = queue.element();
       boolean fits = group.isEmpty() || groupBytes + next.bytes() <= entryBytes;
       if (!fits || (next.control() != null && !group.isEmpty())) {
         break;
@@ -62,13 +62,13 @@ final class PendingQueue {
   }
 
   /** The entry of a group; null for one of repeats only, which need none. */
-  static @Nullable JournalEntry entryOf(List<Pending> group) {
+  static @Nullable JournalEntry entryOf(List<PendingWrite> group) {
     JournalEntry control = group.get(0).control();
     if (control != null) {
       return control;
     }
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
-    for (Pending pending : group) {
+    for (PendingWrite pending : group) {
       if (pending.batch() != null) {
         batches.addBatches(pending.batch());
       }
@@ -79,7 +79,7 @@ final class PendingQueue {
   }
 
   /** Empties it. */
-  void drainTo(Consumer<Pending> consumer) {
+  void drainTo(Consumer<PendingWrite> consumer) {
     queue.forEach(consumer);
     queue.clear();
     bytes = 0;

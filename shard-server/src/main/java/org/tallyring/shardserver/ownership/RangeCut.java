@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
-import org.tallyring.shardserver.engine.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredJournal;
 

@@ -18,16 +18,18 @@ import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.engine.AbsoluteSum;
-import org.tallyring.shardserver.engine.BatchColumns;
-import org.tallyring.shardserver.engine.BatchValidator;
-import org.tallyring.shardserver.engine.BatchViolation;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.ReceivedBatch;
-import org.tallyring.shardserver.engine.RowViolation;
+import org.tallyring.shardserver.engine.batch.AbsoluteSum;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
 
 /**
@@ -68,7 +70,7 @@ final class RangeIntake {
   private final Consumer<Throwable> onLost;
 
   private final GroupAppend groupAppend;
-  private final DefinitionsUnderWay definitions;
+  private final PendingDefinitions definitions;
   private final RangeLimits limits;
   private final ArrayDeque<Submission> waitingForQuiet = new ArrayDeque<>();
   private final Map<ByteString, Long> admitted = new HashMap<>();
@@ -118,14 +120,14 @@ final class RangeIntake {
             this::answerAll,
             this::becomeQuiet,
             this::lose);
-    this.definitions = new DefinitionsUnderWay(engine);
+    this.definitions = new PendingDefinitions(engine);
     this.limits = new RangeLimits(engine, quotas);
   }
 
   /** Takes a batch; its answer comes through the submission. */
   void submit(Submission submission) {
     if (groupAppend.isOver()) {
-      submission.answer(Answers.recovering(rangeId));
+      submission.answer(BatchResponses.recovering(rangeId));
     } else if (!waitingForQuiet.isEmpty()) {
       waitingForQuiet.add(submission);
     } else {
@@ -147,7 +149,7 @@ final class RangeIntake {
     if (control.hasNamespaceDefined()) {
       definitions.noteSuccessor(control.getNamespaceDefined().getDefinition());
     }
-    enqueue(Pending.control(control, applied));
+    enqueue(PendingWrite.control(control, applied));
     flush();
     return applied;
   }
@@ -158,7 +160,7 @@ final class RangeIntake {
       return;
     }
     enqueue(
-        Pending.control(
+        PendingWrite.control(
             JournalEntry.newBuilder()
                 .setNamespaceDeleted(NamespaceDeleted.newBuilder().setNamespaceUid(namespaceUid))
                 .build()));
@@ -175,7 +177,7 @@ final class RangeIntake {
       timePassedAtMillis = now;
       JournalEntry time = engine.passageOfTime(now);
       if (time != null) {
-        enqueue(Pending.control(time));
+        enqueue(PendingWrite.control(time));
         flush();
       }
     }
@@ -199,7 +201,7 @@ final class RangeIntake {
   private void define(NamespaceDefinition namespace) {
     if (definitions.takeIfNewer(namespace)) {
       enqueue(
-          Pending.control(
+          PendingWrite.control(
               JournalEntry.newBuilder()
                   .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
                   .build()));
@@ -219,7 +221,7 @@ final class RangeIntake {
     ByteString session = submission.sessionId();
     BatchViolation malformed = BatchValidator.validateSession(session, batch.sequence());
     if (malformed != null) {
-      submission.answer(Answers.invalid(malformed));
+      submission.answer(BatchResponses.invalid(malformed));
       return;
     }
     if (!session.isEmpty() && answeredBySequence(submission)) {
@@ -227,7 +229,7 @@ final class RangeIntake {
     }
     int mostBytes = journal.maxEntryBytes() - ENVELOPE_BYTES;
     if (submission.bytes() > mostBytes) {
-      submission.answer(Answers.tooLarge(submission.bytes(), mostBytes));
+      submission.answer(BatchResponses.tooLarge(submission.bytes(), mostBytes));
       return;
     }
     NamespaceDefinition namespace =
@@ -244,7 +246,7 @@ final class RangeIntake {
       violation = engine.sourcesViolation(namespace.getUid(), columns);
     }
     if (violation != null) {
-      submission.answer(Answers.invalid(violation));
+      submission.answer(BatchResponses.invalid(violation));
       return;
     }
     if (memory.takesNewKeys()) {
@@ -270,13 +272,13 @@ final class RangeIntake {
       // The one before it was refused for that, as a rule. Its producer does nothing wrong.
       submission.answer(tooFast);
     } else if (last == -1) {
-      submission.answer(Answers.sessionExpired(sequence, isAfterMove()));
+      submission.answer(BatchResponses.sessionExpired(sequence, isAfterMove()));
     } else if (sequence > last) {
-      submission.answer(Answers.sequenceGap(sequence, last, isAfterMove()));
+      submission.answer(BatchResponses.sequenceGap(sequence, last, isAfterMove()));
     } else if (sequence <= applied) {
-      submission.answer(Answers.duplicate());
+      submission.answer(BatchResponses.duplicate());
     } else {
-      enqueue(Pending.repeat(submission));
+      enqueue(PendingWrite.repeat(submission));
     }
     return true;
   }
@@ -303,7 +305,7 @@ final class RangeIntake {
     if (newKeysUnderWay && !groupAppend.isQuiet()) {
       waitingForQuiet.add(submission);
     } else {
-      submission.answer(Answers.tooManyKeys(rows, memory.use()));
+      submission.answer(BatchResponses.tooManyKeys(rows, memory.use()));
       letTimePass();
     }
     return false;
@@ -329,14 +331,14 @@ final class RangeIntake {
       }
       int[] rows = engine.overflowingRows(accepted, columns);
       if (rows.length > 0) {
-        submission.answer(Answers.overflowing(rows));
+        submission.answer(BatchResponses.overflowing(rows));
         return;
       }
     }
     List<RowViolation> conflicts =
         submission.batch().hasEventIds() ? admittedEventIds.admit(engine, accepted) : List.of();
     if (!conflicts.isEmpty()) {
-      submission.answer(Answers.invalid(BatchViolation.of(conflicts)));
+      submission.answer(BatchResponses.invalid(BatchViolation.of(conflicts)));
       return;
     }
     NamespaceDefinition inEffect = definitions.inEffect(namespace);
@@ -345,7 +347,7 @@ final class RangeIntake {
       if (submission.batch().hasEventIds()) {
         admittedEventIds.release(accepted);
       }
-      submission.answer(Answers.full(tooMany, inEffect));
+      submission.answer(BatchResponses.full(tooMany, inEffect));
       return;
     }
     limits.take(inEffect, submission.batch().increments());
@@ -353,11 +355,11 @@ final class RangeIntake {
       admitted.put(submission.sessionId(), submission.batch().sequence());
     }
     enqueue(
-        new Pending(
+        new PendingWrite(
             submission, accepted, null, null, submission.bytes() + ENVELOPE_BYTES, absoluteSum));
   }
 
-  private void enqueue(Pending pending) {
+  private void enqueue(PendingWrite pending) {
     groupAppend.add(pending);
     absoluteSumPending = AbsoluteSum.add(absoluteSumPending, pending.absoluteSum());
   }
@@ -377,9 +379,9 @@ final class RangeIntake {
   }
 
   /** Answers what is applied; the engine still knows what became of the rows of its batches. */
-  private void answerAll(List<Pending> group) {
+  private void answerAll(List<PendingWrite> group) {
     int batch = 0;
-    for (Pending pending : group) {
+    for (PendingWrite pending : group) {
       if (pending.batch() == null) {
         finishRepeat(pending);
       } else {
@@ -388,7 +390,7 @@ final class RangeIntake {
     }
   }
 
-  private void finish(Pending pending, AcceptedBatch batch, int[] duplicateRows) {
+  private void finish(PendingWrite pending, AcceptedBatch batch, int[] duplicateRows) {
     Submission submission = pending.submission();
     if (submission != null) {
       admitted.remove(submission.sessionId(), submission.batch().sequence());
@@ -396,15 +398,15 @@ final class RangeIntake {
         admittedEventIds.release(batch);
       }
       limits.applied(submission);
-      submission.answer(Answers.applied(duplicateRows));
+      submission.answer(BatchResponses.applied(duplicateRows));
     }
   }
 
   /** Answers a repeat whose original is applied; what is no batch at all has nobody to answer. */
-  private static void finishRepeat(Pending pending) {
+  private static void finishRepeat(PendingWrite pending) {
     Submission submission = pending.submission();
     if (submission != null) {
-      submission.answer(Answers.duplicate());
+      submission.answer(BatchResponses.duplicate());
     }
     if (pending.applied() != null) {
       pending.applied().complete(null);
@@ -416,7 +418,7 @@ final class RangeIntake {
     groupAppend.abandon(
         pending -> abandon(pending, true, message),
         pending -> abandon(pending, pending.batch() == null, message));
-    waitingForQuiet.forEach(submission -> submission.answer(Answers.recovering(rangeId)));
+    waitingForQuiet.forEach(submission -> submission.answer(BatchResponses.recovering(rangeId)));
     waitingForQuiet.clear();
     admitted.clear();
     admittedEventIds.clear();
@@ -424,7 +426,7 @@ final class RangeIntake {
     onLost.accept(cause);
   }
 
-  private void abandon(Pending pending, boolean inDoubt, String message) {
+  private void abandon(PendingWrite pending, boolean inDoubt, String message) {
     if (pending.applied() != null) {
       pending.applied().completeExceptionally(new JournalLostException(message));
     }
@@ -432,7 +434,8 @@ final class RangeIntake {
     if (submission == null) {
       return;
     }
-    submission.answer(inDoubt ? Answers.inDoubt(message) : Answers.recovering(rangeId));
+    submission.answer(
+        inDoubt ? BatchResponses.inDoubt(message) : BatchResponses.recovering(rangeId));
   }
 
   private void completeDrains() {

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.engine.BatchColumns;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 
 /**
  * What the limits of namespaces say of the batches that come into one range. They are asked before
@@ -48,7 +49,7 @@ final class RangeLimits {
     long nanos = quotas.of(namespace).waitNanos(namespace.getLimits(), increments);
     return nanos == 0
         ? null
-        : Answers.busy(namespace, NamespaceLimit.MAX_RATE, Duration.ofNanos(nanos));
+        : BatchResponses.busy(namespace, NamespaceLimit.MAX_RATE, Duration.ofNanos(nanos));
   }
 
   /**

@@ -23,7 +23,7 @@ public final class RangeLoops implements AutoCloseable {
   private final List<ExecutorService> loops = new ArrayList<>();
   private final ExecutorService replayer;
   private final ExecutorService snapshotWriter;
-  private final SnapshotTurns snapshotTurns;
+  private final SnapshotThrottle snapshotTurns;
 
   /**
    * Starts the loops.
@@ -42,7 +42,7 @@ public final class RangeLoops implements AutoCloseable {
             threads, task -> new Thread(task, name + "-replay-" + replayers.getAndIncrement()));
     snapshotWriter =
         Executors.newSingleThreadExecutor(task -> new Thread(task, name + "-snapshots"));
-    snapshotTurns = new SnapshotTurns(snapshotWriter, System::nanoTime);
+    snapshotTurns = new SnapshotThrottle(snapshotWriter, System::nanoTime);
   }
 
   /** The loop that a range is pinned to, for ever. */
@@ -61,7 +61,7 @@ public final class RangeLoops implements AutoCloseable {
   }
 
   /** When snapshots are written. */
-  SnapshotTurns snapshotTurns() {
+  SnapshotThrottle snapshotTurns() {
     return snapshotTurns;
   }
 

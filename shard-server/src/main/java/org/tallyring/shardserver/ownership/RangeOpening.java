@@ -14,6 +14,7 @@ import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.ownership.memory.StateReservation;
 
 /**
  * How a range gets its state and its journal: the engine is rebuilt beside the loop, on which other
@@ -32,7 +33,7 @@ final class RangeOpening {
   private final String shardId;
   private final InstantSource clock;
   private final Executor replayer;
-  private final HeldState held;
+  private final StateReservation held;
   private final SnapshotSchedule snapshots;
   private @Nullable JournalFollower follower;
   private RangeEngine engine;
@@ -50,7 +51,7 @@ final class RangeOpening {
       String shardId,
       InstantSource clock,
       Executor replayer,
-      HeldState held,
+      StateReservation held,
       SnapshotSchedule snapshots) {
     this.rangeId = rangeId;
     this.shardId = shardId;

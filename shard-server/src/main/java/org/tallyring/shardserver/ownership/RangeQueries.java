@@ -8,16 +8,19 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.limit.Limits;
-import org.tallyring.shardserver.engine.PublishedRankings;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.RankingFloors;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.ownership.view.NumberedView;
+import org.tallyring.shardserver.ownership.view.RankedInterval;
+import org.tallyring.shardserver.ownership.view.RankedViews;
 import org.tallyring.topology.window.Elapsed;
 
 /**
  * What a range's applied state answers, until it is ended. Belongs to the range's loop.
  *
  * <p>It outlives the tenure that made it when the journal took no more appends though nobody else
- * has the range: see {@link Tenure#reopen}.
+ * has the range: see {@link OwnershipTerm#reopen}.
  */
 final class RangeQueries {
 

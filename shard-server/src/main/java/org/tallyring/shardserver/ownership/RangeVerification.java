@@ -2,7 +2,7 @@ package org.tallyring.shardserver.ownership;
 
 import java.util.List;
 import java.util.Optional;
-import org.tallyring.shardserver.engine.StateDifference;
+import org.tallyring.shardserver.engine.snapshot.StateDifference;
 import org.tallyring.shardserver.journal.Position;
 
 /**

@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.SnapshotCut;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -98,7 +98,7 @@ final class ServedRange {
   }
 
   /** A namespace as it is now, to be written down when it is that range's turn. */
-  NamespaceCut cut(long namespaceUid, int maxChunkBytes, SnapshotTurns turns) {
+  NamespaceCut cut(long namespaceUid, int maxChunkBytes, SnapshotThrottle turns) {
     SnapshotCut cut = engine.cutNamespace(namespaceUid, maxChunkBytes);
     return new NamespaceCut(
         applied,

@@ -19,8 +19,8 @@ import java.util.stream.Stream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
-import org.tallyring.shardserver.engine.EventPage;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.event.EventPage;
 
 /**
  * What operators see of a shard. Several shards may share a registry: each meter has the shard's id
@@ -180,7 +180,7 @@ public final class ShardMeters {
    * in order would otherwise look like one that is not.
    */
   private static String reason(RecordStreamResponse answer) {
-    return Answers.isAfterMove(answer)
+    return BatchResponses.isAfterMove(answer)
         ? "RANGE_MOVED"
         : Errors.reasonOf(answer.getError()).name().substring("ERROR_REASON_".length());
   }

@@ -20,6 +20,9 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.ownership.memory.InFlightBudget;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -63,8 +66,8 @@ public final class ShardRanges {
   private final InFlightBudget budget;
   private final StateMemory memory;
   private final Quotas quotas = new Quotas(System::nanoTime);
-  private final News news = new News(System::nanoTime);
-  private final NamespaceEndings namespaceEndings;
+  private final ChangeNotifier news = new ChangeNotifier(System::nanoTime);
+  private final NamespaceCleaner namespaceEndings;
   private final RangeAudit audit;
 
   private final Map<Integer, OwnedRange> held = new ConcurrentHashMap<>();
@@ -76,7 +79,7 @@ public final class ShardRanges {
   private final Set<OwnedRange> arriving = ConcurrentHashMap.newKeySet();
 
   /** What is released and has not closed its journal yet. */
-  private final Map<OwnedRange, CompletableFuture<Optional<HandedOff>>> leaving =
+  private final Map<OwnedRange, CompletableFuture<Optional<HandOffResult>>> leaving =
       new ConcurrentHashMap<>();
 
   private final LostRanges lost;
@@ -140,7 +143,7 @@ public final class ShardRanges {
     this.memory = memory;
     this.budget = new InFlightBudget(settings.inFlightBytes(), memory);
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
-    this.namespaceEndings = new NamespaceEndings(namespaces, this::all);
+    this.namespaceEndings = new NamespaceCleaner(namespaces, this::all);
     this.audit = new RangeAudit(journals, loops.snapshotWriter(), scheduler, meters);
     meters.ranges(this::countIn);
   }
@@ -295,7 +298,7 @@ public final class ShardRanges {
   }
 
   /** Takes a range that was followed, unless it is not wanted any more. */
-  private CompletableFuture<Void> take(HandOff handOff, Optional<HandedOff> handedOff) {
+  private CompletableFuture<Void> take(HandOff handOff, Optional<HandOffResult> handedOff) {
     OwnedRange range = handOff.range();
     synchronized (this) {
       if (!incoming.remove(range.rangeId(), handOff)) {
@@ -324,14 +327,14 @@ public final class ShardRanges {
     }
   }
 
-  private CompletableFuture<Optional<HandedOff>> release(OwnedRange range) {
+  private CompletableFuture<Optional<HandOffResult>> release(OwnedRange range) {
     held.remove(range.rangeId(), range);
     arriving.remove(range);
     return leave(range);
   }
 
-  private CompletableFuture<Optional<HandedOff>> leave(OwnedRange range) {
-    CompletableFuture<Optional<HandedOff>> released = range.tenure().release();
+  private CompletableFuture<Optional<HandOffResult>> leave(OwnedRange range) {
+    CompletableFuture<Optional<HandOffResult>> released = range.tenure().release();
     leaving.put(range, released);
     released.thenRun(() -> leaving.remove(range));
     return released;
@@ -346,7 +349,7 @@ public final class ShardRanges {
    *     this one does not serve the range. Fails with {@link HandOffRefusedException} if it goes on
    *     serving
    */
-  public synchronized CompletableFuture<Optional<HandedOff>> handOff(
+  public synchronized CompletableFuture<Optional<HandOffResult>> handOff(
       int rangeId, long epoch, String to) {
     OwnedRange range = held.get(rangeId);
     if (range == null) {
@@ -411,7 +414,7 @@ public final class ShardRanges {
   }
 
   /** What happens in the ranges held here. */
-  public News news() {
+  public ChangeNotifier news() {
     return news;
   }
 

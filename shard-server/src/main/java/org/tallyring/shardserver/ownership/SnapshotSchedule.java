@@ -38,7 +38,7 @@ final class SnapshotSchedule {
   private final RangeSettings settings;
   private final InstantSource clock;
   private final Executor loop;
-  private final SnapshotTurns turns;
+  private final SnapshotThrottle turns;
   private final ShardMeters meters;
   private final BooleanSupplier serving;
   private boolean underWay;
@@ -61,7 +61,7 @@ final class SnapshotSchedule {
       RangeSettings settings,
       InstantSource clock,
       Executor loop,
-      SnapshotTurns turns,
+      SnapshotThrottle turns,
       ShardMeters meters,
       BooleanSupplier serving) {
     this.rangeId = rangeId;

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.function.Consumer;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 
 /**
  * A batch on its way into a range.

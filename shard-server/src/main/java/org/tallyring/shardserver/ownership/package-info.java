@@ -1,4 +1,7 @@
-/** Taking, serving, handing off and losing ranges. */
+/**
+ * The lifecycle of a range on a shard: recovery, admission of writes, queries, hand-off and
+ * fencing. Start at {@link ShardRanges}.
+ */
 @NullMarked
 package org.tallyring.shardserver.ownership;
 

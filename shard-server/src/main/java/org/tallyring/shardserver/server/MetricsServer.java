@@ -20,13 +20,13 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLContext;
-import org.tallyring.access.Gate;
+import org.tallyring.access.Authenticator;
 import org.tallyring.access.Grant;
-import org.tallyring.access.Need;
+import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.shardserver.ownership.StateMemory;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
 
 /**
  * What operators' tools ask of a shard over HTTP: {@code GET /metrics} in Prometheus's text format,
@@ -167,7 +167,7 @@ public final class MetricsServer implements AutoCloseable {
       Supplier<ShardHealth> health,
       BooleanSupplier ready,
       Supplier<Optional<String>> warning,
-      Gate gate)
+      Authenticator gate)
       throws IOException {
     try (exchange) {
       String path = exchange.getRequestURI().getPath();
@@ -194,9 +194,10 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   private static void sendMetrics(
-      HttpExchange exchange, PrometheusMeterRegistry registry, Gate gate) throws IOException {
+      HttpExchange exchange, PrometheusMeterRegistry registry, Authenticator gate)
+      throws IOException {
     try {
-      Need.require(
+      RequiredPermission.require(
           gate.identify(exchange.getRequestHeaders().getFirst("Authorization"), null),
           Role.READ,
           Grant.EVERYWHERE);

@@ -8,7 +8,7 @@ import io.micrometer.core.instrument.TimeGauge;
 import java.util.concurrent.TimeUnit;
 import java.util.function.ToDoubleFunction;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
-import org.tallyring.shardserver.ownership.StateMemory;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
 
 /** What a shard as a whole shows of itself, beside what its ranges do. */
 final class ShardGauges {
@@ -20,7 +20,7 @@ final class ShardGauges {
       String shardId,
       ShardServer server,
       ShardEndpoint endpoint,
-      ClockWatch clocks) {
+      ClockSkewMonitor clocks) {
     Tags shard = Tags.of("shard", shardId);
     FunctionCounter.builder("tallyring.received.bytes", endpoint, ShardEndpoint::receivedBytes)
         .description("Bytes of messages received over the network")

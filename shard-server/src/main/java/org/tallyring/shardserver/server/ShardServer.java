@@ -37,13 +37,13 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
-import org.tallyring.shardserver.ownership.AccountRounds;
 import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeLoops;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardMeters;
 import org.tallyring.shardserver.ownership.ShardRanges;
+import org.tallyring.shardserver.ownership.UsageSampler;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -73,12 +73,12 @@ public final class ShardServer implements AutoCloseable {
   private final PeerChannels peers;
   private final Controller controller;
   private final ShardEndpoint endpoint;
-  private final AccountRounds accounts;
+  private final UsageSampler accounts;
   private final Alerts alerts;
-  private final ClockWatch clocks;
+  private final ClockSkewMonitor clocks;
 
   /** Null before the start. */
-  private volatile @Nullable MemberLife life;
+  private volatile @Nullable MemberLifecycle life;
 
   private ShardServer(
       ShardServerSettings settings,
@@ -112,7 +112,7 @@ public final class ShardServer implements AutoCloseable {
             clock,
             scheduler,
             meters);
-    this.accounts = new AccountRounds(ranges, meters, scheduler);
+    this.accounts = new UsageSampler(ranges, meters, scheduler);
     RangeListing listing =
         new RangeListing(settings.shardId(), coordination.watch(), ranges, peers);
     this.controller =
@@ -143,7 +143,8 @@ public final class ShardServer implements AutoCloseable {
             settings.security(),
             settings.limits());
     this.clocks =
-        new ClockWatch(settings.shardId(), coordination.watch(), peers, clock, this::giveUpRanges);
+        new ClockSkewMonitor(
+            settings.shardId(), coordination.watch(), peers, clock, this::giveUpRanges);
     this.alerts =
         new Alerts(
             settings.cluster(),
@@ -225,8 +226,8 @@ public final class ShardServer implements AutoCloseable {
     int port = endpoint.start();
     requireOwnId(settings.host() + ":" + port);
     clocks.requireRight();
-    MemberLife beginning =
-        new MemberLife(
+    MemberLifecycle beginning =
+        new MemberLifecycle(
             coordination.membership(),
             coordination
                 .membership()
@@ -263,7 +264,7 @@ public final class ShardServer implements AutoCloseable {
 
   private void readFilesAgain() {
     settings.security().readAgain();
-    MemberLife begun = life;
+    MemberLifecycle begun = life;
     if (begun != null) {
       begun.follow(coordination.watch().view());
     }
@@ -302,7 +303,7 @@ public final class ShardServer implements AutoCloseable {
     ranges.reconcile(view);
     endpoint.healthy(servesItsShare(view));
     alerts.follow(view);
-    MemberLife begun = life;
+    MemberLifecycle begun = life;
     if (begun != null) {
       begun.follow(view);
     }
@@ -339,7 +340,7 @@ public final class ShardServer implements AutoCloseable {
    * ranges.
    */
   public boolean isReady() {
-    MemberLife begun = life;
+    MemberLifecycle begun = life;
     return begun != null && begun.hasItsPart() && health().isServing();
   }
 
@@ -432,7 +433,7 @@ public final class ShardServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    MemberLife begun = life;
+    MemberLifecycle begun = life;
     if (begun != null) {
       begun.leave();
     }

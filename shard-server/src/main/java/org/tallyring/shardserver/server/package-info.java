@@ -1,4 +1,4 @@
-/** Configuration, start and stop of a shard server. */
+/** Assembles, starts and stops a shard server, and reports its health. */
 @NullMarked
 package org.tallyring.shardserver.server;
 

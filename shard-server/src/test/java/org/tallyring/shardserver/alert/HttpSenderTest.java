@@ -23,8 +23,8 @@ import org.tallyring.proto.v1.Webhook;
 
 class HttpSenderTest {
 
-  private static final Message MESSAGE =
-      new Message("main-3-17", "{\"type\":\"x\"}".getBytes(StandardCharsets.UTF_8));
+  private static final WebhookMessage MESSAGE =
+      new WebhookMessage("main-3-17", "{\"type\":\"x\"}".getBytes(StandardCharsets.UTF_8));
 
   private final AtomicInteger status = new AtomicInteger(204);
   private final List<Map<String, List<String>>> received = new CopyOnWriteArrayList<>();

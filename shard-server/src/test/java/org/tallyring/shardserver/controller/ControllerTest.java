@@ -25,7 +25,7 @@ import org.tallyring.shardserver.controller.Rebalancer.Rebalancing;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.coordination.InMemoryCoordination;
-import org.tallyring.shardserver.coordination.Mishap;
+import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.planning.RangeLoads;
@@ -369,7 +369,7 @@ final class ControllerTest {
 
   @Test
   void anUnclearAnswerIsSettledByReading() {
-    for (Mishap mishap : Mishap.values()) {
+    for (InjectedFault mishap : InjectedFault.values()) {
       InMemoryCluster fresh = new InMemoryCluster();
       InMemoryCoordination coordination = fresh.connect(RANGES, time);
       coordination
@@ -395,7 +395,7 @@ final class ControllerTest {
     List.of(shards.get(1), shards.get(2)).forEach(shard -> shard.coordination.close());
     // The leader is cut off between its decision and the answer.
     cluster.happensBeforeNextAssignment(leader::suspend);
-    cluster.nextAssignmentGoesWrong(Mishap.NEITHER_APPLIED_NOR_ANSWERED);
+    cluster.nextAssignmentGoesWrong(InjectedFault.NEITHER_APPLIED_NOR_ANSWERED);
     time.advance(Duration.ofSeconds(5));
     assertThat(version()).isZero();
 
@@ -606,7 +606,7 @@ final class ControllerTest {
   @Test
   void shardsThatWereDrainedAndNeverCameBackAreForgottenInTheEnd() {
     threeShardsServing(RANGES);
-    for (int i = 0; i < Situation.KEPT_DRAINS + 8; i++) {
+    for (int i = 0; i < PlanningInput.KEPT_DRAINS + 8; i++) {
       Process visitor = shard("visitor-" + i);
       time.settle();
       arrive(RANGES);
@@ -618,11 +618,12 @@ final class ControllerTest {
     shard("shard-4");
     time.settle();
     assertThat(cluster.assignment().value().getDrainsList())
-        .hasSize(Situation.KEPT_DRAINS)
+        .hasSize(PlanningInput.KEPT_DRAINS)
         .extracting(Drain::getShardId)
         .contains("visitor-39")
         .doesNotContain("visitor-0");
-    assertThat(cluster.assignment().value().getDecisionsList()).hasSize(Situation.KEPT_DECISIONS);
+    assertThat(cluster.assignment().value().getDecisionsList())
+        .hasSize(PlanningInput.KEPT_DECISIONS);
   }
 
   @Test
@@ -749,7 +750,7 @@ final class ControllerTest {
       case 2 -> coordination.suspend();
       case 3 -> coordination.expire();
       case 4 -> coordination.resume();
-      case 5 -> cluster.nextAssignmentGoesWrong(Mishap.values()[random.nextInt(3)]);
+      case 5 -> cluster.nextAssignmentGoesWrong(InjectedFault.values()[random.nextInt(3)]);
       default -> cluster.happensBeforeNextAssignment(() -> cluster.assign(allTo("shard-0")));
     }
   }

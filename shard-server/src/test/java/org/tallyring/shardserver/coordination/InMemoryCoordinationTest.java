@@ -85,19 +85,19 @@ final class InMemoryCoordinationTest extends CoordinationContractTest {
     InMemoryCluster service = cluster(cluster);
     AssignmentStore store = connect().assignment();
     int version = Versioned.ABSENT;
-    for (Mishap mishap : Mishap.values()) {
+    for (InjectedFault mishap : InjectedFault.values()) {
       int before = version;
       service.nextAssignmentGoesWrong(mishap);
       assertThatThrownBy(
               () -> get(store.compareAndSet(before, AssignmentTarget.getDefaultInstance())))
           .isInstanceOf(
-              mishap == Mishap.APPLIED_BUT_REPORTED_AS_CONFLICT
+              mishap == InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT
                   ? ConflictException.class
                   : CoordinationException.class);
       version = get(store.read()).version();
       assertThat(version)
           .as(mishap.name())
-          .isEqualTo(mishap == Mishap.NEITHER_APPLIED_NOR_ANSWERED ? before : before + 1);
+          .isEqualTo(mishap == InjectedFault.NEITHER_APPLIED_NOR_ANSWERED ? before : before + 1);
     }
   }
 }

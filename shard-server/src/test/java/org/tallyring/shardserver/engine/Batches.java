@@ -18,16 +18,17 @@ import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.SourcePart;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
 
 /** Builds accepted batches row by row. */
-final class Batches {
+public final class Batches {
 
-  static final long UID = 7;
-  static final String NAMESPACE = "shop";
-  static final String METRIC = "clicks";
+  public static final long UID = 7;
+  public static final String NAMESPACE = "shop";
+  public static final String METRIC = "clicks";
 
   /** 2024-02-29T12:00:00Z. */
-  static final long NOON = 1_709_208_000_000L;
+  public static final long NOON = 1_709_208_000_000L;
 
   private final AcceptedBatch.Builder accepted =
       AcceptedBatch.newBuilder().setNamespaceUid(UID).setAcceptedAtMillis(NOON);
@@ -41,15 +42,15 @@ final class Batches {
   private final Map<LabelSet, Integer> labelSetNumbers = new HashMap<>();
   private final Map<String, Integer> metrics = new LinkedHashMap<>();
 
-  static Batches batch() {
+  public static Batches batch() {
     return new Batches();
   }
 
-  static byte[] bytes(String key) {
+  public static byte[] bytes(String key) {
     return key.getBytes(StandardCharsets.UTF_8);
   }
 
-  static ByteString session(int number) {
+  public static ByteString session(int number) {
     return ByteString.copyFrom(new byte[12])
         .concat(
             ByteString.copyFrom(
@@ -61,45 +62,45 @@ final class Batches {
                 }));
   }
 
-  static JournalEntry deletion(long uid) {
+  public static JournalEntry deletion(long uid) {
     return JournalEntry.newBuilder()
         .setNamespaceDeleted(NamespaceDeleted.newBuilder().setNamespaceUid(uid))
         .build();
   }
 
   /** The entry that makes a definition hold from here on. */
-  static JournalEntry definition(NamespaceDefinition.Builder definition) {
+  public static JournalEntry definition(NamespaceDefinition.Builder definition) {
     return JournalEntry.newBuilder()
         .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(definition))
         .build();
   }
 
-  Batches namespace(long uid, String name) {
+  public Batches namespace(long uid, String name) {
     accepted.setNamespaceUid(uid);
     batch.setNamespace(name);
     return this;
   }
 
-  Batches acceptedAt(long millis) {
+  public Batches acceptedAt(long millis) {
     accepted.setAcceptedAtMillis(millis);
     return this;
   }
 
-  Batches session(ByteString id, long sequence) {
+  public Batches session(ByteString id, long sequence) {
     accepted.setSessionId(id);
     batch.setSequence(sequence);
     return this;
   }
 
-  Batches row(String key, long delta) {
+  public Batches row(String key, long delta) {
     return row(METRIC, key, delta, NOON);
   }
 
-  Batches row(String metric, String key, long delta, long timeMillis) {
+  public Batches row(String metric, String key, long delta, long timeMillis) {
     return row(metric, key, "", delta, timeMillis);
   }
 
-  Batches row(String metric, String key, String user, long delta, long timeMillis) {
+  public Batches row(String metric, String key, String user, long delta, long timeMillis) {
     byte[] bytes = bytes(key);
     byte[] userBytes = bytes(user);
     users.write(userBytes, 0, userBytes.length);
@@ -114,7 +115,7 @@ final class Batches {
   }
 
   /** Gives the row added last an event id. */
-  Batches eventId(String id) {
+  public Batches eventId(String id) {
     while (eventIdLengths.size() < batch.getKeyLengthsCount()) {
       eventIdLengths.add(0);
     }
@@ -125,7 +126,7 @@ final class Batches {
   }
 
   /** Gives the row added last labels, names and values in turn. */
-  Batches labels(String... namesAndValues) {
+  public Batches labels(String... namesAndValues) {
     LabelSet.Builder labels = LabelSet.newBuilder();
     for (int i = 0; i < namesAndValues.length; i += 2) {
       labels.putLabels(namesAndValues[i], namesAndValues[i + 1]);
@@ -141,7 +142,7 @@ final class Batches {
   }
 
   /** Says where the row added last was read. Every row has to have a place, or none. */
-  Batches readFrom(String source, String part, long position) {
+  public Batches readFrom(String source, String part, long position) {
     SourcePart read = SourcePart.newBuilder().setSource(source).setPart(part).build();
     if (!batch.getSourcePartsList().contains(read)) {
       batch.addSourceParts(read);
@@ -156,7 +157,7 @@ final class Batches {
     return this;
   }
 
-  AcceptedBatch accepted() {
+  public AcceptedBatch accepted() {
     while (!eventIdLengths.isEmpty() && eventIdLengths.size() < batch.getKeyLengthsCount()) {
       eventIdLengths.add(0);
     }
@@ -191,7 +192,7 @@ final class Batches {
   }
 
   /** The batch inside, as the engine reads it. */
-  static BatchColumns columns(AcceptedBatch accepted) {
+  public static BatchColumns columns(AcceptedBatch accepted) {
     BatchColumns columns = new BatchColumns();
     try {
       columns.read(accepted.getBatch());
@@ -202,17 +203,18 @@ final class Batches {
   }
 
   /** The same with another batch inside. */
-  static AcceptedBatch changed(AcceptedBatch accepted, Consumer<RecordBatch.Builder> change) {
+  public static AcceptedBatch changed(
+      AcceptedBatch accepted, Consumer<RecordBatch.Builder> change) {
     RecordBatch.Builder inside = message(accepted).toBuilder();
     change.accept(inside);
     return accepted.toBuilder().setBatch(inside.build().toByteString()).build();
   }
 
-  JournalEntry entry() {
+  public JournalEntry entry() {
     return entry(accepted());
   }
 
-  static JournalEntry entry(AcceptedBatch... batches) {
+  public static JournalEntry entry(AcceptedBatch... batches) {
     return JournalEntry.newBuilder()
         .setBatches(AcceptedBatches.newBuilder().addAllBatches(List.of(batches)))
         .build();

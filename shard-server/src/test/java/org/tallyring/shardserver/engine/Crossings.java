@@ -11,6 +11,8 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /** A range in which keys reach a limit whenever a test wants it. */

@@ -18,7 +18,7 @@ import org.tallyring.topology.window.WindowLevel;
  * come out of order, up to years late; keys, deltas and event ids repeat often; namespaces are
  * redefined, which swaps their metrics to buckets of other lengths, and deleted.
  */
-final class ModelHistory {
+public final class ModelHistory {
 
   static final int NAMESPACES = 3;
   static final long MINUTE = 60_000;
@@ -54,21 +54,21 @@ final class ModelHistory {
     }
   }
 
-  final Random random;
+  public final Random random;
   final Producer[] producers = new Producer[4];
   long nowMillis = Batches.NOON;
   private final long slidingHorizon;
   private final Set<Long> defined = new HashSet<>();
   private long revision;
 
-  ModelHistory(long seed) {
+  public ModelHistory(long seed) {
     random = new Random(seed);
     slidingHorizon =
         random.nextBoolean() ? MINUTE * (1 + random.nextInt(60)) : 1 + random.nextLong(HOUR);
     Arrays.setAll(producers, i -> new Producer(Batches.session(i)));
   }
 
-  JournalEntry next() {
+  public JournalEntry next() {
     nowMillis += STEPS[random.nextInt(STEPS.length)];
     if (random.nextInt(40) == 0) {
       return Batches.deletion(1 + random.nextInt(NAMESPACES));

@@ -20,15 +20,18 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.Retention;
+import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
 /** What the engine should do, in maps, without a thought for speed or memory. */
-final class NaiveEngine {
+public final class NaiveEngine {
 
-  static final Comparator<Map.Entry<ByteString, Long>> ORDER =
+  public static final Comparator<Map.Entry<ByteString, Long>> ORDER =
       Map.Entry.<ByteString, Long>comparingByValue()
           .reversed()
           .thenComparing(Map.Entry.comparingByKey(ByteString.unsignedLexicographicalComparator()));

@@ -10,6 +10,11 @@ import java.util.Map;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.query.PublishedRanking;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.topology.window.WindowKey;
 
 /**
@@ -38,14 +43,14 @@ class RangeEngineModelTest {
       engine.apply(entry);
       assertSameDuplicates(engine, model);
       if (history.random.nextInt(8) == 0) {
-        new ModelQuestions(engine, model, history).askSome(4);
+        new ModelQueries(engine, model, history).askSome(4);
       }
       if (history.random.nextInt(8) == 0) {
         engine = RangeEngine.restore(RANGE, engine.snapshot(4096 << history.random.nextInt(8)));
-        new ModelQuestions(engine, model, history).askSome(4);
+        new ModelQueries(engine, model, history).askSome(4);
       }
     }
-    ModelQuestions questions = new ModelQuestions(engine, model, history);
+    ModelQueries questions = new ModelQueries(engine, model, history);
     questions.askAll();
     questions.askSome(20);
   }

@@ -23,6 +23,16 @@ import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.SlidingWindow;
+import org.tallyring.shardserver.engine.counts.CountQuality;
+import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
+import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.query.Criterion;
+import org.tallyring.shardserver.engine.query.CriterionRanking;
+import org.tallyring.shardserver.engine.query.Growth;
+import org.tallyring.shardserver.engine.query.RankedView;
+import org.tallyring.shardserver.engine.query.RankedViewBuilder;
+import org.tallyring.shardserver.engine.query.RankingReads;
+import org.tallyring.shardserver.engine.state.CountsVersion;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -299,8 +309,8 @@ final class RankingsByStrategyTest {
     engine.apply(StrategiesTest.definition(1, metric));
     countUp(engine, random, 200);
     Interval interval = new Interval(WindowLevel.MINUTE, NOON, NOON + 10 * MINUTE);
-    RankedViewBuild build = engine.rankings().view(UID, "a", interval);
-    final RankedView.State state = engine.rankings().state(UID, "a", interval);
+    RankedViewBuilder build = engine.rankings().view(UID, "a", interval);
+    final CountsVersion state = engine.rankings().state(UID, "a", interval);
     final Map<String, Long> before = counted(engine, interval);
     boolean rested = false;
     while (!build.advance(1 + random.nextInt(200))) {
@@ -462,7 +472,7 @@ final class RankingsByStrategyTest {
     hit(engine, "a", "k", 3, NOON);
     // Restored, so that no batch has added anything in this process.
     engine = RangeEngine.restore(0, engine.snapshot(1 << 20));
-    RankedView.State before = engine.rankings().state(UID, "a", NOON_HOUR);
+    CountsVersion before = engine.rankings().state(UID, "a", NOON_HOUR);
     assertThat(engine.rankings().state(UID, "a", NOON_HOUR)).isEqualTo(before);
 
     engine.apply(StrategiesTest.definition(2, sliding(20 * MINUTE)));
@@ -475,7 +485,7 @@ final class RankingsByStrategyTest {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, sliding(20 * MINUTE)));
     hit(engine, "a", "k", 3, NOON);
-    RankedView.State before = engine.rankings().state(UID, "a", NOON_HOUR);
+    CountsVersion before = engine.rankings().state(UID, "a", NOON_HOUR);
     hit(engine, "b", "k", 3, NOON);
     assertThat(engine.rankings().state(UID, "a", NOON_HOUR)).isEqualTo(before);
 
@@ -599,7 +609,7 @@ final class RankingsByStrategyTest {
   }
 
   private static RankedView view(RangeEngine engine, String metric, Interval interval) {
-    RankedViewBuild build = engine.rankings().view(UID, metric, interval);
+    RankedViewBuilder build = engine.rankings().view(UID, metric, interval);
     int steps = 0;
     while (!build.advance(100)) {
       steps++;

@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.engine.event.EventQuery;
 
 /** When rules about spans are told, and rules on metrics whose counts are not in buckets. */
 class SpanThresholdsTest {

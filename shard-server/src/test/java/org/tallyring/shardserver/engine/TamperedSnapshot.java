@@ -31,7 +31,7 @@ public final class TamperedSnapshot {
   }
 
   /** A chunk whose pieces are changed; those that become the default instance are left out. */
-  static byte[] change(byte[] chunk, UnaryOperator<SnapshotPiece> change) {
+  public static byte[] change(byte[] chunk, UnaryOperator<SnapshotPiece> change) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {
       for (SnapshotPiece piece : pieces(chunk)) {
@@ -46,7 +46,7 @@ public final class TamperedSnapshot {
     return out.toByteArray();
   }
 
-  static List<SnapshotPiece> pieces(byte[] chunk) {
+  public static List<SnapshotPiece> pieces(byte[] chunk) {
     List<SnapshotPiece> pieces = new ArrayList<>();
     ByteArrayInputStream in = new ByteArrayInputStream(chunk);
     try {

@@ -15,6 +15,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.engine.event.EventQuery;
 
 /** When an hour is busier than is usual for the weekday. */
 class UsualThresholdsTest {

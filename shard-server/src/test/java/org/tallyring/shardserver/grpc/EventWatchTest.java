@@ -44,7 +44,7 @@ import org.tallyring.shardserver.grpc.event.ResumeToken;
 import org.tallyring.shardserver.grpc.namespace.MapStore;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
-import org.tallyring.shardserver.ownership.Quotas;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 
 /** Two shards with a range each, put together for a watcher that came to one of them. */
 final class EventWatchTest {

@@ -22,7 +22,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.access.CallsUnderWay;
+import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.Member;
@@ -37,9 +37,9 @@ import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
-import org.tallyring.shardserver.journal.InMemoryArchive;
-import org.tallyring.shardserver.journal.InMemoryJournals;
 import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
+import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeLoops;
 import org.tallyring.shardserver.ownership.RangeSettings;
@@ -159,7 +159,7 @@ final class ShardCluster {
             scheduler,
             Runnable::run,
             ServerSecurity.NONE,
-            new CallsUnderWay(Integer.MAX_VALUE));
+            new InFlightCalls(Integer.MAX_VALUE));
     services.put(id, served);
     grpc.serve(address, served::addTo);
     join(

@@ -9,7 +9,7 @@ import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
 /** A ZooKeeper in this process whose sessions can be ended as if they had expired. */
-final class ExpiringZooKeeper implements AutoCloseable {
+public final class ExpiringZooKeeper implements AutoCloseable {
 
   private static final int TICK_MILLIS = 500;
   private static final int MOST_CLIENTS = 60;
@@ -24,23 +24,23 @@ final class ExpiringZooKeeper implements AutoCloseable {
     connections.startup(server);
   }
 
-  static ExpiringZooKeeper start(Path directory) throws Exception {
+  public static ExpiringZooKeeper start(Path directory) throws Exception {
     return new ExpiringZooKeeper(directory);
   }
 
-  String connectString() {
+  public String connectString() {
     return "127.0.0.1:" + connections.getLocalPort();
   }
 
   /** Ends all sessions, and says which they were. */
-  Set<Long> expireAllSessions() {
+  public Set<Long> expireAllSessions() {
     Set<Long> sessions = new HashSet<>(server.getZKDatabase().getSessions());
     sessions.forEach(server::closeSession);
     return sessions;
   }
 
   /** Whether something ephemeral lies under a path, of a session that is none of these. */
-  boolean hasEphemeral(String path, Set<Long> otherThan) {
+  public boolean hasEphemeral(String path, Set<Long> otherThan) {
     return server.getZKDatabase().getDataTree().getEphemerals().entrySet().stream()
         .filter(session -> !otherThan.contains(session.getKey()))
         .anyMatch(session -> session.getValue().stream().anyMatch(node -> node.startsWith(path)));

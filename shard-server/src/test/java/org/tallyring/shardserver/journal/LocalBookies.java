@@ -8,24 +8,27 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.apache.curator.test.TestingServer;
 import org.tallyring.shardserver.coordination.LocalZooKeeper;
+import org.tallyring.shardserver.journal.bookie.BookieSettings;
+import org.tallyring.shardserver.journal.bookie.JournalBookie;
+import org.tallyring.shardserver.journal.placement.BookieZone;
 
 /** A ZooKeeper and some bookies in this process. */
-final class LocalBookies implements AutoCloseable {
+public final class LocalBookies implements AutoCloseable {
 
-  final TestingServer zooKeeper;
-  final List<JournalBookie> bookies = new CopyOnWriteArrayList<>();
+  public final TestingServer zooKeeper;
+  public final List<JournalBookie> bookies = new CopyOnWriteArrayList<>();
   private final Path directory;
 
-  LocalBookies(Path directory) throws Exception {
+  public LocalBookies(Path directory) throws Exception {
     this.directory = directory;
     zooKeeper = LocalZooKeeper.start(directory);
   }
 
-  JournalBookie startBookie(String id) {
+  public JournalBookie startBookie(String id) {
     return startBookie(id, BookieZone.NONE);
   }
 
-  JournalBookie startBookie(String id, String zone) {
+  public JournalBookie startBookie(String id, String zone) {
     return startBookie(id, zone, false);
   }
 
@@ -46,7 +49,7 @@ final class LocalBookies implements AutoCloseable {
     return bookie;
   }
 
-  JournalSettings settings() {
+  public JournalSettings settings() {
     return JournalSettings.defaults("test", zooKeeper.getConnectString())
         .withZooKeeperSessionTimeout(Duration.ofSeconds(4))
         .withRollBytes(RangeJournalsContractTest.ROLL_BYTES);

@@ -19,40 +19,41 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
-import org.tallyring.shardserver.coordination.Mishap;
+import org.tallyring.shardserver.coordination.InjectedFault;
+import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
 /** What every implementation of {@link RangeJournals} promises. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
-abstract class RangeJournalsContractTest {
+public abstract class RangeJournalsContractTest {
 
-  static final int ROLL_BYTES = 4 << 10;
+  public static final int ROLL_BYTES = 4 << 10;
 
   private static final AtomicInteger RANGES = new AtomicInteger();
 
-  final InMemoryRangeStore store = new InMemoryRangeStore();
+  public final InMemoryRangeStore store = new InMemoryRangeStore();
   private final ExecutorService loop = Executors.newSingleThreadExecutor();
 
   /** Journals as one process sees them, with segments of {@link #ROLL_BYTES} if it rolls at all. */
-  abstract RangeJournals journals();
+  public abstract RangeJournals journals();
 
   /** How many of the last entries a follower may not see yet. */
-  long mostBehind() {
+  public long mostBehind() {
     return 1;
   }
 
   /** The same journals as another process sees them. */
-  abstract RangeJournals othersJournals();
+  public abstract RangeJournals othersJournals();
 
   @AfterAll
   void stopLoop() {
     loop.shutdownNow();
   }
 
-  static int newRange() {
+  public static int newRange() {
     return RANGES.incrementAndGet();
   }
 
-  static <T> T get(CompletableFuture<T> future) {
+  public static <T> T get(CompletableFuture<T> future) {
     try {
       return future.get(30, TimeUnit.SECONDS);
     } catch (ExecutionException e) {
@@ -65,25 +66,25 @@ abstract class RangeJournalsContractTest {
     }
   }
 
-  RangeJournal open(RangeJournals journals, int range, JournalReplay replay) {
+  public RangeJournal open(RangeJournals journals, int range, JournalReplay replay) {
     return get(journals.open(range, "shard-1", replay, loop));
   }
 
-  RangeJournal open(int range) {
+  public RangeJournal open(int range) {
     return open(journals(), range, new RecordingReplay());
   }
 
-  List<String> reopened(int range) {
+  public List<String> reopened(int range) {
     RecordingReplay replay = new RecordingReplay();
     open(othersJournals(), range, replay);
     return replay.state;
   }
 
-  static Position append(RangeJournal journal, String entry) {
+  public static Position append(RangeJournal journal, String entry) {
     return get(journal.append(new StoredBytes(entry.getBytes(UTF_8))));
   }
 
-  static List<String> appendMany(RangeJournal journal, String prefix, int count) {
+  public static List<String> appendMany(RangeJournal journal, String prefix, int count) {
     List<String> entries = new ArrayList<>();
     List<CompletableFuture<Position>> appends = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -419,7 +420,7 @@ abstract class RangeJournalsContractTest {
 
   @Test
   void aLostAnswerOfTheRecordLosesNothing() {
-    for (Mishap mishap : Mishap.values()) {
+    for (InjectedFault mishap : InjectedFault.values()) {
       int range = newRange();
       RangeJournal journal = open(range);
       Position position = append(journal, "entry");

@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /** A state that is the list of all entries; its snapshot has each of them as a chunk. */
-final class RecordingReplay implements JournalReplay {
+public final class RecordingReplay implements JournalReplay {
 
-  final List<String> state = new ArrayList<>();
-  final List<Position> replayed = new ArrayList<>();
-  int restores;
+  public final List<String> state = new ArrayList<>();
+  public final List<Position> replayed = new ArrayList<>();
+  public int restores;
 
   @Override
   public void restore(List<byte[]> chunks) {
@@ -25,7 +25,7 @@ final class RecordingReplay implements JournalReplay {
     state.add(new String(entry, UTF_8));
   }
 
-  static List<byte[]> snapshotOf(List<String> state) {
+  public static List<byte[]> snapshotOf(List<String> state) {
     return state.stream().map(entry -> entry.getBytes(UTF_8)).toList();
   }
 }

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
+import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 
 /** A bookie whose disk is lost, and another disk in its place. */
 final class RegisteredBookiesTest {

@@ -8,8 +8,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.PublishedRankings;
-import org.tallyring.shardserver.engine.RankingFloors;
+import org.tallyring.shardserver.engine.query.PublishedRankings;
+import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 

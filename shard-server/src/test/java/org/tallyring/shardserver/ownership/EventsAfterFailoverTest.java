@@ -26,10 +26,13 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
-import org.tallyring.shardserver.engine.EventPage;
-import org.tallyring.shardserver.engine.EventQuery;
-import org.tallyring.shardserver.engine.ReceivedBatch;
-import org.tallyring.shardserver.journal.InMemoryJournals;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.ownership.memory.InFlightBudget;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /** A range whose owner is fenced by the next one, with a watcher that goes on there. */
@@ -70,12 +73,12 @@ final class EventsAfterFailoverTest {
             () -> NOON,
             loop,
             loop,
-            new SnapshotTurns(Runnable::run, () -> 0),
+            new SnapshotThrottle(Runnable::run, () -> 0),
             new InFlightBudget(1 << 20),
             StateMemory.ofProcess(),
             new Quotas(System::nanoTime),
             new ShardMeters(new SimpleMeterRegistry(), owner),
-            new News(System::nanoTime),
+            new ChangeNotifier(System::nanoTime),
             lost -> {});
     assertThat(range.tenure().open(journals)).succeedsWithin(LIMIT);
     return range;

@@ -11,7 +11,7 @@ final class FakeHandOffRequests implements HandOffRequests {
 
   /** One question, and the way to answer it. */
   record Asked(
-      String owner, int rangeId, long epoch, CompletableFuture<Optional<HandedOff>> answer) {}
+      String owner, int rangeId, long epoch, CompletableFuture<Optional<HandOffResult>> answer) {}
 
   private final BlockingQueue<Asked> asked = new LinkedBlockingQueue<>();
 
@@ -19,8 +19,8 @@ final class FakeHandOffRequests implements HandOffRequests {
   public void expect(String owner) {}
 
   @Override
-  public CompletableFuture<Optional<HandedOff>> handOff(String owner, int rangeId, long epoch) {
-    CompletableFuture<Optional<HandedOff>> answer = new CompletableFuture<>();
+  public CompletableFuture<Optional<HandOffResult>> handOff(String owner, int rangeId, long epoch) {
+    CompletableFuture<Optional<HandOffResult>> answer = new CompletableFuture<>();
     asked.add(new Asked(owner, rangeId, epoch, answer));
     return answer;
   }

@@ -16,7 +16,10 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.StateSize;
+import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.ownership.memory.HeapMonitor;
+import org.tallyring.shardserver.ownership.memory.InFlightBudget;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
 
 /** What a range takes in when the process has no memory for more keys, or for anything. */
 final class FullMemoryTest {
@@ -26,7 +29,7 @@ final class FullMemoryTest {
   private static final long HEAP = 100L << 20;
 
   private int collections;
-  private final HeapWatch heap = new HeapWatch(HEAP, HEAP, () -> collections++, () -> 0);
+  private final HeapMonitor heap = new HeapMonitor(HEAP, HEAP, () -> collections++, () -> 0);
   private final StateMemory memory = new StateMemory(heap);
   private final RangeHarness harness = new RangeHarness();
   private final Object other = new Object();
@@ -171,7 +174,7 @@ final class FullMemoryTest {
 
   @Test
   void nobodyWritesASnapshotWhileMuchWaitsToBeStored() {
-    SnapshotTurns turns = new SnapshotTurns(Runnable::run, () -> 0, memory);
+    SnapshotThrottle turns = new SnapshotThrottle(Runnable::run, () -> 0, memory);
     CompletableFuture<Void> stored = new CompletableFuture<>();
     turns.store(List.of(new byte[(int) HEAP / 32]), chunks -> stored);
     assertThat(turns.take()).isFalse();

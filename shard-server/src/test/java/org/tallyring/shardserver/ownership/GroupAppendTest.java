@@ -8,9 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.BatchValidator;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /** A small entry and a large one lie in two ledgers, and two threads tell that they are durable. */

@@ -41,7 +41,7 @@ final class HandOffTest {
     harness.settle();
   }
 
-  private void answer(FakeHandOffRequests.Asked asked, Optional<HandedOff> handedOff) {
+  private void answer(FakeHandOffRequests.Asked asked, Optional<HandOffResult> handedOff) {
     asked.answer().complete(handedOff);
     harness.settle();
   }
@@ -63,10 +63,10 @@ final class HandOffTest {
     // What is in flight when the owner hands off is finished by it.
     record(owner, 2, "x", "y");
     harness.submit(owner, A, batch(3, "x"));
-    CompletableFuture<Optional<HandedOff>> released = owner.tenure().release();
+    CompletableFuture<Optional<HandOffResult>> released = owner.tenure().release();
     harness.settle();
     assertThat(owner.state()).isEqualTo(RangeState.RELEASED);
-    assertThat(released.join()).contains(new HandedOff(1, 4, 0));
+    assertThat(released.join()).contains(new HandOffResult(1, 4, 0));
     answer(asked, released.join());
 
     assertThat(target.state()).isEqualTo(RangeState.SERVING);
@@ -186,7 +186,7 @@ final class HandOffTest {
     FakeHandOffRequests.Asked asked = requests.take();
     owner.tenure().release();
     harness.settle();
-    answer(asked, Optional.of(new HandedOff(1, 2, 0)));
+    answer(asked, Optional.of(new HandOffResult(1, 2, 0)));
 
     assertThat(target.state()).isEqualTo(RangeState.LOST);
     assertThat(harness.lost).containsExactly(target);

@@ -10,7 +10,7 @@ import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
-import org.tallyring.shardserver.journal.StoredBytes;
+import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
 /** A journal that is a list, and acknowledges at once unless told to hold back. */
 final class ListJournal implements RangeJournal {

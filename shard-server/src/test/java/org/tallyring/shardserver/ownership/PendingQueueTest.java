@@ -42,11 +42,11 @@ class PendingQueueTest {
 
   @Test
   void aControlEntryStandsAloneInItsPlace() {
-    Pending control = control();
+    PendingWrite control = control();
     add(batch(1, KIB), control, batch(2, KIB), batch(3, KIB));
 
     assertThat(queue.nextGroup()).hasSize(1).doesNotContain(control);
-    List<Pending> alone = queue.nextGroup();
+    List<PendingWrite> alone = queue.nextGroup();
     assertThat(alone).containsExactly(control);
     assertThat(PendingQueue.entryOf(alone)).isSameAs(control.control());
     assertThat(queue.nextGroup()).hasSize(2);
@@ -67,11 +67,12 @@ class PendingQueueTest {
 
   @Test
   void repeatsNeedNoEntry() {
-    assertThat(PendingQueue.entryOf(List.of(new Pending(null, null, null, null, 0, 0)))).isNull();
+    assertThat(PendingQueue.entryOf(List.of(new PendingWrite(null, null, null, null, 0, 0))))
+        .isNull();
   }
 
-  private void add(Pending... all) {
-    for (Pending pending : all) {
+  private void add(PendingWrite... all) {
+    for (PendingWrite pending : all) {
       queue.add(pending);
     }
   }
@@ -89,13 +90,13 @@ class PendingQueueTest {
     return groups;
   }
 
-  private static Pending batch(long number, int bytes) {
-    return new Pending(
+  private static PendingWrite batch(long number, int bytes) {
+    return new PendingWrite(
         null, AcceptedBatch.newBuilder().setNamespaceUid(number).build(), null, null, bytes, 0);
   }
 
-  private static Pending control() {
-    return Pending.control(
+  private static PendingWrite control() {
+    return PendingWrite.control(
         JournalEntry.newBuilder()
             .setNamespaceDeleted(NamespaceDeleted.newBuilder().setNamespaceUid(9))
             .build());

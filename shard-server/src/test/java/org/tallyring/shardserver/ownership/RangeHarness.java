@@ -19,8 +19,11 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.ReceivedBatch;
-import org.tallyring.shardserver.journal.InMemoryJournals;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.ownership.memory.InFlightBudget;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -64,12 +67,12 @@ final class RangeHarness {
   final ShardMeters meters = new ShardMeters(registry, "shard-1");
   final List<OwnedRange> lost = new ArrayList<>();
   RangeSettings settings = RangeSettings.DEFAULT;
-  SnapshotTurns snapshotTurns = new SnapshotTurns(Runnable::run, () -> 0);
+  SnapshotThrottle snapshotTurns = new SnapshotThrottle(Runnable::run, () -> 0);
   InFlightBudget budget = new InFlightBudget(Long.MAX_VALUE);
   StateMemory memory = StateMemory.ofProcess();
   long nanos;
   final Quotas quotas = new Quotas(() -> nanos);
-  final News news = new News(() -> nanos);
+  final ChangeNotifier news = new ChangeNotifier(() -> nanos);
   long now = NOON;
 
   OwnedRange newRange() {

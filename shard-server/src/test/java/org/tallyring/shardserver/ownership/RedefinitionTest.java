@@ -16,9 +16,11 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
-import org.tallyring.shardserver.engine.BatchValidator;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /** Definitions on their way into a range's journal. */

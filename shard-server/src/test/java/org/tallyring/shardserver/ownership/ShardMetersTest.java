@@ -17,7 +17,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.EventPage;
+import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
 /** The numbers that operators see, against what was recorded. */

@@ -28,9 +28,8 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.Versioned;
-import org.tallyring.shardserver.engine.RankingFloors;
-import org.tallyring.shardserver.engine.ReceivedBatch;
-import org.tallyring.shardserver.journal.InMemoryJournals;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalReplay;
@@ -38,6 +37,7 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -335,7 +335,7 @@ final class ShardRangesTest {
   @Test
   void eachRoundShowsWhatAllRangesHoldAndIsFollowedByAnother() throws InterruptedException {
     ShardRanges ranges = ranges(2, journals);
-    new AccountRounds(ranges, meters, scheduler.asService()).start();
+    new UsageSampler(ranges, meters, scheduler.asService()).start();
     ranges.reconcile(view(List.of(ME, ME), RangeHarness.NAMESPACE));
     OwnedRange first = serving(ranges, 0);
     String key = keyOfRange(0, new RangeTable(2));
@@ -484,7 +484,7 @@ final class ShardRangesTest {
     assertThat(inState("following")).isEqualTo(1);
     assertThat(writes(theirs)).isTrue();
     theirs.close().join();
-    asked.answer().complete(Optional.of(new HandedOff(1, 0, 0)));
+    asked.answer().complete(Optional.of(new HandOffResult(1, 0, 0)));
 
     await().until(() -> ranges.find(0).isPresent());
     assertThat(serving(ranges, 0).epoch()).isEqualTo(2);
@@ -587,11 +587,11 @@ final class ShardRangesTest {
     assertThat(ranges.handOff(0, 2, OTHER)).isCompletedExceptionally();
     assertThat(ranges.handOff(0, 1, "shard-3")).isCompletedExceptionally();
     record(range, "x");
-    CompletableFuture<Optional<HandedOff>> handedOff = ranges.handOff(0, 1, OTHER);
+    CompletableFuture<Optional<HandOffResult>> handedOff = ranges.handOff(0, 1, OTHER);
 
     assertThat(handedOff).succeedsWithin(Duration.ofSeconds(10));
-    assertThat(handedOff.join().map(HandedOff::epoch)).contains(1L);
-    assertThat(handedOff.join().map(HandedOff::increments)).contains(1L);
+    assertThat(handedOff.join().map(HandOffResult::epoch)).contains(1L);
+    assertThat(handedOff.join().map(HandOffResult::increments)).contains(1L);
     assertThat(range.state()).isEqualTo(RangeState.RELEASED);
     await().until(() -> ranges.handOff(0, 1, OTHER).join().isEmpty());
   }

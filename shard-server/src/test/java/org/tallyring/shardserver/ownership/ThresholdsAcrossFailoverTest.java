@@ -24,10 +24,13 @@ import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
-import org.tallyring.shardserver.engine.EventPage;
-import org.tallyring.shardserver.engine.EventQuery;
-import org.tallyring.shardserver.engine.ReceivedBatch;
-import org.tallyring.shardserver.journal.InMemoryJournals;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
+import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
+import org.tallyring.shardserver.ownership.memory.InFlightBudget;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -89,12 +92,12 @@ final class ThresholdsAcrossFailoverTest {
           () -> Instant.ofEpochMilli(now),
           loop,
           loop,
-          new SnapshotTurns(Runnable::run, () -> 0),
+          new SnapshotThrottle(Runnable::run, () -> 0),
           new InFlightBudget(1 << 20),
           StateMemory.ofProcess(),
           new Quotas(System::nanoTime),
           new ShardMeters(new SimpleMeterRegistry(), "shard"),
-          new News(System::nanoTime),
+          new ChangeNotifier(System::nanoTime),
           lost -> {});
     }
 

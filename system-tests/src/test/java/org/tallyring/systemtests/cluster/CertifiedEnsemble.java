@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.stream.IntStream;
-import org.tallyring.cli.security.SecurityFolder;
+import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
@@ -28,7 +28,7 @@ public final class CertifiedEnsemble {
 
   private final Processes processes;
   private final EnsemblePorts ports;
-  private final SecurityFolder security;
+  private final SecurityDirectory security;
   private final Path hosts;
   private final Map<Integer, TallyProcess> running = new HashMap<>();
 
@@ -45,8 +45,8 @@ public final class CertifiedEnsemble {
   }
 
   /** An authority of its own, with a certificate for the names of the servers. */
-  public SecurityFolder authority(String folder) {
-    SecurityFolder made = new SecurityFolder(processes.directory().resolve(folder));
+  public SecurityDirectory authority(String folder) {
+    SecurityDirectory made = new SecurityDirectory(processes.directory().resolve(folder));
     made.complete(ports.hosts(), Instant.now());
     return made;
   }

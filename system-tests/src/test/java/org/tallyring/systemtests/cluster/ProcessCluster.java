@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.security.SecurityFolder;
+import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
@@ -200,7 +200,7 @@ public final class ProcessCluster implements AutoCloseable {
       settings.put("zookeeper.id", number);
       settings.put("zookeeper.servers", zookeepers.peers());
       // As clusters have it that are secured. Shards and bookies go on without a certificate.
-      SecurityFolder security = new SecurityFolder(processes.directory().resolve("security"));
+      SecurityDirectory security = new SecurityDirectory(processes.directory().resolve("security"));
       security.complete(zookeepers.hosts(), Instant.now());
       settings.put("tls.cert", security.certificate());
       settings.put("tls.key", security.key());

@@ -17,7 +17,8 @@ public final class BuildPaths {
   /** The program of an earlier release, from the folder of its unpacked archive or its checkout. */
   public static Path earlierJar() {
     Path folder = path("upgrade.from");
-    return Stream.of("tally.jar", "deploy/cli/target/tallyring/tally.jar")
+    return Stream.of(
+            "tally.jar", "cli/target/tallyring/tally.jar", "deploy/cli/target/tallyring/tally.jar")
         .map(folder::resolve)
         .filter(Files::exists)
         .findFirst()
@@ -36,7 +37,7 @@ public final class BuildPaths {
 
   /** The classes that a cluster loads, for class-data archives. */
   public static Path classList() {
-    return root().resolve("deploy/bin/classes.list");
+    return jar().resolveSibling("classes.list");
   }
 
   /** The root of the project: what its scripts and documents are relative to. */

@@ -1,4 +1,4 @@
-/** Shards, and which of them should own which range. */
+/** Shards, and the assignment of ranges to them. */
 @NullMarked
 package org.tallyring.topology.assignment;
 

@@ -1,4 +1,4 @@
-/** The hash of a key, the same in every process and for ever. */
+/** The hash of a key. It is part of the storage format and never changes. */
 @NullMarked
 package org.tallyring.topology.hash;
 

@@ -1,4 +1,4 @@
-/** Rules for the names of keys, metrics, namespaces and shards. */
+/** Validation rules for keys, event ids, labels and names. */
 @NullMarked
 package org.tallyring.topology.name;
 

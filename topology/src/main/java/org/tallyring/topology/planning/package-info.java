@@ -1,4 +1,4 @@
-/** Rebalance plans as pure functions of members and assignment. */
+/** Computes rebalance plans from the members and the current assignment. */
 @NullMarked
 package org.tallyring.topology.planning;
 

@@ -1,4 +1,4 @@
-/** Half-open ranges of the 64-bit ring. */
+/** Half-open ranges of the 64-bit hash ring. */
 @NullMarked
 package org.tallyring.topology.range;
 

@@ -1,6 +1,6 @@
 /**
- * Windows and spans in event time: the one place where their borders are computed and where it is
- * decided which buckets a question is about.
+ * Windows and spans in event time. Only this package computes bucket boundaries and selects the
+ * buckets of a query.
  */
 @NullMarked
 package org.tallyring.topology.window;

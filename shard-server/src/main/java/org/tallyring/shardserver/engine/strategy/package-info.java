@@ -1,4 +1,4 @@
-/** The ways of counting, as structures of their own: they know neither ranges nor buckets. */
+/** The data structures of the counting strategies. They do not depend on ranges or buckets. */
 @NullMarked
 package org.tallyring.shardserver.engine.strategy;
 

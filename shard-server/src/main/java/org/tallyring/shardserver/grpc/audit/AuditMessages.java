@@ -18,7 +18,7 @@ import org.tallyring.proto.v1.RangeVerification;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.SegmentBegun;
 import org.tallyring.proto.window.Windows;
-import org.tallyring.shardserver.engine.StateDifference;
+import org.tallyring.shardserver.engine.snapshot.StateDifference;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -115,7 +115,7 @@ final class AuditMessages {
   /** What a range accepted was read before that, so it can be read again. */
   static RecordBatch columns(AcceptedBatch batch) {
     try {
-      return WholeBatches.of(RecordBatch.parseFrom(batch.getBatch()));
+      return BatchExpander.of(RecordBatch.parseFrom(batch.getBatch()));
     } catch (InvalidProtocolBufferException malformed) {
       throw new IllegalStateException("the journal holds a batch that cannot be read", malformed);
     }

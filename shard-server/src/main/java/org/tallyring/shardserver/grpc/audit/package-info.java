@@ -1,4 +1,4 @@
-/** What a journal says: its entries one by one, and whether the counts agree with it. */
+/** Streams journal entries, and verifies counts against a replay of the journal. */
 @NullMarked
 package org.tallyring.shardserver.grpc.audit;
 

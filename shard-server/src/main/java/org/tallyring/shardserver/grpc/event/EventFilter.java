@@ -6,7 +6,7 @@ import java.util.Set;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.EventKind;
-import org.tallyring.shardserver.engine.EventQuery;
+import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.topology.name.NameRules;
 
 /**

@@ -16,8 +16,8 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.Calls;
-import org.tallyring.shardserver.ownership.Quota;
-import org.tallyring.shardserver.ownership.Quotas;
+import org.tallyring.shardserver.ownership.quota.Quota;
+import org.tallyring.shardserver.ownership.quota.Quotas;
 
 /** The watchers of all ranges that came to this shard. Thread-safe. */
 public final class EventWatches {

@@ -16,8 +16,8 @@ import org.tallyring.proto.internal.v1.EventPosition;
 import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.EventGap;
-import org.tallyring.shardserver.engine.EventPage;
-import org.tallyring.shardserver.engine.EventQuery;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.ownership.EventSource;
 

@@ -1,4 +1,4 @@
-/** Events on their way from the ranges to who watches them. */
+/** Streams events from ranges to watchers. */
 @NullMarked
 package org.tallyring.shardserver.grpc.event;
 

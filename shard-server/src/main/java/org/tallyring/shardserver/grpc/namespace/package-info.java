@@ -1,4 +1,4 @@
-/** What there is to count: namespaces, their metrics and rules, read and changed. */
+/** Reads, validates and changes the definitions of namespaces, metrics, rules and webhooks. */
 @NullMarked
 package org.tallyring.shardserver.grpc.namespace;
 

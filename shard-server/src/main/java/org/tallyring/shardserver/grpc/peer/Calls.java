@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.CoordinationException;
-import org.tallyring.shardserver.engine.CountOverflowException;
-import org.tallyring.shardserver.engine.KeysNotHeldException;
-import org.tallyring.shardserver.engine.ScoreOverflowException;
+import org.tallyring.shardserver.engine.counts.CountOverflowException;
+import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
+import org.tallyring.shardserver.engine.query.ScoreOverflowException;
 
 /** The seam between gRPC's observers and futures and ours. */
 public final class Calls {

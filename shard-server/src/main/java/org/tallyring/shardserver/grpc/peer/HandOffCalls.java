@@ -10,7 +10,7 @@ import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.HandOffRangeResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.ownership.HandOffRefusedException;
-import org.tallyring.shardserver.ownership.HandedOff;
+import org.tallyring.shardserver.ownership.HandOffResult;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
 /** Hand-offs as calls between shards: what the owner answers and how the caller reads it. */
@@ -37,7 +37,7 @@ public final class HandOffCalls {
                 failure -> CompletableFuture.failedFuture(toStatus(Errors.unwrap(failure)))));
   }
 
-  private static HandOffRangeResponse toProto(Optional<HandedOff> handedOff) {
+  private static HandOffRangeResponse toProto(Optional<HandOffResult> handedOff) {
     HandOffRangeResponse.Builder response = HandOffRangeResponse.newBuilder();
     handedOff.ifPresent(
         left -> response.setIncrements(left.increments()).setStoppedMillis(left.stoppedMillis()));
@@ -55,9 +55,10 @@ public final class HandOffCalls {
   }
 
   /** What an owner at an epoch answered. */
-  static Optional<HandedOff> fromProto(HandOffRangeResponse response, long epoch) {
+  static Optional<HandOffResult> fromProto(HandOffRangeResponse response, long epoch) {
     return response.hasIncrements()
-        ? Optional.of(new HandedOff(epoch, response.getIncrements(), response.getStoppedMillis()))
+        ? Optional.of(
+            new HandOffResult(epoch, response.getIncrements(), response.getStoppedMillis()))
         : Optional.empty();
   }
 

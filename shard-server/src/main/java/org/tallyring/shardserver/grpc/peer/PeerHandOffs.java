@@ -9,7 +9,7 @@ import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.HandOffRequests;
-import org.tallyring.shardserver.ownership.HandedOff;
+import org.tallyring.shardserver.ownership.HandOffResult;
 
 /** Asks other shards over gRPC to hand ranges off. Thread-safe. */
 public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
@@ -49,7 +49,7 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Optional<HandedOff>> handOff(String owner, int rangeId, long epoch) {
+  public CompletableFuture<Optional<HandOffResult>> handOff(String owner, int rangeId, long epoch) {
     Member member = watch.view().members().get(owner);
     if (member == null) {
       return CompletableFuture.failedFuture(

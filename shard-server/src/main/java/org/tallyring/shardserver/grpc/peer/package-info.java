@@ -1,4 +1,4 @@
-/** How shards reach each other, and who owns a range. */
+/** Calls other shards, and finds the owner of a range. */
 @NullMarked
 package org.tallyring.shardserver.grpc.peer;
 

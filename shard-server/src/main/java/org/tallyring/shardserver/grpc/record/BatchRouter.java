@@ -10,10 +10,10 @@ import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
-import org.tallyring.shardserver.ownership.Answers;
+import org.tallyring.shardserver.ownership.BatchResponses;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
@@ -145,7 +145,8 @@ public final class BatchRouter {
   /** The answer to a batch that changes nothing. */
   static CompletableFuture<RecordStreamResponse> refused(
       ByteString session, ReceivedBatch batch, Throwable error) {
-    return CompletableFuture.completedFuture(addressed(session, batch, Answers.refused(error)));
+    return CompletableFuture.completedFuture(
+        addressed(session, batch, BatchResponses.refused(error)));
   }
 
   private static RecordStreamResponse addressed(

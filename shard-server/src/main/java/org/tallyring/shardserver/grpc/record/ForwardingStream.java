@@ -26,8 +26,8 @@ import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.engine.ReceivedBatch;
-import org.tallyring.shardserver.ownership.Answers;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.ownership.BatchResponses;
 
 /**
  * The batches that this shard forwards to one other, all on one stream: a call for each would cost
@@ -99,7 +99,7 @@ final class ForwardingStream {
       CompletableFuture<RecordStreamResponse.Builder> answer) {
     if (unansweredBytes > 0 && unansweredBytes + bytes > MAX_BYTES) {
       answer.complete(
-          Answers.refused(
+          BatchResponses.refused(
               Errors.retryable(
                   Code.RESOURCE_EXHAUSTED,
                   ErrorReason.ERROR_REASON_OVERLOADED,
@@ -186,11 +186,11 @@ final class ForwardingStream {
   }
 
   private RecordStreamResponse.Builder noAnswer(String why) {
-    return Answers.inDoubt("shard at " + address + " did not answer (" + why + ")");
+    return BatchResponses.inDoubt("shard at " + address + " did not answer (" + why + ")");
   }
 
   private RecordStreamResponse.Builder notThere(String why) {
-    return Answers.refused(
+    return BatchResponses.refused(
         Errors.retryable(
             Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
@@ -229,7 +229,7 @@ final class ForwardingStream {
           () ->
               ended(
                   this,
-                  Answers.refused(
+                  BatchResponses.refused(
                       Errors.retryable(
                           Code.UNAVAILABLE,
                           ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,

@@ -14,11 +14,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.access.Passage;
+import org.tallyring.access.AuthorizationContext;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.RecordStreamResponse;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.loop.Loop;
 
@@ -50,7 +50,7 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
   private final ServerCallStreamObserver<RecordStreamResponse> answers;
 
   /** What the producer may record into; null for everything. */
-  private final @Nullable Passage passage = Passage.current();
+  private final @Nullable AuthorizationContext passage = AuthorizationContext.current();
 
   private final Map<Integer, CompletableFuture<RecordStreamResponse>> oneByOne = new HashMap<>();
 

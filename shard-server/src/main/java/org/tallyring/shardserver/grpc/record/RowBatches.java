@@ -8,7 +8,7 @@ import java.util.Map;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 

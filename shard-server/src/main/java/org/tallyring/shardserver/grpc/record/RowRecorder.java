@@ -25,10 +25,10 @@ import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.proto.v1.RowOutcome;
-import org.tallyring.shardserver.engine.BatchColumns;
-import org.tallyring.shardserver.engine.BatchValidator;
-import org.tallyring.shardserver.engine.BatchViolation;
-import org.tallyring.shardserver.engine.RowViolation;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.BatchValidator;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
@@ -126,12 +126,12 @@ public final class RowRecorder {
         callDeadline
             .offset(-forAnswer, TimeUnit.MILLISECONDS)
             .minimum(Deadline.after(DEFAULT_DEADLINE_SECONDS, TimeUnit.SECONDS));
-    Map<Integer, CompletableFuture<PartAnswer>> latest = new HashMap<>();
-    List<CompletableFuture<PartAnswer>> answers = new ArrayList<>();
+    Map<Integer, CompletableFuture<PartResult>> latest = new HashMap<>();
+    List<CompletableFuture<PartResult>> answers = new ArrayList<>();
     for (RangeBatch part : parts) {
       int rangeId = part.batch().rangeId();
-      CompletableFuture<PartAnswer> before = latest.get(rangeId);
-      CompletableFuture<PartAnswer> answer =
+      CompletableFuture<PartResult> before = latest.get(rangeId);
+      CompletableFuture<PartResult> answer =
           before == null
               ? send(request.getRequestId(), part, retries, false)
               : before.thenCompose(
@@ -170,15 +170,15 @@ public final class RowRecorder {
   }
 
   /** What is known of a part now. */
-  private static PartAnswer answerOf(CompletableFuture<PartAnswer> part) {
+  private static PartResult answerOf(CompletableFuture<PartResult> part) {
     if (!part.isDone()) {
-      return PartAnswer.unknown(
+      return PartResult.unknown(
           Errors.of(
               io.grpc.Status.Code.DEADLINE_EXCEEDED,
               ErrorReason.ERROR_REASON_DEADLINE,
               "no answer from the range before the deadline"));
     }
-    return part.exceptionally(defect -> PartAnswer.unknown(Calls.toStatus(defect))).join();
+    return part.exceptionally(defect -> PartResult.unknown(Calls.toStatus(defect))).join();
   }
 
   /** The error of a call none of whose increments has been sent. */
@@ -186,7 +186,7 @@ public final class RowRecorder {
     com.google.rpc.Status error = Errors.toProto(Calls.toStatus(failure));
     RowOutcomes outcomes = new RowOutcomes(request.getIncrementsCount());
     outcomes.fail(error);
-    outcomes.settleOthers(PartAnswer.outcomeOfRefused(error, request), error);
+    outcomes.settleOthers(PartResult.outcomeOfRefused(error, request), error);
     return outcomes.failure(error);
   }
 
@@ -246,14 +246,14 @@ public final class RowRecorder {
     }
   }
 
-  private CompletableFuture<PartAnswer> send(
+  private CompletableFuture<PartResult> send(
       ByteString requestId, RangeBatch part, Deadline deadline, boolean wasInDoubt) {
     return router
         .route(requestId, part.batch())
         .thenCompose(response -> settle(requestId, part, deadline, response, wasInDoubt));
   }
 
-  private CompletableFuture<PartAnswer> settle(
+  private CompletableFuture<PartResult> settle(
       ByteString requestId,
       RangeBatch part,
       Deadline deadline,
@@ -271,7 +271,7 @@ public final class RowRecorder {
               () -> send(requestId, part, deadline, wasInDoubt || inDoubt), later)
           .thenCompose(sent -> sent);
     }
-    return CompletableFuture.completedFuture(PartAnswer.of(part, response, wasInDoubt));
+    return CompletableFuture.completedFuture(PartResult.of(part, response, wasInDoubt));
   }
 
   private static StatusRuntimeException refusal(RangeBatch part, BatchViolation violation) {

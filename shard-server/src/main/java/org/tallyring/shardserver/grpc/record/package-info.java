@@ -1,4 +1,4 @@
-/** The ways of increments to their ranges: from a stream, from a call, from another shard. */
+/** The write path: routes increments from streams, unary calls and other shards to their ranges. */
 @NullMarked
 package org.tallyring.shardserver.grpc.record;
 

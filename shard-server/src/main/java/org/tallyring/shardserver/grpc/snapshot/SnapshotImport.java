@@ -18,7 +18,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ImportSnapshotRequest;
 import org.tallyring.proto.v1.ImportSnapshotResponse;
 import org.tallyring.shardserver.coordination.Versioned;
-import org.tallyring.shardserver.engine.NamespaceSplit;
+import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.topology.range.RangeTable;

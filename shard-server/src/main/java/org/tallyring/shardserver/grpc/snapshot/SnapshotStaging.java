@@ -7,7 +7,7 @@ import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.NamespaceSplit;
+import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.topology.range.RangeTable;
 

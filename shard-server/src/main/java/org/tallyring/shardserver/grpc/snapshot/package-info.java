@@ -1,4 +1,4 @@
-/** Snapshots of a namespace that people make, restore, export and import. */
+/** Creates, restores, exports and imports named snapshots. */
 @NullMarked
 package org.tallyring.shardserver.grpc.snapshot;
 

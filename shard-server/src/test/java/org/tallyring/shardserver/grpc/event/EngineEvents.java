@@ -9,9 +9,9 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.engine.EventPage;
-import org.tallyring.shardserver.engine.EventQuery;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /** A range as a watcher sees it: an engine whose every entry is a definition, which is an event. */

@@ -26,7 +26,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
-import org.tallyring.shardserver.engine.ReceivedBatch;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
 
 /** Against a shard that answers when the test says so. */

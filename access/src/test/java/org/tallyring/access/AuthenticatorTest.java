@@ -1,0 +1,179 @@
+package org.tallyring.access;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.crypto.ECDSASigner;
+import com.nimbusds.jose.jwk.Curve;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import io.grpc.StatusRuntimeException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.LocalDate;
+import java.util.Date;
+import java.util.List;
+import java.util.Map;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Callers out of files and out of signed tokens, as they come and go. */
+final class AuthenticatorTest {
+
+  @TempDir Path folder;
+  private Instant now = Instant.parse("2026-12-21T10:00:00Z");
+
+  private Authenticator gate(@Nullable JwtSettings signed) {
+    return Authenticator.of(new AuthSettings(folder.resolve("callers"), signed), () -> now);
+  }
+
+  private static List<Grant> grants(String text) {
+    return Grant.parse("roles", text);
+  }
+
+  @Test
+  void aCallerIsKnownFromWhenHeIsInTheFileUntilHisDayOrUntilHeIsTakenOut() {
+    CallerFile file = new CallerFile(folder.resolve("callers"));
+    String first = file.add("first", grants("write:shop"), LocalDate.parse("2026-12-22"));
+    Authenticator gate = gate(null);
+    assertThat(gate.identify("Bearer " + first, null).name()).isEqualTo("first");
+    AuthorizationContext passage =
+        AuthorizationContext.through(
+            gate, RequiredPermission.of(Role.WRITE), "bearer " + first, null);
+    passage.require("shop");
+
+    String second = file.add("second", grants("read:*,write:other"), null);
+    assertThatThrownBy(() -> gate.identify("Bearer " + second, null))
+        .hasMessageContaining("not known");
+    gate.readAgain();
+    assertThat(gate.identify("Bearer " + second, null).may(Role.READ, "any")).isTrue();
+    passage.renew();
+
+    now = now.plus(Duration.ofDays(1));
+    assertThatThrownBy(passage::renew)
+        .isInstanceOf(StatusRuntimeException.class)
+        .hasMessageStartingWith("UNAUTHENTICATED");
+
+    AuthorizationContext other =
+        AuthorizationContext.through(
+            gate, RequiredPermission.of(Role.WRITE), "Bearer " + second, null);
+    other.require("other");
+    file.remove("second");
+    other.renew();
+    gate.readAgain();
+    assertThatThrownBy(other::renew).hasMessageStartingWith("UNAUTHENTICATED");
+  }
+
+  @Test
+  void aFileThatSaysNothingIsRefusedAtTheStartAndChangesNothingLater() throws IOException {
+    Path callers = folder.resolve("callers");
+    String token = new CallerFile(callers).add("one", grants("admin:*"), null);
+    Authenticator gate = gate(null);
+    for (String line :
+        List.of(
+            "one", "two admin sha256:00", "two admin:* token", "two write:* x:y", "a b c d e")) {
+      Files.writeString(callers, "# mine\n\n" + line + "\n");
+      gate.readAgain();
+      assertThat(gate.identify("Bearer " + token, null).name()).isEqualTo("one");
+      assertThatThrownBy(() -> gate(null))
+          .as(line)
+          .isInstanceOf(IllegalArgumentException.class)
+          .hasMessageStartingWith(callers + ", line 3: ");
+    }
+  }
+
+  @Test
+  void keysAreFetchedAgainAlsoAfterTheClockWasSetBack() throws Exception {
+    ECKey old = new ECKeyGenerator(Curve.P_256).keyID("old").generate();
+    ECKey next = new ECKeyGenerator(Curve.P_256).keyID("next").generate();
+    Path keys =
+        Files.writeString(folder.resolve("keys.json"), new JWKSet(old.toPublicJWK()).toString());
+    new CallerFile(folder.resolve("callers")).add("one", grants("admin:*"), null);
+    Authenticator gate =
+        gate(
+            new JwtSettings(
+                keys.toUri(), "https://login.example", "", "email", "access.roles", "count-"));
+    Files.writeString(keys, new JWKSet(next.toPublicJWK()).toString());
+    now = now.minusSeconds(3_600);
+    String shown = "Bearer " + signed(next, "https://login.example", now.plusSeconds(60));
+
+    gate.readAgain();
+
+    await()
+        .ignoreExceptions()
+        .until(() -> gate.identify(shown, null).name().equals("ada@shop.example"));
+  }
+
+  @Test
+  void aSignedTokenSaysWhoItIsAndWhatHeMay() throws Exception {
+    ECKey key = new ECKeyGenerator(Curve.P_256).keyID(UUID.randomUUID().toString()).generate();
+    ECKey foreign = new ECKeyGenerator(Curve.P_256).keyID(key.getKeyID()).generate();
+    Path keys = folder.resolve("keys.json");
+    Files.writeString(keys, new JWKSet(key.toPublicJWK()).toString());
+    new CallerFile(folder.resolve("callers")).add("one", grants("admin:*"), null);
+    Authenticator gate =
+        gate(
+            new JwtSettings(
+                keys.toUri(), "https://login.example", "", "email", "access.roles", "count-"));
+
+    String token = signed(key, "https://login.example", now.plusSeconds(60));
+    Caller caller = gate.identify("Bearer " + token, null);
+    assertThat(caller.name()).isEqualTo("ada@shop.example");
+    // One is another system's, and nobody becomes a server like that.
+    assertThat(caller.grants()).isEqualTo(grants("write:shop,read:*"));
+
+    for (String wrong :
+        List.of(
+            signed(foreign, "https://login.example", now.plusSeconds(60)),
+            signed(key, "https://elsewhere.example", now.plusSeconds(60)),
+            signed(key, "https://login.example", now.minusSeconds(3_600)),
+            token.substring(0, token.lastIndexOf('.') + 1),
+            "a.b.c")) {
+      assertThatThrownBy(() -> gate.identify("Bearer " + wrong, null))
+          .hasMessageStartingWith("UNAUTHENTICATED");
+    }
+    now = now.plusSeconds(61);
+    assertThatThrownBy(() -> gate.identify("Bearer " + token, null))
+        .as("its time is over, also for who was known")
+        .hasMessageStartingWith("UNAUTHENTICATED");
+  }
+
+  private static String signed(ECKey key, String issuer, Instant end) throws JOSEException {
+    SignedJWT token =
+        new SignedJWT(
+            new JWSHeader.Builder(JWSAlgorithm.ES256).keyID(key.getKeyID()).build(),
+            new JWTClaimsSet.Builder()
+                .issuer(issuer)
+                .claim("email", "ada@shop.example")
+                .claim(
+                    "access",
+                    Map.of(
+                        "roles",
+                        List.of("count-write:shop", "billing", "count-peer", "count-read:*")))
+                .expirationTime(Date.from(end))
+                .build());
+    token.sign(new ECDSASigner(key));
+    return token.serialize();
+  }
+
+  @Test
+  void keysThatCannotBeHadAreToldAtTheStart() {
+    new CallerFile(folder.resolve("callers")).add("one", grants("admin:*"), null);
+    Path none = folder.resolve("none.json");
+    assertThatThrownBy(() -> gate(new JwtSettings(none.toUri(), "", "", "sub", "roles", "")))
+        .isInstanceOf(IllegalArgumentException.class)
+        .hasMessageStartingWith("keys: " + none.toUri() + " (expected: an issuer's public keys");
+  }
+}

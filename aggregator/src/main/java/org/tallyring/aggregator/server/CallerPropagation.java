@@ -1,0 +1,52 @@
+package org.tallyring.aggregator.server;
+
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.CallOptions;
+import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.ClientInterceptor;
+import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.CallContext;
+import org.tallyring.access.RequiredPermission;
+import org.tallyring.access.Role;
+import org.tallyring.access.RpcPermissions;
+import org.tallyring.aggregator.web.RestAuthorizer;
+
+/**
+ * Tells a shard for whom a change is made, which its audit log is to have. To the shard it is this
+ * server that calls.
+ */
+final class CallerPropagation implements ClientInterceptor {
+
+  @Override
+  public <Q, R> ClientCall<Q, R> interceptCall(
+      MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
+    ClientCall<Q, R> call = next.newCall(method, options);
+    RequiredPermission need = RpcPermissions.of(method.getFullMethodName());
+    CallContext caller = need != null && need.role() == Role.ADMIN ? caller() : null;
+    if (caller == null) {
+      return call;
+    }
+    return new SimpleForwardingClientCall<>(call) {
+      @Override
+      public void start(Listener<R> listener, Metadata headers) {
+        caller.addTo(headers);
+        super.start(listener, headers);
+      }
+    };
+  }
+
+  private static @Nullable CallContext caller() {
+    CallContext overGrpc = CallContext.current();
+    ServiceRequestContext request = ServiceRequestContext.currentOrNull();
+    if (request == null) {
+      return overGrpc;
+    }
+    return new CallContext(
+        overGrpc == null ? RestAuthorizer.callerOf(request).name() : overGrpc.caller(),
+        request.clientAddress().getHostAddress());
+  }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package org.tallyring.aggregator.web;
-
-import org.jspecify.annotations.NullMarked;

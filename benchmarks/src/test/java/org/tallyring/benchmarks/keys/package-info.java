@@ -1,4 +1,0 @@
-@NullMarked
-package org.tallyring.benchmarks.keys;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package org.tallyring.benchmarks.load;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,4 +1,0 @@
-@NullMarked
-package org.tallyring.benchmarks.process;
-
-import org.jspecify.annotations.NullMarked;

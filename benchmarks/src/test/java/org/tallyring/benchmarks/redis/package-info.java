@@ -1,4 +1,0 @@
-@NullMarked
-package org.tallyring.benchmarks.redis;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,24 @@
+package org.tallyring.cli;
+
+import picocli.AutoComplete;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Spec;
+
+/** Lets a shell complete verbs and options. */
+@Command(
+    name = "completion",
+    description = "Prints what makes bash and zsh complete verbs and options.",
+    footer = {"", "Examples:", "  source <(tally completion)"})
+final class CompletionCommand implements Runnable {
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  @Override
+  public void run() {
+    CommandLine tally = spec.root().commandLine();
+    spec.commandLine().getOut().print(AutoComplete.bash(tally.getCommandName(), tally));
+    spec.commandLine().getOut().flush();
+  }
+}

@@ -1,0 +1,99 @@
+package org.tallyring.cli.alert;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.v1.Event;
+import org.tallyring.proto.v1.EventGap;
+
+/** Shows events, each on a line as soon as it comes. */
+final class EventPrinter {
+
+  private static final String NOTHING = "-";
+
+  private final Console console;
+  private final OutputFormat format;
+
+  EventPrinter(Console console, OutputFormat format) {
+    this.console = console;
+    this.format = format;
+  }
+
+  void print(EventGap gap) {
+    if (format != OutputFormat.JSON) {
+      console.note(
+          "missed "
+              + gap.getMissed()
+              + " events and "
+              + gap.getMissedHits()
+              + " hits of range "
+              + gap.getRangeId());
+      return;
+    }
+    printJson(EventText.fields(gap));
+  }
+
+  void print(Event event) {
+    Map<String, Object> details = EventText.details(event);
+    String time = EventText.time(event.getJournalTimeMillis());
+    String key = event.getKey().toStringUtf8();
+    switch (format) {
+      case TABLE ->
+          console
+              .out()
+              .printf(
+                  "%-24s  %-18s  %s  %s  %s%n",
+                  time,
+                  EventText.name(event.getKind()),
+                  scope(event),
+                  orNothing(key),
+                  inWords(details));
+      case TSV ->
+          console
+              .out()
+              .println(
+                  String.join(
+                      "\t",
+                      time,
+                      EventText.name(event.getKind()),
+                      Integer.toString(event.getRangeId()),
+                      Long.toString(event.getNumber()),
+                      event.getNamespace(),
+                      event.getMetric(),
+                      key,
+                      inWords(details)));
+      case JSON -> printJson(EventText.fields(event));
+    }
+    console.out().flush();
+  }
+
+  private void printJson(Map<String, Object> fields) {
+    JsonLine.print(
+        console.out(),
+        json -> {
+          for (Map.Entry<String, Object> field : fields.entrySet()) {
+            json.writeObjectField(field.getKey(), field.getValue());
+          }
+        });
+  }
+
+  private static String scope(Event event) {
+    return event.getMetric().isEmpty()
+        ? event.getNamespace()
+        : event.getNamespace() + "/" + event.getMetric();
+  }
+
+  private static String orNothing(String text) {
+    return text.isEmpty() ? NOTHING : text;
+  }
+
+  private static String inWords(Map<String, Object> details) {
+    List<String> words = new ArrayList<>();
+    details.forEach((name, value) -> words.add(name + "=" + value));
+    return String.join(" ", words);
+  }
+}

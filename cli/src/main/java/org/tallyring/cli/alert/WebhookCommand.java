@@ -1,0 +1,171 @@
+package org.tallyring.cli.alert;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.v1.DeleteWebhookRequest;
+import org.tallyring.proto.v1.ListWebhooksRequest;
+import org.tallyring.proto.v1.SetWebhookRequest;
+import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.WebhookState;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Webhooks: set, list, delete. */
+@Command(
+    name = "webhook",
+    description = {
+      "Sends what `tally threshold` rules tell to an HTTP address.",
+      "Each message comes at least once, signed, and with an id that stays the same."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally webhook set pager --url https://alerts.example/tallyring",
+      "  tally webhook list"
+    })
+public final class WebhookCommand {
+
+  private WebhookCommand() {}
+
+  public static CommandLine commandLine(Console console) {
+    return new CommandLine(new WebhookCommand())
+        .addSubcommand(new Put(console))
+        .addSubcommand(new ListAll(console))
+        .addSubcommand(new Delete(console));
+  }
+
+  @Command(
+      name = "set",
+      description = {
+        "Adds a webhook to a namespace, or replaces the one of the same name.",
+        "Prints the secret that its messages are signed with; set it again to see that again."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  tally webhook set pager --url https://alerts.example/tallyring --rules busy,sold",
+        "  tally webhook set pager --url https://alerts.example/tallyring --new-secret"
+      })
+  private static final class Put extends AdminCommand {
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Parameters(paramLabel = "NAME", description = "The webhook's name.")
+    private String name = "";
+
+    @Option(
+        names = "--url",
+        paramLabel = "URL",
+        required = true,
+        description = "An http or https address that answers 2xx when it has taken a message.")
+    private String url = "";
+
+    @Option(
+        names = "--rules",
+        paramLabel = "A,B",
+        split = ",",
+        description = "Only what these threshold rules tell. Default: all.")
+    private List<String> rules = new ArrayList<>();
+
+    @Option(names = "--new-secret", description = "Sign with another secret from now on.")
+    private boolean newSecret;
+
+    Put(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      SetWebhookRequest request =
+          SetWebhookRequest.newBuilder()
+              .setNamespace(namespace.name())
+              .setWebhook(
+                  Webhook.newBuilder()
+                      .setName(NameChecks.checked("name", name))
+                      .setUrl(url)
+                      .addAllRules(rules))
+              .setNewSecret(newSecret)
+              .build();
+      String secret = ask(stub -> stub.setWebhook(request)).getSecret();
+      Listing listing = new Listing("webhooks", "name", "url", "secret");
+      listing.add(name, url, secret);
+      listing.print(output.format(), console.out());
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = "Shows the webhooks of a namespace, what they have taken and why not.",
+      footer = {"", "Examples:", "  tally webhook list --namespace shop"})
+  private static final class ListAll extends AdminCommand {
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private OutputOption output = new OutputOption();
+
+    ListAll(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      ListWebhooksRequest request =
+          ListWebhooksRequest.newBuilder().setNamespace(namespace.name()).build();
+      Listing listing =
+          new Listing(
+              "webhooks",
+              "name",
+              "url",
+              "rules",
+              "delivered",
+              "given_up",
+              "failing_since",
+              "failure");
+      for (WebhookState state : ask(stub -> stub.listWebhooks(request)).getWebhooksList()) {
+        listing.add(
+            state.getWebhook().getName(),
+            state.getWebhook().getUrl(),
+            String.join(",", state.getWebhook().getRulesList()),
+            state.getDelivered(),
+            state.getGivenUp(),
+            state.getFailingSinceMillis() == 0 ? "" : EventText.time(state.getFailingSinceMillis()),
+            state.getFailure());
+      }
+      listing.print(output.format(), console.out());
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = "Removes a webhook; what waits for it is not sent any more.",
+      footer = {"", "Examples:", "  tally webhook delete pager"})
+  private static final class Delete extends AdminCommand {
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+    @Parameters(paramLabel = "NAME", description = "The webhook's name.")
+    private String name = "";
+
+    Delete(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      DeleteWebhookRequest request =
+          DeleteWebhookRequest.newBuilder()
+              .setNamespace(namespace.name())
+              .setName(NameChecks.checked("name", name))
+              .build();
+      ask(stub -> stub.deleteWebhook(request));
+      sayDeleted(name);
+    }
+  }
+}

@@ -1,0 +1,96 @@
+package org.tallyring.cli.audit;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.VerifyRangesRequest;
+import org.tallyring.proto.v1.VerifyRangesResponse;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "verify",
+    description = {
+      "Compares every count with what a replay of the journals gives.",
+      "The journal of every range is replayed beside its owner, and the result compared, key by key,"
+          + " with what the owner holds and with the stored snapshots. The cluster goes on"
+          + " meanwhile.",
+      "It ends with one line that says how many ranges and keys were verified and how many"
+          + " mismatches there are, and fails if there are any or a range could not be verified."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally verify",
+      "  tally verify 3 17",
+      "  tally verify --output json"
+    })
+public final class VerifyCommand implements Callable<Integer> {
+
+  private final Console console;
+
+  @Mixin private ServerOption server = new ServerOption();
+  @Mixin private OutputOption output = new OutputOption();
+
+  @Parameters(paramLabel = "RANGE", arity = "0..*", description = "The ranges. Default: all.")
+  private List<Integer> rangeIds = new ArrayList<>();
+
+  private int total;
+  private final TreeSet<Integer> told = new TreeSet<>();
+
+  public VerifyCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    for (int rangeId : rangeIds) {
+      if (rangeId < 0) {
+        throw CliException.usage("RANGE", rangeId, "0 or more");
+      }
+    }
+    VerificationPrinter printer = new VerificationPrinter(console, output.format());
+    try (ServerConnection connection = server.connection();
+        TaskProgress progress =
+            TaskProgress.of("verify", "ranges", console.terminal().err(), System.err)) {
+      connection.follow(
+          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).verifyRanges(nextRequest()),
+          response -> {
+            print(response, printer);
+            progress.at(told.size(), total);
+          },
+          failure -> console.note(failure.getMessage() + "; going on when it is back"));
+    }
+    return printer.end(total) ? ExitCode.DONE : ExitCode.FAILED;
+  }
+
+  private void print(VerifyRangesResponse response, VerificationPrinter printer) {
+    // One that goes on asks for fewer.
+    total = Math.max(total, response.getRangesTotal());
+    if (told.add(response.getRange().getRangeId())) {
+      printer.print(response.getRange());
+    }
+  }
+
+  /** All that is asked for, less what was told before the server went away. */
+  private VerifyRangesRequest nextRequest() {
+    TreeSet<Integer> left = new TreeSet<>(rangeIds);
+    if (rangeIds.isEmpty()) {
+      for (int rangeId = 0; rangeId < total; rangeId++) {
+        left.add(rangeId);
+      }
+    }
+    left.removeAll(told);
+    return VerifyRangesRequest.newBuilder().addAllRangeIds(left).build();
+  }
+}

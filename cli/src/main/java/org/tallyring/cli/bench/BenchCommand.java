@@ -1,0 +1,178 @@
+package org.tallyring.cli.bench;
+
+import java.io.IOException;
+import java.net.URI;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.LoginOptions;
+import org.tallyring.cli.output.Console;
+import org.tallyring.client.TallyringException;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.connection.Login;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.connection.Timeouts;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.load.LoadCredentials;
+import org.tallyring.load.LoadProgress;
+import org.tallyring.load.LoadReport;
+import org.tallyring.load.MetricsPages;
+import org.tallyring.load.ServerFigures;
+import org.tallyring.load.TallyringLoad;
+import org.tallyring.load.Verification;
+import org.tallyring.load.process.StandaloneProcess;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+@Command(
+    name = "bench",
+    sortOptions = false,
+    description = {
+      "Loads a cluster with increments and shows how fast it takes them, and at what cost.",
+      "Without --server it starts a fresh cluster in a process of its own, and ends it afterwards.",
+      "Latency is measured from when an increment was due, so a stall costs what it costs."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally bench",
+      "  tally bench --rate 500000 --readers 2 --read-rate 100 --visibility",
+      "  tally bench --unary --connections 50 --depth 1",
+      "  tally bench --fill --verify --output json",
+      "  tally bench --secure",
+      "  tally bench --server 127.0.0.1:7070 --metrics-url http://127.0.0.1:7070/metrics"
+    })
+public final class BenchCommand implements Callable<Integer> {
+
+  private static final Set<String> SCHEMES = Set.of("http", "https");
+
+  private final Console console;
+
+  @Option(
+      names = "--server",
+      paramLabel = "HOST:PORT",
+      description = "The aggregator of a running cluster. Without it: a fresh standalone cluster.")
+  private @Nullable String server;
+
+  @Option(
+      names = "--metrics-url",
+      paramLabel = "URL",
+      description = {
+        "A page for Prometheus of the running cluster, one for each of its processes.",
+        "What servers use is known only from these."
+      })
+  private List<URI> metricsUrls = new ArrayList<>();
+
+  @Mixin private LoginOptions login = new LoginOptions();
+  @Mixin private BenchClusterOptions own = new BenchClusterOptions();
+  @Mixin private BenchOptions options = new BenchOptions();
+
+  @Option(
+      names = "--output",
+      paramLabel = "FORMAT",
+      defaultValue = "text",
+      description = "text, or json: one object on one line. Default: ${DEFAULT-VALUE}.")
+  private BenchFormat format = BenchFormat.TEXT;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  public BenchCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    LoadReport report;
+    try {
+      report = server == null ? runOnFreshCluster() : runOn(server);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw CliException.failed("interrupted", e);
+    } catch (TallyringException | IllegalStateException e) {
+      throw CliException.failed(String.valueOf(e.getMessage()), e);
+    }
+    new BenchPrinter(console.out(), format).print(report, options.metrics());
+    return exitCode(report);
+  }
+
+  private LoadReport runOnFreshCluster() throws InterruptedException {
+    if (!metricsUrls.isEmpty()) {
+      throw CliException.usage("--metrics-url: without --server (expected: both)");
+    }
+    for (String option : LoginOptions.NAMES) {
+      if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
+        throw CliException.usage(option + ": without --server (expected: both)");
+      }
+    }
+    // Before the cluster is started: what is wrong is told at once.
+    options.load("127.0.0.1:0", LoadCredentials.NOBODY);
+    try (StandaloneProcess cluster = StandaloneProcess.start(own.settings())) {
+      Login admin = own.login(cluster);
+      return run(
+          HostPort.parse("cluster", cluster.address()),
+          admin,
+          cluster.accounts(admin.credentials()));
+    } catch (IOException e) {
+      throw CliException.failed(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private LoadReport runOn(String running) throws InterruptedException {
+    HostPort address = HostPort.parse("--server", running);
+    own.refuse();
+    for (URI url : metricsUrls) {
+      if (!SCHEMES.contains(url.getScheme()) || url.getHost() == null) {
+        throw CliException.usage("--metrics-url", url, "http://HOST:PORT/metrics, or https://");
+      }
+    }
+    Login visitor = login.login(running);
+    return run(address, visitor, new MetricsPages(metricsUrls, visitor.credentials()));
+  }
+
+  private LoadReport run(HostPort address, Login visitor, Supplier<ServerFigures> accounts)
+      throws InterruptedException {
+    TallyringLoad load =
+        options.load(
+            address.toString(), new LoadCredentials(visitor.credentials(), visitor::applyTo));
+    try (ServerConnection connection = ServerConnection.to(address, Timeouts.DEFAULT, visitor)) {
+      BenchNamespace.ensure(
+          connection, options.namespace(), options.allMetrics(), options.labels(), console::note);
+    }
+    try (LoadProgress progress = new LoadProgress(console.terminal().err(), System.err)) {
+      return load.run(accounts, progress);
+    }
+  }
+
+  private int exitCode(LoadReport report) {
+    if (report.acknowledged() == 0) {
+      console.note("nothing was acknowledged: " + report.errors());
+      return ExitCode.FAILED;
+    }
+    Verification verification = report.verification();
+    if (verification == null || verification.differing() == 0) {
+      return ExitCode.DONE;
+    }
+    console.note(
+        verification.differing() + " of " + verification.keys() + " counts differ, first:");
+    for (Verification.Difference difference : verification.first()) {
+      console.note(
+          options.metrics().get(difference.metric())
+              + "["
+              + difference.key()
+              + "]: "
+              + difference.counted()
+              + " (expected: "
+              + difference.atLeast()
+              + (difference.atMost() == difference.atLeast() ? "" : " to " + difference.atMost())
+              + ")");
+    }
+    return ExitCode.FAILED;
+  }
+}

@@ -1,0 +1,120 @@
+package org.tallyring.cli.cluster;
+
+import java.time.Duration;
+import java.util.concurrent.Callable;
+import java.util.concurrent.locks.LockSupport;
+import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerAddressOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.proto.v1.RemoveBookieRequest;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "remove",
+    description = {
+      "Forgets a bookie that has gone for good, once the others have copies of all that it kept.",
+      "They begin to copy a minute after it has gone. Afterwards an empty disk may have its name."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally bookie remove bookie-2",
+      "  tally bookie remove bookie-2 --no-wait",
+      "TSV rows: bookie, pieces of journals copied, pieces left."
+    })
+public final class BookieRemoveCommand implements Callable<Integer> {
+
+  /** Each look reads what the cluster knows of every ledger. */
+  private static final Duration POLL = Duration.ofSeconds(1);
+
+  private final Console console;
+
+  @Mixin private ServerAddressOption server = new ServerAddressOption();
+  @Mixin private OutputOption output = new OutputOption();
+
+  @Parameters(paramLabel = "BOOKIE", description = "Its id, as `tally bookies` shows it.")
+  private String bookie = "";
+
+  @Option(names = "--no-wait", description = "Removes it only if nothing has to be copied.")
+  private boolean noWait;
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "TIME",
+      defaultValue = "1h",
+      description = "How long to wait. Default: ${DEFAULT-VALUE}.")
+  private String timeout = "";
+
+  public BookieRemoveCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    Duration limit = DurationText.parse("--timeout", timeout);
+    try (ServerConnection connection = server.connection()) {
+      int left = left(connection);
+      if (left > 0 && !noWait) {
+        await(connection, left, limit);
+        print(left, 0);
+      } else {
+        print(0, left);
+      }
+    }
+    return ExitCode.DONE;
+  }
+
+  private int left(ServerConnection connection) {
+    RemoveBookieRequest request = RemoveBookieRequest.newBuilder().setBookieId(bookie).build();
+    return connection.admin(stub -> stub.removeBookie(request)).getLedgersLeft();
+  }
+
+  private void await(ServerConnection connection, int first, Duration limit) {
+    console.note(bookie + ": waits until the others have copied " + first + " pieces of journals");
+    long giveUpAt = System.nanoTime() + limit.toNanos();
+    try (TaskProgress progress =
+        TaskProgress.of("remove " + bookie, "ledgers", console.terminal().err(), System.err)) {
+      for (int left = first; left > 0; left = left(connection)) {
+        if (System.nanoTime() - giveUpAt >= 0) {
+          throw CliException.failed(
+              "%s: %d pieces left after %d s (expected: 0; are there bookies for all copies?)"
+                  .formatted(bookie, left, limit.toSeconds()));
+        }
+        progress.at(first - Math.min(left, first), first);
+        LockSupport.parkNanos(POLL.toNanos());
+        if (Thread.currentThread().isInterrupted()) {
+          throw CliException.failed("interrupted");
+        }
+      }
+    }
+  }
+
+  private void print(int copied, int left) {
+    if (output.format() == OutputFormat.TABLE) {
+      console
+          .out()
+          .println(
+              left == 0
+                  ? bookie + " is removed"
+                  : bookie
+                      + " is not removed yet: "
+                      + left
+                      + " pieces of journals have to be copied");
+      console.out().flush();
+      return;
+    }
+    Listing listing = new Listing("removals", "bookie", "copied", "left");
+    listing.add(bookie, copied, left);
+    listing.print(output.format(), console.out());
+  }
+}

@@ -1,0 +1,106 @@
+package org.tallyring.cli.cluster;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.Callable;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.RangeOwnership;
+import org.tallyring.proto.v1.ShardMember;
+import org.tallyring.proto.v1.Topology;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "shards",
+    description = {
+      "Shows the shards and how they stand: JOINING, ACTIVE, DRAINING.",
+      "One that is gone is shown as DEAD while ranges are in its name, as LEFT after a drain."
+    },
+    footer = {"", "Examples:", "  tally shards", "  tally shards --output json"})
+public final class ShardsCommand implements Callable<Integer> {
+
+  private final Console console;
+
+  @Mixin private ServerOption server = new ServerOption();
+  @Mixin private OutputOption output = new OutputOption();
+
+  public ShardsCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    try (ServerConnection connection = server.connection()) {
+      Topology topology =
+          connection
+              .call(
+                  TopologyServiceGrpc.newBlockingStub(connection.channel()),
+                  stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()))
+              .getTopology();
+      print(topology);
+      warn(topology);
+      if (topology.getOutOfTouch()) {
+        console.note(
+            "shards: as last known; the shard that answered cannot reach ZooKeeper. If none can,"
+                + " nothing moves, increments are taken and reads refused");
+      }
+    }
+    return ExitCode.DONE;
+  }
+
+  /** What several shards say is said once. */
+  private void warn(Topology topology) {
+    Map<String, List<String>> warned = new TreeMap<>();
+    for (ShardMember shard : topology.getShardsList()) {
+      if (!shard.getWarning().isEmpty()) {
+        warned.computeIfAbsent(shard.getWarning(), none -> new ArrayList<>()).add(shard.getId());
+      }
+      if (shard.getCertificateEndMillis() > 0) {
+        long days =
+            Duration.between(Instant.now(), Instant.ofEpochMilli(shard.getCertificateEndMillis()))
+                .toDays();
+        warned
+            .computeIfAbsent("the certificate ends in " + days + " days", none -> new ArrayList<>())
+            .add(shard.getId());
+      }
+    }
+    warned.forEach((warning, shards) -> console.note(String.join(", ", shards) + ": " + warning));
+  }
+
+  private void print(Topology topology) {
+    Map<String, Integer> serving = new HashMap<>();
+    for (RangeOwnership range : topology.getRangesList()) {
+      if (range.getServing()) {
+        serving.merge(range.getOwner(), 1, Integer::sum);
+      }
+    }
+    Listing listing =
+        new Listing(
+            "shards", "shard", "address", "weight", "zone", "ranges", "controller", "state");
+    List<ShardMember> shards = new ArrayList<>(topology.getShardsList());
+    shards.addAll(topology.getGoneShardsList());
+    for (ShardMember shard : shards) {
+      listing.add(
+          shard.getId(),
+          shard.getAddress(),
+          shard.getWeight(),
+          shard.getZone(),
+          serving.getOrDefault(shard.getId(), 0),
+          shard.getId().equals(topology.getController()),
+          shard.getState().name().replace("MEMBER_STATE_", ""));
+    }
+    listing.print(output.format(), console.out());
+  }
+}

@@ -1,0 +1,65 @@
+package org.tallyring.cli.config;
+
+import java.io.IOException;
+import java.io.Reader;
+import java.io.StringReader;
+import java.nio.charset.CharacterCodingException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Properties;
+import org.tallyring.console.failure.CliException;
+
+/** Reads configuration files: lines of {@code prefix.key = value}, comments after {@code #}. */
+final class ConfigFile {
+
+  private ConfigFile() {}
+
+  /**
+   * What a file says, by key. Keys that are there twice are added to the mistakes.
+   *
+   * @throws CliException if it cannot be read
+   */
+  static Map<String, GivenValue> read(Path file, ConfigErrors mistakes) {
+    String origin = "in " + file;
+    OnceOnly properties = new OnceOnly(origin, mistakes);
+    try (Reader reader = new StringReader(Files.readString(file, StandardCharsets.UTF_8))) {
+      properties.load(reader);
+    } catch (CharacterCodingException e) {
+      throw CliException.usage("--config", file, "a file in UTF-8");
+    } catch (IOException e) {
+      throw CliException.usage(
+          "--config", file, "a file that can be read; conf, beside bin, has one for each role");
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage("--config", file, "lines of key = value; " + e.getMessage());
+    }
+    Map<String, GivenValue> values = new HashMap<>();
+    for (String key : properties.stringPropertyNames()) {
+      values.put(key, new GivenValue(properties.getProperty(key).strip(), origin));
+    }
+    return values;
+  }
+
+  /** Properties silently keep the last of two values. */
+  private static final class OnceOnly extends Properties {
+    private static final long serialVersionUID = 1L;
+
+    private final String origin;
+    private final transient ConfigErrors mistakes;
+
+    OnceOnly(String origin, ConfigErrors mistakes) {
+      this.origin = origin;
+      this.mistakes = mistakes;
+    }
+
+    @Override
+    public synchronized Object put(Object key, Object value) {
+      if (containsKey(key)) {
+        mistakes.add(key.toString(), new GivenValue(value.toString(), origin), "given once");
+      }
+      return super.put(key, value);
+    }
+  }
+}

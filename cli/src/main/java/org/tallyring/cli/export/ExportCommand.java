@@ -1,0 +1,259 @@
+package org.tallyring.cli.export;
+
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.time.DateTimeException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.process.Foreground;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.export.CsvFormat;
+import org.tallyring.export.DirectoryTarget;
+import org.tallyring.export.ExportRun;
+import org.tallyring.export.FileFormat;
+import org.tallyring.export.JsonLinesFormat;
+import org.tallyring.export.ParquetFormat;
+import org.tallyring.export.PostgresTarget;
+import org.tallyring.export.Scope;
+import org.tallyring.export.Target;
+import org.tallyring.proto.time.TimeText;
+import org.tallyring.topology.window.WindowLevel;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "export",
+    description = {
+      "Writes the rankings of final windows to files or a database, each window and revision once.",
+      "Run it again, also after it was killed: it writes what became final since, and anew what was"
+          + " corrected. --follow does so by itself."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally export --format csv --to clicks",
+      "  tally export --format parquet --to lake --metric purchases --window day,month",
+      "  tally export --format csv --spreadsheet --to report --window month --start 2026-01 -k 100",
+      "  tally export --format postgres --to postgresql://tally@127.0.0.1/shop --follow"
+    })
+public final class ExportCommand implements Callable<Integer> {
+
+  private static final Set<String> WINDOWS = Set.of("hour", "day", "month");
+  private static final String TIME_RULE =
+      "a time in the years 1 to 9999, in UTC, such as 2012-07-04 or 2012-07-04T07:15:00Z";
+
+  /** How long the window that is being written may take when the process is asked to stop. */
+  private static final long WINDOW_END_MILLIS = 10_000;
+
+  private final Console console;
+
+  /** How the rows are written. */
+  enum Format {
+    CSV,
+    JSONL,
+    PARQUET,
+    POSTGRES
+  }
+
+  @Mixin private ServerOption server = new ServerOption();
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+  @Mixin private OutputOption output = new OutputOption();
+
+  @Option(
+      names = "--format",
+      paramLabel = "FORMAT",
+      required = true,
+      description = "csv, jsonl, parquet or postgres.")
+  private Format format = Format.CSV;
+
+  @Option(
+      names = "--to",
+      paramLabel = "FOLDER|URL",
+      required = true,
+      description =
+          "A folder, which gets a file for each window, for example"
+              + " clicks/hour/2026-11-24T05.csv. For postgres the database,"
+              + " postgresql://USER@HOST:PORT/NAME, which gets the tables tally_counts and"
+              + " tally_windows.")
+  private String to = "";
+
+  @Option(
+      names = "--metric",
+      paramLabel = "NAME",
+      split = ",",
+      description = "The metrics. Default: all of the namespace.")
+  private List<String> metrics = new ArrayList<>();
+
+  @Option(
+      names = "--window",
+      paramLabel = "WINDOW",
+      split = ",",
+      defaultValue = "hour",
+      description = "hour, day or month, or several. Default: ${DEFAULT-VALUE}.")
+  private List<String> windows = new ArrayList<>();
+
+  @Option(
+      names = "--start",
+      paramLabel = "TIME",
+      description =
+          "When the first window starts, or a time in it, for example 2012-07-04 or"
+              + " 2012-07-04T07:15:00Z. Without an offset it is in UTC, also where the namespace has"
+              + " a time zone. Default: all that are kept.")
+  private @Nullable String start;
+
+  @Option(
+      names = "--end",
+      paramLabel = "TIME",
+      description = "When the last window ends, or a time in it, as --start. Default: now.")
+  private @Nullable String end;
+
+  @Option(
+      names = "-k",
+      paramLabel = "K",
+      description = "Only the first K keys of each window. Default: all.")
+  private @Nullable Long k;
+
+  @Option(
+      names = "--spreadsheet",
+      description =
+          "Write csv for a spreadsheet: it says that it is UTF-8, and keys that begin with =, +, -"
+              + " or @ get a ' in front, so that they stay text.")
+  private boolean spreadsheet;
+
+  @Option(
+      names = "--password-file",
+      paramLabel = "FILE",
+      description =
+          "The first line is the password for postgres. Default: what the URL says, PGPASSWORD, or"
+              + " ~/.pgpass.")
+  private @Nullable Path passwordFile;
+
+  @Option(
+      names = "--follow",
+      description = "Go on as windows become final and are corrected, until Ctrl-C.")
+  private boolean follow;
+
+  public ExportCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    Scope scope = scope();
+    Target.Opener opener = opener(scope);
+    try (ExportPrinter printer =
+        new ExportPrinter(console, output.format(), start != null || end != null)) {
+      ExportRun run = new ExportRun(server::connection, scope, opener, printer);
+      if (follow) {
+        follow(run);
+      } else {
+        printer.print(run.once());
+      }
+    }
+    return ExitCode.DONE;
+  }
+
+  private void follow(ExportRun run) {
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    Thread thread =
+        new Thread(
+            () -> {
+              try {
+                run.follow();
+                end.complete(null);
+              } catch (CliException e) {
+                end.completeExceptionally(e);
+              } catch (RuntimeException defect) {
+                end.completeExceptionally(CliException.failed("defect: " + defect, defect));
+              }
+            },
+            "export");
+    thread.start();
+    Foreground.run(
+        () -> {
+          run.stop();
+          thread.join(WINDOW_END_MILLIS);
+          // It may wait for a server that is away.
+          thread.interrupt();
+          thread.join();
+        },
+        end);
+  }
+
+  private Scope scope() {
+    List<WindowLevel> levels = new ArrayList<>();
+    for (String window : windows) {
+      if (!WINDOWS.contains(window)) {
+        throw CliException.usage("--window", window, "hour, day or month");
+      }
+      levels.add(WindowLevel.valueOf(window.toUpperCase(Locale.ROOT)));
+    }
+    if (k != null && k < 1) {
+      throw CliException.usage("-k", k, "1 or more");
+    }
+    if (spreadsheet && format != Format.CSV) {
+      throw CliException.usage("--spreadsheet: given (expected: only with --format csv)");
+    }
+    if (passwordFile != null && format != Format.POSTGRES) {
+      throw CliException.usage("--password-file: given (expected: only with --format postgres)");
+    }
+    metrics.forEach(metric -> NameChecks.checked("--metric", metric));
+    long startMillis = start == null ? WindowLevel.MIN_TIME_MILLIS : time("--start", start);
+    long endMillis = end == null ? WindowLevel.MAX_TIME_MILLIS : time("--end", end);
+    if (startMillis >= endMillis) {
+      throw CliException.usage("--end", end == null ? "now" : end, "a time after --start");
+    }
+    return new Scope(
+        namespace.name(),
+        metrics,
+        levels.stream().distinct().toList(),
+        startMillis,
+        endMillis,
+        k == null ? Scope.ALL : k);
+  }
+
+  private static long time(String option, String text) {
+    try {
+      return TimeText.parse(text).toEpochMilli();
+    } catch (DateTimeException e) {
+      throw CliException.usage(option, text, TIME_RULE);
+    }
+  }
+
+  private Target.Opener opener(Scope scope) {
+    String rows = (k == null ? "all" : "top " + k) + (spreadsheet ? ", for spreadsheets" : "");
+    return switch (format) {
+      case CSV -> folder(new CsvFormat(spreadsheet), scope, rows);
+      case JSONL -> folder(new JsonLinesFormat(), scope, rows);
+      case PARQUET -> folder(new ParquetFormat(), scope, rows);
+      case POSTGRES -> PostgresTarget.at(to, passwordFile, scope.namespace(), rows);
+    };
+  }
+
+  private Target.Opener folder(FileFormat files, Scope scope, String rows) {
+    if (to.contains("://")) {
+      // Without the text, which may have a password.
+      throw CliException.usage(
+          "--to: an address (expected: a folder; a database only with --format postgres)");
+    }
+    Path folder;
+    try {
+      folder = Path.of(to);
+    } catch (InvalidPathException e) {
+      throw CliException.usage("--to", to, "a folder");
+    }
+    return DirectoryTarget.at(folder, files, scope.namespace(), rows);
+  }
+}

@@ -1,0 +1,122 @@
+package org.tallyring.cli.export;
+
+import java.io.PrintWriter;
+import java.util.List;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.export.ExportListener;
+import org.tallyring.export.MetricWindow;
+import org.tallyring.export.Series;
+
+/** Says how an export goes on, and what came of it. */
+final class ExportPrinter implements ExportListener, AutoCloseable {
+
+  private final Console console;
+  private final OutputFormat format;
+  private final boolean timeGiven;
+  private final TaskProgress progress;
+  private boolean caughtUp;
+
+  /**
+   * Nothing said yet.
+   *
+   * @param timeGiven whether somebody expects windows of some time
+   */
+  ExportPrinter(Console console, OutputFormat format, boolean timeGiven) {
+    this.console = console;
+    this.format = format;
+    this.timeGiven = timeGiven;
+    this.progress = TaskProgress.of("export", "windows", console.terminal().err(), System.err);
+  }
+
+  @Override
+  public void progress(long done, long total) {
+    if (!caughtUp) {
+      progress.at(done, total);
+    }
+  }
+
+  /** What comes while somebody follows; before that the numbers of the table say it. */
+  @Override
+  public void written(MetricWindow window, long revision, long keys) {
+    if (!caughtUp) {
+      return;
+    }
+    PrintWriter out = console.out();
+    switch (format) {
+      case TABLE ->
+          out.printf(
+              "%s, %s %s, revision %d: %d keys%n",
+              window.metric(), window.kind(), window.start(), revision, keys);
+      case TSV ->
+          out.printf(
+              "%s\t%s\t%s\t%d\t%d%n",
+              window.metric(), window.kind(), window.start(), revision, keys);
+      case JSON ->
+          JsonLine.print(
+              out,
+              json -> {
+                json.writeStringField("metric", window.metric());
+                json.writeStringField("window", window.kind());
+                json.writeStringField("start", window.start().toString());
+                json.writeNumberField("revision", revision);
+                json.writeNumberField("keys", keys);
+              });
+    }
+    out.flush();
+  }
+
+  @Override
+  public void retired(MetricWindow kept, boolean missed) {
+    String what = kept.kind() + "s of " + kept.metric() + " before " + kept.start();
+    if (missed) {
+      console.note(what + " were gone before all of them were exported; export more often");
+    } else if (timeGiven) {
+      console.note(what + " are not kept any more");
+    }
+  }
+
+  @Override
+  public void withoutWindows(String metric) {
+    console.note(metric + " is left out: it counts in a sliding window and has no hours to export");
+  }
+
+  @Override
+  public void waiting(CliException why) {
+    console.note(why.getMessage() + "; going on when it is back");
+  }
+
+  @Override
+  public void caughtUp(List<Series> all) {
+    if (!caughtUp) {
+      print(all);
+      caughtUp = true;
+    }
+  }
+
+  void print(List<Series> all) {
+    progress.close();
+    Listing listing =
+        new Listing("exported", "metric", "window", "start", "end", "windows", "written", "keys");
+    for (Series series : all) {
+      listing.add(
+          series.first().metric(),
+          series.first().kind(),
+          series.first().start(),
+          series.last().end(),
+          series.windows(),
+          series.written(),
+          series.keys());
+    }
+    listing.print(format, console.out());
+  }
+
+  @Override
+  public void close() {
+    progress.close();
+  }
+}

@@ -1,0 +1,245 @@
+package org.tallyring.cli.ingest;
+
+import java.io.IOException;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.KafkaException;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.process.Foreground;
+import org.tallyring.cli.process.StartedParts;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.files.MessageReader;
+import org.tallyring.files.Rejections;
+import org.tallyring.files.ReplayFormat;
+import org.tallyring.files.ReplayPlan;
+import org.tallyring.files.ReplayTarget;
+import org.tallyring.kafka.TopicReader;
+import org.tallyring.kafka.TopicSettings;
+import org.tallyring.kafka.TopicStart;
+import org.tallyring.shardserver.server.MetricsServer;
+import org.tallyring.shardserver.server.ShardHealth;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+    name = "kafka",
+    description = {
+      "Counts what is in a Kafka topic, and what comes, until Ctrl-C.",
+      "Each record counts once, however often the topic is read, by however many members of a"
+          + " group, whatever is killed. Run it several times to share the partitions. COL is a"
+          + " field of the JSON object that a record is, or a path like a.b."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally kafka --bootstrap 127.0.0.1:9092 --topic clicks --key product",
+      "  tally kafka --bootstrap 127.0.0.1:9092 --topic orders --key line.sku --delta line.quantity"
+          + " --metric purchases --event-id id --from 2026-12-01T00:00:00Z"
+    })
+public final class KafkaCommand implements Callable<Integer> {
+
+  private static final String FROM_RULE = "beginning, end, or a time such as 2026-12-01T00:00:00Z";
+
+  private final Console console;
+
+  @Mixin private ServerOption server = new ServerOption();
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+  @Option(
+      names = "--bootstrap",
+      paramLabel = "HOST:PORT",
+      required = true,
+      description = "A broker of Kafka, or some, separated by commas.")
+  private String bootstrap = "";
+
+  @Option(names = "--topic", paramLabel = "NAME", required = true, description = "The topic.")
+  private String topic = "";
+
+  @Option(
+      names = "--group",
+      paramLabel = "NAME",
+      defaultValue = "tallyring",
+      description = "The consumer group, whose members share the work. Default: ${DEFAULT-VALUE}.")
+  private String group = "";
+
+  @Option(
+      names = "--from",
+      paramLabel = "PLACE",
+      defaultValue = "beginning",
+      description =
+          "Where the group begins in what it has not read from yet: "
+              + FROM_RULE
+              + ". Default: ${DEFAULT-VALUE}.")
+  private String from = "";
+
+  @Mixin private ReplayColumns columns = new ReplayColumns();
+
+  @Option(
+      names = "--metric",
+      paramLabel = "NAME",
+      description = "The metric of all records. Default: clicks.")
+  private @Nullable String metric;
+
+  @Option(
+      names = "--time-format",
+      paramLabel = "FORMAT",
+      description = "As in `tally replay`, if the times of --time are not understood.")
+  private @Nullable String timeFormat;
+
+  @Option(names = "--create", description = "Make the namespace and the metrics that are missing.")
+  private boolean create;
+
+  @Option(
+      names = "--property",
+      paramLabel = "NAME=VALUE",
+      description = "A setting of Kafka's consumer, for example security.protocol=SSL.")
+  private Map<String, String> properties = new HashMap<>();
+
+  @Option(
+      names = "--metrics-port",
+      paramLabel = "PORT",
+      defaultValue = "0",
+      description =
+          "Show position, lag and numbers of records to Prometheus at 127.0.0.1:PORT/metrics.")
+  private int metricsPort;
+
+  public KafkaCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    ReplayPlan plan =
+        new ReplayPlan(
+            ReplayFormat.JSONL,
+            columns.columns(),
+            null,
+            true,
+            timeFormat,
+            ZoneOffset.UTC,
+            metric,
+            null,
+            null,
+            null,
+            false);
+    TopicSettings settings = new TopicSettings(bootstrap, topic, group, start(), properties);
+    ReplayTarget target =
+        new ReplayTarget(
+            server.address(),
+            server.patience(),
+            server.login(),
+            namespace.name(),
+            null,
+            create,
+            List.copyOf(plan.columns().labels().keySet()),
+            Duration.ofMinutes(2),
+            console::note);
+    Rejections rejections = new Rejections(console.err(), "");
+    StartedParts parts = new StartedParts();
+    try {
+      ServerConnection connection = server.connection();
+      parts.push(connection);
+      MessageReader messages =
+          new MessageReader(plan, target, connection, rejections, console::note);
+      TallyringClient client =
+          server
+              .login()
+              .applyTo(TallyringClient.builder())
+              .servers(server.address().toString())
+              .namespace(namespace.name())
+              .onFailure(
+                  failed ->
+                      rejections.add(
+                          failed.increment().toString(),
+                          String.valueOf(failed.cause().getMessage())))
+              .build();
+      parts.push(client);
+      TopicReader reader =
+          TopicReader.open(
+              client,
+              settings,
+              message ->
+                  messages.read(
+                      topic + "-" + message.partition(),
+                      message.offset(),
+                      message.value(),
+                      message.timestamp()));
+      run(reader, parts);
+      return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
+    } catch (KafkaException | TallyringException | IOException failure) {
+      CliException told =
+          CliException.failed("cannot read " + topic + ": " + failure.getMessage(), failure);
+      parts.closeAfter(told);
+      throw told;
+    } catch (RuntimeException failure) {
+      parts.closeAfter(failure);
+      throw failure;
+    }
+  }
+
+  private void run(TopicReader reader, StartedParts parts) throws IOException {
+    if (metricsPort != 0) {
+      parts.push(
+          MetricsServer.start(
+              "127.0.0.1",
+              metricsPort,
+              new KafkaMetrics(reader, topic).registry(),
+              () -> ShardHealth.SERVING));
+    }
+    CompletableFuture<Void> end = new CompletableFuture<>();
+    Thread thread =
+        new Thread(
+            () -> {
+              try {
+                reader.run();
+                end.complete(null);
+              } catch (KafkaException | TallyringException failure) {
+                end.completeExceptionally(
+                    CliException.failed(topic + ": " + failure.getMessage(), failure));
+              } catch (RuntimeException failure) {
+                end.completeExceptionally(failure);
+              }
+            },
+            "read-topic");
+    console.note("reading " + topic + " as " + group + "; Ctrl-C ends it");
+    thread.start();
+    Foreground.run(
+        () -> {
+          reader.close();
+          thread.join();
+          parts.close();
+          console.out().println("counted " + reader.counted() + ", left out " + reader.leftOut());
+          console.out().flush();
+        },
+        end);
+  }
+
+  private TopicStart start() {
+    return switch (from) {
+      case "beginning" -> TopicStart.BEGINNING;
+      case "end" -> TopicStart.END;
+      default -> {
+        try {
+          yield TopicStart.at(OffsetDateTime.parse(from).toInstant());
+        } catch (DateTimeException noTime) {
+          throw CliException.usage("--from", from, FROM_RULE);
+        }
+      }
+    };
+  }
+}

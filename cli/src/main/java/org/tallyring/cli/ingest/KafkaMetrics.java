@@ -1,0 +1,71 @@
+package org.tallyring.cli.ingest;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MultiGauge;
+import io.micrometer.core.instrument.Tags;
+import io.micrometer.prometheusmetrics.PrometheusConfig;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.util.List;
+import java.util.function.ToDoubleFunction;
+import org.tallyring.kafka.PartitionProgress;
+import org.tallyring.kafka.TopicReader;
+
+/** How far a topic is read, for Prometheus. */
+final class KafkaMetrics {
+
+  private final TopicReader reader;
+  private final String topic;
+  private final PrometheusMeterRegistry registry =
+      new PrometheusMeterRegistry(PrometheusConfig.DEFAULT) {
+        /** Which partitions there are to tell of changes with the members of the group. */
+        @Override
+        public String scrape() {
+          List<PartitionProgress> partitions = reader.progress();
+          show(position, partitions, PartitionProgress::position);
+          show(lag, partitions, PartitionProgress::lag);
+          return super.scrape();
+        }
+      };
+  private final MultiGauge position;
+  private final MultiGauge lag;
+
+  KafkaMetrics(TopicReader reader, String topic) {
+    this.reader = reader;
+    this.topic = topic;
+    position =
+        MultiGauge.builder("tallyring.kafka.position")
+            .description("The offset of the next record to read.")
+            .register(registry);
+    lag =
+        MultiGauge.builder("tallyring.kafka.lag")
+            .description("How many records come behind it.")
+            .register(registry);
+    FunctionCounter.builder("tallyring.kafka.records", reader, TopicReader::counted)
+        .description("Records that were counted, now or earlier.")
+        .tag("topic", topic)
+        .register(registry);
+    FunctionCounter.builder("tallyring.kafka.records.left.out", reader, TopicReader::leftOut)
+        .description("Records that mean nothing that can be counted.")
+        .tag("topic", topic)
+        .register(registry);
+  }
+
+  PrometheusMeterRegistry registry() {
+    return registry;
+  }
+
+  private void show(
+      MultiGauge gauge,
+      List<PartitionProgress> partitions,
+      ToDoubleFunction<PartitionProgress> value) {
+    gauge.register(
+        partitions.stream()
+            .map(
+                each ->
+                    MultiGauge.Row.of(
+                        Tags.of("topic", topic, "partition", Integer.toString(each.partition())),
+                        () -> value.applyAsDouble(each)))
+            .toList(),
+        true);
+  }
+}

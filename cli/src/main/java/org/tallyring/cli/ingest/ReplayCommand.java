@@ -1,0 +1,188 @@
+package org.tallyring.cli.ingest;
+
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.process.Foreground;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.files.InputFile;
+import org.tallyring.files.Preview;
+import org.tallyring.files.Progress;
+import org.tallyring.files.Rejections;
+import org.tallyring.files.Replay;
+import org.tallyring.files.ReplayPlan;
+import org.tallyring.files.ReplayTarget;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "replay",
+    description = {
+      "Records the events in files, each once, however often it has to be sent.",
+      "A file can be CSV, JSON, an Excel workbook or an access log, packed or not; how it is"
+          + " written is found out. --preview shows what would be counted.",
+      "Lines that cannot be recorded are counted and the first of them shown; then the exit code is"
+          + " 3. Empty lines are skipped. COL is a column's name or its number, from 1."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally replay clicks.csv.gz --key product --time clicked_at",
+      "  tally replay --preview sales.xlsx --key product --time 'sold on' --delta quantity",
+      "  tally replay --create --key page --time time --metric-column type events.json",
+      "  tally replay --no-header --delimiter ' ' --key 2 --time 3 --time-format epoch_s"
+          + " --metric-column 4 --create actions.txt",
+      "  tally replay --create access.log",
+      "  tally replay --create --source web --follow /var/log/nginx/access.log",
+      "  zcat sessions.gz | tally replay --format items -"
+    })
+public final class ReplayCommand implements Callable<Integer> {
+
+  /** Takes the cursor to the start of the line and clears it, so that a progress bar makes room. */
+  private static final String CLEAR_LINE = "\r\u001b[K";
+
+  private final Console console;
+
+  @Mixin private ServerOption server = new ServerOption();
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+  @Mixin private ReplayOptions options = new ReplayOptions();
+  @Mixin private OutputOption output = new OutputOption();
+
+  @Parameters(
+      paramLabel = "FILE",
+      arity = "1..*",
+      description =
+          "What to read; - is standard input. gzip, zip, bzip2, xz and zstd are unpacked.")
+  private List<String> files = new ArrayList<>();
+
+  @Option(
+      names = "--preview",
+      description =
+          "Record nothing, and ask no server: show the first events as they would be counted, and"
+              + " how many there are of each day.")
+  private boolean preview;
+
+  @Option(names = "--create", description = "Make the namespace and the metrics that are missing.")
+  private boolean create;
+
+  @Option(
+      names = "--source",
+      paramLabel = "NAME",
+      description = {
+        "The files are of a log that grows; any name for it will do. Each goes on where its last"
+            + " import ended, whatever its name is now, and packed or not. A last line that has no"
+            + " end yet is left for next time."
+      })
+  private @Nullable String source;
+
+  @Option(
+      names = "--follow",
+      description =
+          "With --source: go on as the file grows, and with the next one when it is rotated, until"
+              + " Ctrl-C.")
+  private boolean follow;
+
+  @Option(
+      names = "--deadline",
+      paramLabel = "SPAN",
+      defaultValue = "10m",
+      description =
+          "For how long to repeat what is not answered before giving up. Default:"
+              + " ${DEFAULT-VALUE}.")
+  private String deadline = "10m";
+
+  public ReplayCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    ReplayPlan plan = options.plan();
+    Duration limit = DurationText.parse("--deadline", deadline);
+    if (limit.isZero()) {
+      throw CliException.usage("--deadline", deadline, DurationText.RULE);
+    }
+    String namespaceName = namespace.name();
+    List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
+    boolean bar = console.terminal().err();
+    Rejections rejections = new Rejections(console.err(), bar ? CLEAR_LINE : "");
+    ReplayTarget target =
+        new ReplayTarget(
+            server.address(),
+            server.patience(),
+            server.login(),
+            namespaceName,
+            source,
+            create,
+            List.copyOf(plan.columns().labels().keySet()),
+            limit,
+            this::note);
+    if (follow) {
+      return follow(plan, rejections, target);
+    }
+    Preview shown = preview ? new Preview() : null;
+    Replay.Totals totals;
+    try (Progress progress = bar ? Progress.bar(inputs, System.err) : Progress.SILENT) {
+      Replay replay = new Replay(plan, rejections, progress, Instant.now(), this::note);
+      replay.check(inputs);
+      totals = shown == null ? target.replay(replay) : shown.of(replay);
+    }
+    return report(shown, totals, rejections);
+  }
+
+  private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
+    if (source == null || files.size() != 1 || files.get(0).equals("-") || preview) {
+      throw CliException.usage(
+          "--follow: given (expected: with --source, one file, and without --preview)");
+    }
+    List<Replay.Totals> all = Collections.synchronizedList(new ArrayList<>());
+    FollowedReplay followed =
+        new FollowedReplay(
+            Path.of(files.get(0)),
+            target,
+            () -> new Replay(plan, rejections, Progress.SILENT, Instant.now(), this::note),
+            all::add);
+    Foreground.run(
+        () -> {
+          followed.close();
+          report(null, Replay.Totals.sum(all), rejections);
+        },
+        followed.end());
+    return ExitCode.DONE;
+  }
+
+  private int report(@Nullable Preview shown, Replay.Totals totals, Rejections rejections) {
+    @Nullable String doubt = totals.doubt();
+    if (doubt != null) {
+      console.note(doubt);
+    }
+    new ReplayPrinter(output.format(), console).print(shown, totals, rejections.count());
+    @Nullable String failure = totals.failure();
+    if (failure != null) {
+      console.note(TerminalText.of(failure));
+      return ExitCode.FAILED;
+    }
+    return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
+  }
+
+  private void note(String message) {
+    if (console.terminal().err()) {
+      console.err().print(CLEAR_LINE);
+    }
+    console.note(TerminalText.of(message));
+  }
+}

@@ -1,0 +1,120 @@
+package org.tallyring.cli.init;
+
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.output.TextTable;
+import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.console.failure.CliException;
+
+/** The files of a new cluster, and what to do with them. */
+final class ClusterFiles {
+
+  /** How the script that started this program was called, so that its lines can be copied. */
+  private static final String TALLY = System.getProperty("tally.command", "tally");
+
+  private final Path directory;
+  private final List<PlannedProcess> processes;
+  private final @Nullable SecurityDirectory security;
+
+  /**
+   * Files that are not written yet.
+   *
+   * @param processes in the order in which they are started
+   * @param security what they are to know callers by; null for nothing
+   */
+  ClusterFiles(
+      Path directory, List<PlannedProcess> processes, @Nullable SecurityDirectory security) {
+    this.directory = directory;
+    this.processes = processes;
+    this.security = security;
+  }
+
+  /**
+   * Writes them, with the instructions beside them.
+   *
+   * @throws CliException if the folder has something in it, or cannot be written to
+   */
+  void write() {
+    try {
+      Files.createDirectories(directory);
+      try (Stream<Path> present = Files.list(directory)) {
+        if (present.findAny().isPresent()) {
+          throw CliException.usage("DIR", directory, "a new or an empty folder");
+        }
+      }
+      if (security != null) {
+        security.complete(hosts(), Instant.now());
+        security.addZookeeperLogin();
+      }
+      for (PlannedProcess process : processes) {
+        Files.writeString(directory.resolve(process.fileName()), process.fileText());
+      }
+      Files.writeString(directory.resolve("README"), instructions());
+    } catch (FileAlreadyExistsException e) {
+      throw CliException.usage("DIR", directory, "a new or an empty folder");
+    } catch (IOException e) {
+      throw CliException.failed("cannot write to " + directory + ": " + e, e);
+    }
+  }
+
+  /** As their certificate names them; on each host they are reached by its own name, too. */
+  private List<String> hosts() {
+    return Stream.concat(
+            Stream.of("localhost", "127.0.0.1"),
+            processes.stream().map(process -> process.address().host()))
+        .distinct()
+        .toList();
+  }
+
+  /** Which host runs what, and how. */
+  String instructions() {
+    StringWriter text = new StringWriter();
+    PrintWriter out = new PrintWriter(text);
+    if (processes.stream().map(process -> process.address().host()).distinct().count() == 1) {
+      out.println("Start the processes, in this order:");
+      out.println();
+      processes.forEach(process -> out.println(command(process)));
+    } else {
+      out.println("Copy the folder to all hosts, and start the processes, in this order:");
+      out.println();
+      TextTable table = new TextTable("HOST", "COMMAND");
+      processes.forEach(process -> table.add(process.address().host(), command(process)));
+      table.print(out);
+    }
+    String aggregator =
+        processes.stream()
+            .filter(process -> process.role().equals("aggregator"))
+            .map(process -> process.address().toString())
+            .findFirst()
+            .orElseThrow();
+    out.println();
+    String scheme = security == null ? "http://" : "https://";
+    out.println("Then look at " + scheme + aggregator + ", or count something:");
+    out.println();
+    if (security != null) {
+      out.println("export TALLY_CA=" + security.authority());
+      out.println("export TALLY_TOKEN_FILE=" + security.adminToken());
+    }
+    out.println(TALLY + " record sku-17 --server " + aggregator);
+    out.println(TALLY + " top --server " + aggregator);
+    out.flush();
+    return text.toString();
+  }
+
+  private String command(PlannedProcess process) {
+    return TALLY
+        + " "
+        + process.role()
+        + " --config "
+        + directory.resolve(process.fileName())
+        + " &";
+  }
+}

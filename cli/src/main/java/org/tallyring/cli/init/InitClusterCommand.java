@@ -1,0 +1,178 @@
+package org.tallyring.cli.init;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+    name = "cluster",
+    description = {
+      "Writes a configuration file for each process of a new cluster, and says how to start them.",
+      "Processes are spread over the hosts; on one host, no two listen on the same port."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally init cluster my-cluster",
+      "  tally init cluster my-cluster --hosts 10.0.0.1,10.0.0.2,10.0.0.3 --data"
+          + " /var/lib/tallyring",
+    })
+final class InitClusterCommand implements Callable<Integer> {
+
+  private static final int MOST_OTHERS = 99;
+  private static final int MOST_ZOOKEEPERS = 7;
+
+  /** Every entry has two copies at least, on different bookies. */
+  private static final int FEWEST_BOOKIES = 2;
+
+  /** A name, an address, or an IPv6 address without its brackets. */
+  private static final Pattern HOST =
+      Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*");
+
+  private static final Pattern LOOPBACK = Pattern.compile("localhost|127\\..*|::1");
+
+  private final Console console;
+
+  @Parameters(paramLabel = "DIR", description = "Where to write them: a new or an empty folder.")
+  private Path directory = Path.of("");
+
+  @Option(
+      names = "--hosts",
+      paramLabel = "A,B",
+      split = ",",
+      defaultValue = "127.0.0.1",
+      description = {
+        "The machines, by names or addresses under which all of them reach each other.",
+        "Default: ${DEFAULT-VALUE}."
+      })
+  private List<String> hosts = new ArrayList<>();
+
+  @Option(
+      names = "--shards",
+      paramLabel = "N",
+      defaultValue = "3",
+      description = "How many shards. Default: ${DEFAULT-VALUE}.")
+  private int shards;
+
+  @Option(
+      names = "--bookies",
+      paramLabel = "N",
+      defaultValue = "3",
+      description = "How many bookies, 2 or more. Default: ${DEFAULT-VALUE}.")
+  private int bookies;
+
+  @Option(
+      names = "--zookeepers",
+      paramLabel = "N",
+      description = "How many ZooKeeper servers: 1, 3, 5 or 7. Default: 3 on three hosts, or 1.")
+  private @Nullable Integer zookeepers;
+
+  @Option(
+      names = "--aggregators",
+      paramLabel = "N",
+      defaultValue = "1",
+      description = "How many aggregators. Default: ${DEFAULT-VALUE}.")
+  private int aggregators;
+
+  @Option(
+      names = "--port",
+      paramLabel = "P",
+      defaultValue = "7070",
+      description = {
+        "Where the aggregators serve REST and gRPC. Default: ${DEFAULT-VALUE}.",
+        "Shard i listens on P+i and shows its metrics on P+300+i, ZooKeeper listens on P+20,"
+            + " bookies",
+        "on P+200, with metrics on P+140 and P+400; further ones of a host on the ports after that."
+      })
+  private int port;
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "Where the processes keep their data, on each host. Default: data in DIR.")
+  private @Nullable Path data;
+
+  @Option(
+      names = "--secure",
+      negatable = true,
+      description = {
+        "Encrypt connections, and ask callers for a token; makes certificates and a first token.",
+        "Default: yes, unless all is on this machine's loopback addresses."
+      })
+  private @Nullable Boolean secure;
+
+  InitClusterCommand(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public Integer call() {
+    ClusterSpec spec = spec();
+    List<PlannedProcess> processes = ClusterLayout.of(spec);
+    ClusterFiles files =
+        new ClusterFiles(directory.toAbsolutePath().normalize(), processes, spec.security());
+    files.write();
+    console.out().println("wrote " + processes.size() + " files to " + directory);
+    console.out().println();
+    console.out().print(files.instructions());
+    console.out().flush();
+    return ExitCode.DONE;
+  }
+
+  private ClusterSpec spec() {
+    checkHosts();
+    int servers = zookeepers == null ? (hosts.size() < 3 ? 1 : 3) : zookeepers;
+    if (servers < 1 || servers > MOST_ZOOKEEPERS || servers % 2 == 0) {
+      throw CliException.usage("--zookeepers", servers, "1, 3, 5 or 7");
+    }
+    return new ClusterSpec(
+        hosts,
+        within("--port", port, 1, ClusterLayout.HIGHEST_PORT),
+        servers,
+        within("--bookies", bookies, FEWEST_BOOKIES, MOST_OTHERS),
+        within("--shards", shards, 1, ClusterLayout.MOST_SHARDS),
+        within("--aggregators", aggregators, 1, MOST_OTHERS),
+        (data == null ? directory.resolve("data") : data).toAbsolutePath().normalize(),
+        isSecure()
+            ? new SecurityDirectory(directory.resolve("security").toAbsolutePath().normalize())
+            : null);
+  }
+
+  private boolean isSecure() {
+    return secure == null
+        ? !hosts.stream().allMatch(host -> LOOPBACK.matcher(host).matches())
+        : secure;
+  }
+
+  private void checkHosts() {
+    for (String host : hosts) {
+      if (!HOST.matcher(host).matches()) {
+        throw CliException.usage("--hosts", host, "host names or addresses, separated by commas");
+      }
+      if (hosts.size() > 1 && LOOPBACK.matcher(host).matches()) {
+        throw CliException.usage("--hosts", host, "an address that the other hosts reach");
+      }
+    }
+    if (new HashSet<>(hosts).size() < hosts.size()) {
+      throw CliException.usage("--hosts", String.join(",", hosts), "each host once");
+    }
+  }
+
+  private static int within(String name, int value, int min, int max) {
+    if (value < min || value > max) {
+      throw CliException.usage(name, value, min + "-" + max);
+    }
+    return value;
+  }
+}

@@ -1,0 +1,22 @@
+package org.tallyring.cli.init;
+
+import org.tallyring.cli.output.Console;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+
+/** What begins something new: a cluster, what it knows its callers by, a certificate. */
+@Command(
+    name = "init",
+    description = "Writes the configuration of a new cluster, and its certificates.",
+    footer = {"", "Examples:", "  tally init cluster my-cluster"})
+public final class InitCommand {
+
+  private InitCommand() {}
+
+  public static CommandLine commandLine(Console console) {
+    return new CommandLine(new InitCommand())
+        .addSubcommand(new InitClusterCommand(console))
+        .addSubcommand(new InitSecurityCommand(console))
+        .addSubcommand(new InitCertificateCommand(console));
+  }
+}

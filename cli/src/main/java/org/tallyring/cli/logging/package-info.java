@@ -1,0 +1,5 @@
+/** Logback filters and converters that keep the logs of embedded libraries short. */
+@NullMarked
+package org.tallyring.cli.logging;
+
+import org.jspecify.annotations.NullMarked;

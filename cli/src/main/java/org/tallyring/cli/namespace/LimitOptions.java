@@ -1,0 +1,100 @@
+package org.tallyring.cli.namespace;
+
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.NamespaceLimit;
+import org.tallyring.proto.v1.NamespaceLimits;
+import picocli.CommandLine.Option;
+
+/** What a namespace may ask for and hold. */
+final class LimitOptions {
+
+  private static final String NONE = "none";
+
+  @Option(
+      names = "--max-rate",
+      paramLabel = "N",
+      description = "The most increments a second. Default: no limit.")
+  private @Nullable String maxRate;
+
+  @Option(
+      names = "--max-keys",
+      paramLabel = "N",
+      description = "The most keys; those that are there go on counting. Default: no limit.")
+  private @Nullable String maxKeys;
+
+  @Option(names = "--max-metrics", paramLabel = "N", description = "The most metrics. Default: 64.")
+  private @Nullable String maxMetrics;
+
+  @Option(
+      names = "--max-watchers",
+      paramLabel = "N",
+      description = "The most who follow rankings, or events. Default: no limit.")
+  private @Nullable String maxWatchers;
+
+  @Option(
+      names = "--max-bytes-in-flight",
+      paramLabel = "N",
+      description = "The most bytes of increments that are not answered. Default: no limit.")
+  private @Nullable String maxBytesInFlight;
+
+  /** Those that are given as numbers. */
+  NamespaceLimits limits() {
+    NamespaceLimits.Builder limits = NamespaceLimits.newBuilder();
+    given()
+        .forEach(
+            (limit, value) -> {
+              if (!value.equals(NONE)) {
+                limit.set(limits, number(limit, value));
+              }
+            });
+    return limits.build();
+  }
+
+  /** The names of those that are to be none. */
+  List<String> removed() {
+    List<String> removed = new ArrayList<>();
+    given()
+        .forEach(
+            (limit, value) -> {
+              if (value.equals(NONE)) {
+                removed.add(limit.text());
+              }
+            });
+    return removed;
+  }
+
+  private static long number(NamespaceLimit limit, String value) {
+    try {
+      long number = Long.parseLong(value);
+      if (number > 0) {
+        return number;
+      }
+    } catch (NumberFormatException noNumber) {
+      // Told as any other wrong value.
+    }
+    throw CliException.usage(
+        "--" + limit.text().replace('_', '-'), value, "a whole number above 0, or none");
+  }
+
+  private Map<NamespaceLimit, String> given() {
+    Map<NamespaceLimit, String> given = new EnumMap<>(NamespaceLimit.class);
+    put(given, NamespaceLimit.MAX_RATE, maxRate);
+    put(given, NamespaceLimit.MAX_KEYS, maxKeys);
+    put(given, NamespaceLimit.MAX_METRICS, maxMetrics);
+    put(given, NamespaceLimit.MAX_WATCHERS, maxWatchers);
+    put(given, NamespaceLimit.MAX_BYTES_IN_FLIGHT, maxBytesInFlight);
+    return given;
+  }
+
+  private static void put(
+      Map<NamespaceLimit, String> given, NamespaceLimit limit, @Nullable String value) {
+    if (value != null) {
+      given.put(limit, value);
+    }
+  }
+}

@@ -1,0 +1,334 @@
+package org.tallyring.cli.namespace;
+
+import java.io.PrintWriter;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.JsonLine;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.NamespaceLimit;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.RetentionText;
+import org.tallyring.proto.v1.CreateNamespaceRequest;
+import org.tallyring.proto.v1.DeleteNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceUseRequest;
+import org.tallyring.proto.v1.GetNamespaceUseResponse;
+import org.tallyring.proto.v1.ListNamespacesRequest;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.NamespaceLimits;
+import org.tallyring.proto.v1.Retention;
+import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
+import org.tallyring.proto.v1.TimeZone;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Namespaces: create, set, list, describe, delete. */
+@Command(
+    name = "namespace",
+    description = "Creates, limits, shows and deletes namespaces.",
+    footer = {
+      "",
+      "Examples:",
+      "  tally namespace create shop --metrics views,purchases --lateness 60s",
+      "  tally namespace set shop --max-rate 50000",
+      "  tally namespace list"
+    })
+public final class NamespaceCommand {
+
+  private NamespaceCommand() {}
+
+  public static CommandLine commandLine(Console console) {
+    return new CommandLine(new NamespaceCommand())
+        .addSubcommand(new Create(console))
+        .addSubcommand(new Set(console))
+        .addSubcommand(new ListAll(console))
+        .addSubcommand(new Describe(console))
+        .addSubcommand(new Delete(console));
+  }
+
+  static void print(Console console, OutputOption output, List<NamespaceDefinition> namespaces) {
+    listing(namespaces).print(output.format(), console.out());
+  }
+
+  /** Time zones have a column only where there are any: scripts read the others by their places. */
+  private static Listing listing(List<NamespaceDefinition> namespaces) {
+    boolean isZoned = namespaces.stream().anyMatch(NamespaceDefinition::hasTimeZone);
+    List<String> fields =
+        new ArrayList<>(List.of("name", "metrics", "lateness", "retention", "event_id_horizon"));
+    if (isZoned) {
+      fields.add("time_zone");
+    }
+    Listing listing = new Listing("namespaces", fields.toArray(String[]::new));
+    for (NamespaceDefinition namespace : namespaces) {
+      List<Object> row =
+          new ArrayList<>(
+              List.of(
+                  namespace.getName(),
+                  StrategyOptions.text(namespace.getMetricsList()),
+                  DurationText.format(Duration.ofMillis(Namespaces.latenessMillis(namespace))),
+                  RetentionText.format(namespace),
+                  DurationText.format(
+                      Duration.ofMillis(Namespaces.eventIdHorizonMillis(namespace)))));
+      if (isZoned) {
+        row.add(namespace.hasTimeZone() ? namespace.getTimeZone().getName() : "UTC");
+      }
+      listing.add(row.toArray());
+    }
+    return listing;
+  }
+
+  /** Shows a namespace, and its limits with what is used of them. */
+  private static void show(AdminCommand verb, OutputOption output, NamespaceDefinition namespace) {
+    Listing definition = listing(List.of(namespace));
+    PrintWriter out = verb.console.out();
+    if (!namespace.hasLimits()) {
+      definition.print(output.format(), out);
+      return;
+    }
+    GetNamespaceUseRequest request =
+        GetNamespaceUseRequest.newBuilder().setNamespace(namespace.getName()).build();
+    GetNamespaceUseResponse use = verb.ask(stub -> stub.getNamespaceUse(request));
+    Listing limits = new Listing("limits", "limit", "value", "used");
+    for (NamespaceLimit limit : NamespaceLimit.values()) {
+      if (limit.isSet(namespace.getLimits())) {
+        limits.add(limit.text(), limit.of(namespace.getLimits()), limit.useIn(use));
+      }
+    }
+    if (output.format() == OutputFormat.JSON) {
+      JsonLine.print(
+          out,
+          json -> {
+            definition.writeTo(json);
+            limits.writeTo(json);
+          });
+      return;
+    }
+    definition.print(output.format(), out);
+    if (output.format() == OutputFormat.TABLE) {
+      out.println();
+    }
+    limits.print(output.format(), out);
+  }
+
+  @Command(
+      name = "create",
+      description = "Creates a namespace.",
+      footer = {
+        "",
+        "Examples:",
+        "  tally namespace create shop",
+        "  tally namespace create shop --metrics views,purchases --lateness 5m",
+        "  tally namespace create archive --retention hour=400d,day=10000d",
+        "  tally namespace create bazaar --time-zone Asia/Kolkata",
+        "  tally namespace create orders --event-id-horizon 48h",
+        "  tally namespace create guests --max-rate 1000 --max-keys 100000"
+      })
+  private static final class Create extends AdminCommand {
+    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private LimitOptions limits = new LimitOptions();
+
+    @Parameters(paramLabel = "NAME", description = "Its name.")
+    private String name = "";
+
+    @Option(
+        names = "--metrics",
+        paramLabel = "A,B",
+        split = ",",
+        description = "Its metrics. Default: clicks.")
+    private List<String> metrics = new ArrayList<>();
+
+    @Option(
+        names = "--time-zone",
+        paramLabel = "ZONE",
+        description = {
+          "Whose clock begins its hours, days and months, for ever, such as Asia/Kolkata.",
+          "Default: that of UTC."
+        })
+    private @Nullable String timeZone;
+
+    @Option(
+        names = "--lateness",
+        paramLabel = "SPAN",
+        description = "How long a window waits for late events after its end. Default: 60s.")
+    private @Nullable String lateness;
+
+    @Option(
+        names = "--retention",
+        paramLabel = "LEVEL=SPAN",
+        split = ",",
+        description = {
+          "How long minute, hour and day buckets are kept, back from the newest event.",
+          "Default: minute=26h,hour=40d,day=400d."
+        })
+    private List<String> retention = new ArrayList<>();
+
+    @Option(
+        names = "--event-id-horizon",
+        paramLabel = "SPAN",
+        description = "For how long an event id is known, 1m to 48h. Default: 24h.")
+    private @Nullable String eventIdHorizon;
+
+    Create(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      NamespaceDefinition.Builder definition =
+          NamespaceDefinition.newBuilder().setName(NameChecks.checked("name", name));
+      for (String metric : metrics) {
+        definition.addMetrics(
+            MetricDefinition.newBuilder().setName(NameChecks.checked("--metrics", metric)));
+      }
+      if (timeZone != null) {
+        definition.setTimeZone(TimeZone.newBuilder().setName(timeZone));
+      }
+      if (lateness != null) {
+        definition.setLatenessMillis(DurationText.parse("--lateness", lateness).toMillis());
+      }
+      if (!retention.isEmpty()) {
+        definition.setRetention(retention());
+      }
+      if (eventIdHorizon != null) {
+        definition.setEventIdHorizonMillis(
+            DurationText.parse("--event-id-horizon", eventIdHorizon).toMillis());
+      }
+      NamespaceLimits given = limits.limits();
+      if (!given.equals(NamespaceLimits.getDefaultInstance())) {
+        definition.setLimits(given);
+      }
+      CreateNamespaceRequest request =
+          CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
+      show(this, output, ask(stub -> stub.createNamespace(request)).getNamespace());
+    }
+
+    private Retention retention() {
+      try {
+        return RetentionText.parse(retention);
+      } catch (IllegalArgumentException bad) {
+        throw CliException.usage("--retention: " + bad.getMessage());
+      }
+    }
+  }
+
+  @Command(
+      name = "set",
+      description = {
+        "Sets limits of a namespace; those not given stay as they are.",
+        "One below what is used already holds for what comes."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  tally namespace set shop --max-rate 50000 --max-keys 1000000",
+        "  tally namespace set shop --max-rate none"
+      })
+  private static final class Set extends AdminCommand {
+    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private LimitOptions limits = new LimitOptions();
+
+    @Parameters(paramLabel = "NAME", description = "Its name.")
+    private String name = "";
+
+    Set(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      SetNamespaceLimitsRequest request =
+          SetNamespaceLimitsRequest.newBuilder()
+              .setNamespace(NameChecks.checked("name", name))
+              .setLimits(limits.limits())
+              .addAllRemoved(limits.removed())
+              .build();
+      if (request.getRemovedCount() == 0
+          && request.getLimits().equals(NamespaceLimits.getDefaultInstance())) {
+        throw CliException.usage("limits", "none", "at least one, such as --max-rate 50000");
+      }
+      show(this, output, ask(stub -> stub.setNamespaceLimits(request)).getNamespace());
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = "Shows all namespaces.",
+      footer = {"", "Examples:", "  tally namespace list --output tsv"})
+  private static final class ListAll extends AdminCommand {
+    @Mixin private OutputOption output = new OutputOption();
+
+    ListAll(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      ListNamespacesRequest request = ListNamespacesRequest.getDefaultInstance();
+      print(console, output, ask(stub -> stub.listNamespaces(request)).getNamespacesList());
+    }
+  }
+
+  @Command(
+      name = "describe",
+      description = "Shows one namespace, and what it uses of its limits.",
+      footer = {"", "Examples:", "  tally namespace describe shop"})
+  private static final class Describe extends AdminCommand {
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Parameters(
+        paramLabel = "NAME",
+        arity = "0..1",
+        defaultValue = Namespaces.DEFAULT,
+        description = "Its name. Default: ${DEFAULT-VALUE}.")
+    private String name = "";
+
+    Describe(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      GetNamespaceRequest request =
+          GetNamespaceRequest.newBuilder().setName(NameChecks.checked("name", name)).build();
+      show(this, output, ask(stub -> stub.getNamespace(request)).getNamespace());
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = "Deletes a namespace and all its counts, at once and for good.",
+      footer = {"", "Examples:", "  tally namespace delete shop"})
+  private static final class Delete extends AdminCommand {
+
+    @Parameters(paramLabel = "NAME", description = "Its name.")
+    private String name = "";
+
+    Delete(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      DeleteNamespaceRequest request =
+          DeleteNamespaceRequest.newBuilder().setName(NameChecks.checked("name", name)).build();
+      if (name.equals(Namespaces.DEFAULT)) {
+        throw CliException.usage("name", name, "a namespace other than default");
+      }
+      ask(stub -> stub.deleteNamespace(request));
+      sayDeleted(name);
+    }
+  }
+}

@@ -1,0 +1,5 @@
+/** The {@code namespace} and {@code metric} commands. */
+@NullMarked
+package org.tallyring.cli.namespace;
+
+import org.jspecify.annotations.NullMarked;

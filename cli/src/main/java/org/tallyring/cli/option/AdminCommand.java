@@ -1,0 +1,43 @@
+package org.tallyring.cli.option;
+
+import java.util.concurrent.Callable;
+import java.util.function.Function;
+import org.tallyring.cli.output.Console;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import picocli.CommandLine.Mixin;
+
+/** A verb that asks the admin service and shows what it answers. */
+public abstract class AdminCommand implements Callable<Integer> {
+
+  public final Console console;
+
+  @Mixin public ServerOption server = new ServerOption();
+
+  public AdminCommand(Console console) {
+    this.console = console;
+  }
+
+  /** Does what the verb says; returns when it is done and shown. */
+  public abstract void run();
+
+  @Override
+  public final Integer call() {
+    run();
+    return ExitCode.DONE;
+  }
+
+  /** Makes one call, over a connection of its own. */
+  public final <T> T ask(Function<AdminServiceBlockingStub, T> rpc) {
+    try (ServerConnection connection = server.connection()) {
+      return connection.admin(rpc);
+    }
+  }
+
+  /** Says that something is gone. */
+  public final void sayDeleted(String name) {
+    console.out().println("deleted " + name);
+    console.out().flush();
+  }
+}

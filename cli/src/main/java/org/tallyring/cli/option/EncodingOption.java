@@ -1,0 +1,37 @@
+package org.tallyring.cli.option;
+
+import java.nio.charset.Charset;
+import java.nio.charset.IllegalCharsetNameException;
+import java.nio.charset.UnsupportedCharsetException;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
+import picocli.CommandLine.Option;
+
+/** In which encoding a file is. */
+public final class EncodingOption {
+
+  @Option(
+      names = "--encoding",
+      paramLabel = "NAME",
+      description =
+          "The encoding, for example windows-1251. UTF-8, UTF-16 and windows-1252 are found"
+              + " without it.")
+  private @Nullable String encoding;
+
+  /**
+   * The encoding; null if it is to be found out.
+   *
+   * @throws CliException if there is none of this name
+   */
+  public @Nullable Charset charset() {
+    if (encoding == null) {
+      return null;
+    }
+    try {
+      return Charset.forName(encoding);
+    } catch (IllegalCharsetNameException | UnsupportedCharsetException e) {
+      throw CliException.usage(
+          "--encoding", encoding, "a name such as UTF-8, windows-1252, GBK or Shift_JIS");
+    }
+  }
+}

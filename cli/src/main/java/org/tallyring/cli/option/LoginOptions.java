@@ -1,0 +1,62 @@
+package org.tallyring.cli.option;
+
+import java.nio.file.Path;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.connection.Login;
+import picocli.CommandLine.Option;
+
+/** As whom a server is asked, and by which authority it is known. */
+public final class LoginOptions {
+
+  /** All of them, for verbs that need none at times. */
+  public static final List<String> NAMES = List.of("--ca", "--token-file", "--cert", "--cert-key");
+
+  @Option(
+      names = "--ca",
+      paramLabel = "FILE",
+      defaultValue = "${env:TALLY_CA:-}",
+      description = "Encrypt, and trust servers by this authority. Default: TALLY_CA.")
+  private String authorities = "";
+
+  @Option(
+      names = "--token-file",
+      paramLabel = "FILE",
+      defaultValue = "${env:TALLY_TOKEN_FILE:-}",
+      description = "The file with the token to show. Default: TALLY_TOKEN_FILE, else TALLY_TOKEN.")
+  private String tokenFile = "";
+
+  @Option(
+      names = "--cert",
+      paramLabel = "FILE",
+      defaultValue = "${env:TALLY_CERT:-}",
+      description = "The certificate to show. Default: TALLY_CERT.")
+  private String certificate = "";
+
+  @Option(
+      names = "--cert-key",
+      paramLabel = "FILE",
+      defaultValue = "${env:TALLY_CERT_KEY:-}",
+      description = "The key of that certificate. Default: TALLY_CERT_KEY.")
+  private String key = "";
+
+  /**
+   * What they come to.
+   *
+   * @param server the server as it was named, which may say that it encrypts
+   */
+  public Login login(String server) {
+    return new Login(
+        HostPort.isEncrypted(server) || !authorities.isEmpty() || !certificate.isEmpty(),
+        file(authorities),
+        file(certificate),
+        file(key),
+        file(tokenFile),
+        System.getenv("TALLY_TOKEN"));
+  }
+
+  private static @Nullable Path file(String text) {
+    return text.isEmpty() ? null : Path.of(text);
+  }
+}

@@ -1,0 +1,37 @@
+package org.tallyring.cli.option;
+
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.connection.Login;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.connection.Timeouts;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** Which server to ask, and as whom; for verbs whose {@code --timeout} is about something else. */
+public class ServerAddressOption {
+
+  @Option(
+      names = "--server",
+      paramLabel = "HOST:PORT",
+      defaultValue = "${env:TALLY_SERVER:-127.0.0.1:7070}",
+      description = "The aggregator to ask. Default: TALLY_SERVER, else 127.0.0.1:7070.")
+  private String server = "";
+
+  @Mixin private LoginOptions login = new LoginOptions();
+
+  public final HostPort address() {
+    return HostPort.parse("--server", server);
+  }
+
+  public final Login login() {
+    return login.login(server);
+  }
+
+  Timeouts patience() {
+    return Timeouts.DEFAULT;
+  }
+
+  public final ServerConnection connection() {
+    return ServerConnection.to(address(), patience(), login());
+  }
+}

@@ -1,0 +1,32 @@
+package org.tallyring.cli.option;
+
+import java.time.Duration;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.config.DurationText;
+import org.tallyring.console.connection.Timeouts;
+import org.tallyring.console.failure.CliException;
+import picocli.CommandLine.Option;
+
+/** Which server to ask, and how long to wait for it. */
+public final class ServerOption extends ServerAddressOption {
+
+  @Option(
+      names = "--timeout",
+      paramLabel = "SPAN",
+      description =
+          "How long to wait for the server, for example 1m. Default: 15s for a connection, 30s for"
+              + " an answer.")
+  private @Nullable String timeout;
+
+  @Override
+  public Timeouts patience() {
+    if (timeout == null) {
+      return Timeouts.DEFAULT;
+    }
+    Duration limit = DurationText.parse("--timeout", timeout);
+    if (limit.isZero()) {
+      throw CliException.usage("--timeout", timeout, DurationText.RULE);
+    }
+    return Timeouts.of(limit);
+  }
+}

@@ -1,0 +1,203 @@
+package org.tallyring.cli.security;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.LocalDate;
+import java.time.format.DateTimeParseException;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.access.CallerFile;
+import org.tallyring.access.CallerLine;
+import org.tallyring.access.Grant;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.Listing;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Tokens of callers: create, list, revoke. They are in a file that servers read again. */
+@Command(
+    name = "token",
+    description = {
+      "Makes tokens by which servers know their callers, and takes them back.",
+      "They are kept in the file that auth.callers of the servers names, which see a change within"
+          + " 5 s."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally token create checkout --role write:shop > checkout.token",
+      "  tally token revoke checkout"
+    })
+public final class TokenCommand {
+
+  private TokenCommand() {}
+
+  public static CommandLine commandLine(Console console) {
+    return new CommandLine(new TokenCommand())
+        .addSubcommand(new Create(console))
+        .addSubcommand(new ListAll(console))
+        .addSubcommand(new Revoke(console));
+  }
+
+  /** What is wrong with the file or a name is the user's to mend. */
+  private static <T> T told(Supplier<T> step) {
+    try {
+      return step.get();
+    } catch (IllegalArgumentException e) {
+      throw CliException.usage(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Which file. */
+  private static final class FileOption {
+    @Option(
+        names = "--file",
+        paramLabel = "FILE",
+        defaultValue =
+            "${env:TALLY_AUTH_CALLERS:-${sys:user.home}/.tallyring/standalone/security/callers}",
+        description = "The file of callers. Default: that of `tally standalone --secure`.")
+    private Path path = Path.of("callers");
+
+    CallerFile callers() {
+      return new CallerFile(path);
+    }
+  }
+
+  @Command(
+      name = "create",
+      description = "Makes a token and prints it. Only its hash is kept, so keep it.",
+      footer = {
+        "",
+        "Examples:",
+        "  tally token create --role read:*",
+        "  tally token create checkout --role write:shop --role read:shop --until 2027-12-31"
+      })
+  private static final class Create implements Callable<Integer> {
+    private final Console console;
+    @Mixin private FileOption file = new FileOption();
+
+    @Parameters(
+        arity = "0..1",
+        paramLabel = "NAME",
+        description = "Whose it is. Default: token-1, token-2 and so on.")
+    private @Nullable String name;
+
+    @Option(
+        names = "--role",
+        paramLabel = "ROLE:NAMESPACE",
+        required = true,
+        description = {
+          "What its bearer may do: read, write or admin, in a namespace or with * in all of them.",
+          "Can be given several times."
+        })
+    private List<String> roles = new ArrayList<>();
+
+    @Option(
+        names = "--until",
+        paramLabel = "DAY",
+        description = "The first day on which it is not taken, 2027-12-31. Default: none.")
+    private @Nullable String until;
+
+    Create(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      List<Grant> grants = told(() -> Grant.parse("--role", String.join(",", roles)));
+      String caller = name == null ? freeName() : name;
+      String token = told(() -> file.callers().add(caller, grants, day()));
+      console.out().println(token);
+      console.out().flush();
+      console.note(caller + " may " + Grant.text(grants) + "; the token is not shown again");
+      return ExitCode.DONE;
+    }
+
+    private @Nullable LocalDate day() {
+      try {
+        return until == null ? null : LocalDate.parse(until);
+      } catch (DateTimeParseException e) {
+        throw CliException.usage("--until", String.valueOf(until), "a day, 2027-12-31");
+      }
+    }
+
+    private String freeName() {
+      Set<String> taken = new HashSet<>();
+      if (Files.exists(file.path)) {
+        told(() -> file.callers().read()).forEach(each -> taken.add(each.name()));
+      }
+      int number = 1;
+      while (taken.contains("token-" + number)) {
+        number++;
+      }
+      return "token-" + number;
+    }
+  }
+
+  @Command(
+      name = "list",
+      description = "Shows who is known, what each may do and until when.",
+      footer = {"", "Examples:", "  tally token list --file /etc/tallyring/callers"})
+  private static final class ListAll implements Callable<Integer> {
+    private final Console console;
+    @Mixin private FileOption file = new FileOption();
+    @Mixin private OutputOption output = new OutputOption();
+
+    ListAll(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      Listing listing = new Listing("callers", "name", "may", "shows", "until");
+      for (CallerLine caller : told(() -> file.callers().read())) {
+        listing.add(
+            caller.name(),
+            Grant.text(caller.grants()),
+            caller.shown().startsWith("sha256:") ? "token" : caller.shown(),
+            caller.end() == null ? "" : caller.end().toString());
+      }
+      listing.print(output.format(), console.out());
+      return ExitCode.DONE;
+    }
+  }
+
+  @Command(
+      name = "revoke",
+      description = "Takes a caller out: calls under way end, too, within 5 s.",
+      footer = {"", "Examples:", "  tally token revoke checkout"})
+  private static final class Revoke implements Callable<Integer> {
+    private final Console console;
+    @Mixin private FileOption file = new FileOption();
+
+    @Parameters(paramLabel = "NAME", description = "Whose it is.")
+    private String name = "";
+
+    Revoke(Console console) {
+      this.console = console;
+    }
+
+    @Override
+    public Integer call() {
+      told(
+          () -> {
+            file.callers().remove(name);
+            return name;
+          });
+      console.out().println("revoked " + name);
+      console.out().flush();
+      return ExitCode.DONE;
+    }
+  }
+}

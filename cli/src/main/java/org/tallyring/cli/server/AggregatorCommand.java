@@ -1,0 +1,34 @@
+package org.tallyring.cli.server;
+
+import java.util.concurrent.Callable;
+import org.tallyring.cli.config.AggregatorRoleConfig;
+import org.tallyring.console.failure.ExitCode;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+    name = "aggregator",
+    description = "Runs an aggregator, which ranks and answers, until Ctrl-C.",
+    footer = {
+      "",
+      "Examples:",
+      "  tally aggregator --config aggregator.conf",
+      "  tally aggregator --set aggregator.port=8080 --set"
+          + " aggregator.seeds=10.0.0.1:7071,10.0.0.2:7072"
+    })
+public final class AggregatorCommand implements Callable<Integer> {
+
+  private final Roles roles;
+
+  @Mixin private ConfigOption config = new ConfigOption();
+
+  public AggregatorCommand(Roles roles) {
+    this.roles = roles;
+  }
+
+  @Override
+  public Integer call() {
+    roles.aggregator(AggregatorRoleConfig.read(config.sources()));
+    return ExitCode.DONE;
+  }
+}

@@ -1,0 +1,372 @@
+package org.tallyring.cli.server;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.tallyring.access.ServerSecurity;
+import org.tallyring.aggregator.server.AggregatorConfig;
+import org.tallyring.aggregator.server.AggregatorServer;
+import org.tallyring.cli.config.AggregatorRoleConfig;
+import org.tallyring.cli.config.BookieConfig;
+import org.tallyring.cli.config.ShardConfig;
+import org.tallyring.cli.config.ZooKeeperConfig;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.process.Foreground;
+import org.tallyring.cli.process.StartedParts;
+import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.connection.Login;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.shardserver.coordination.CoordinationSettings;
+import org.tallyring.shardserver.coordination.CuratorCoordination;
+import org.tallyring.shardserver.journal.JournalSettings;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.bookie.BookieSettings;
+import org.tallyring.shardserver.journal.bookie.JournalBookie;
+import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
+import org.tallyring.shardserver.ownership.HandOffWarmUp;
+import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.server.MetricsServer;
+import org.tallyring.shardserver.server.ShardHealth;
+import org.tallyring.shardserver.server.ShardServer;
+import org.tallyring.shardserver.server.ShardServerSettings;
+import org.tallyring.standalone.DirectoryLock;
+import org.tallyring.standalone.EnsembleZooKeeper;
+import org.tallyring.standalone.LocalZooKeeper;
+import org.tallyring.standalone.ProcessMetrics;
+import org.tallyring.standalone.QuorumTls;
+import org.tallyring.standalone.StandaloneCluster;
+import org.tallyring.standalone.StandaloneSettings;
+
+/** Starts the servers from their configuration. */
+public final class ServerRoles implements Roles {
+
+  /** Under which names a cluster is reached that listens on loopback only. */
+  private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
+
+  private final Console console;
+
+  public ServerRoles(Console console) {
+    this.console = console;
+  }
+
+  @Override
+  public void standalone(StandaloneOptions options) {
+    say("data: " + options.data().toAbsolutePath().normalize());
+    say("copies: one; acknowledged counts survive a crash of process and system, not of the disk");
+    StartedParts started = new StartedParts();
+    Login login = Login.NONE;
+    ServerSecurity security = ServerSecurity.NONE;
+    try {
+      if (options.secure()) {
+        SecurityDirectory folder = SecurityDirectory.ofStandalone(options.data());
+        folder.complete(LOOPBACK, Instant.now());
+        security = SecuritySetup.standalone(folder, options.data().resolve("audit.log"));
+        login = Login.asAdmin(folder.authority(), folder.adminToken());
+        say("export TALLY_CA=" + folder.authority().toAbsolutePath().normalize());
+        say("export TALLY_TOKEN_FILE=" + folder.adminToken().toAbsolutePath().normalize());
+      }
+      StandaloneCluster cluster =
+          StandaloneCluster.start(
+              new StandaloneSettings(
+                  options.data(),
+                  options.shards(),
+                  ClusterSize.ranges(options.ranges()),
+                  options.port(),
+                  options.journalRetention(),
+                  options.sites(),
+                  security));
+      started.push(cluster);
+      if (options.ranges() != null && cluster.ranges() != options.ranges()) {
+        say("ranges: " + cluster.ranges() + ", as the data was created with");
+      }
+      say("tallyring is ready: " + scheme(security) + cluster.server());
+      if (options.demo()) {
+        started.push(Demo.start(console, cluster.server(), login));
+      }
+    } catch (IOException | RuntimeException e) {
+      started.closeAfter(e);
+      throw notStarted("standalone", e);
+    }
+    Foreground.run(started);
+  }
+
+  /**
+   * ZooKeeper does not look: a second server on the folder of a first starts, and both write over
+   * each other's log. The file is its own, since a bookie that shares the folder locks another.
+   */
+  private static DirectoryLock lock(ZooKeeperConfig config) throws IOException {
+    return DirectoryLock.take("zookeeper.data-dir", config.dataDir(), "zookeeper.lock");
+  }
+
+  @Override
+  public void zooKeeper(ZooKeeperConfig config) {
+    if (config.servers().size() > 1) {
+      zooKeeperOfEnsemble(config);
+      return;
+    }
+    try (DirectoryLock ignored = lock(config)) {
+      LocalZooKeeper server =
+          LocalZooKeeper.start(
+              config.dataDir(),
+              config.host(),
+              config.port(),
+              Math.toIntExact(config.tick().toMillis()),
+              StorageTlsSetup.ofZooKeeper(config.tls()));
+      AutoCloseable shown =
+          withMetrics(
+              server,
+              config.metricsHost(),
+              config.metricsPort(),
+              config.dataDir(),
+              () -> ShardHealth.SERVING);
+      say("zookeeper is ready: " + config.host() + ":" + server.port());
+      Foreground.run(shown);
+    } catch (IOException | RuntimeException e) {
+      throw notStarted(
+          "zookeeper",
+          e,
+          new ListeningPort("zookeeper.port", config.host(), config.port()),
+          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
+    }
+  }
+
+  private void zooKeeperOfEnsemble(ZooKeeperConfig config) {
+    int servers = config.servers().size();
+    int needed = servers / 2 + 1;
+    if (servers % 2 == 0) {
+      console.note(
+          "zookeeper.servers: %d servers (expected: an odd number; one fewer is as safe)"
+              .formatted(servers));
+    }
+    if (config.tls() != null && config.between() == QuorumTls.PLAIN) {
+      console.note(
+          "tls.servers: plain (expected: optional in the files of all ZooKeeper servers, and then"
+              + " required); they do not encrypt what they say to each other");
+    }
+    try (DirectoryLock ignored = lock(config)) {
+      EnsembleZooKeeper server =
+          EnsembleZooKeeper.start(
+              config.dataDir(),
+              config.host(),
+              config.port(),
+              Math.toIntExact(config.tick().toMillis()),
+              config.id(),
+              config.servers(),
+              StorageTlsSetup.ofZooKeeper(config.tls()),
+              config.between());
+      say(
+          "zookeeper %d is started; it answers when %d of %d servers have found each other"
+              .formatted(config.id(), needed, servers));
+      server
+          .serving()
+          .thenRun(() -> say("zookeeper is ready: " + config.host() + ":" + config.port()));
+      AutoCloseable shown =
+          withMetrics(
+              server,
+              config.metricsHost(),
+              config.metricsPort(),
+              config.dataDir(),
+              () -> server.serving().isDone() ? ShardHealth.SERVING : ShardHealth.NOT_SERVING);
+      Foreground.run(shown, server.stopped());
+    } catch (CliException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      throw notStarted(
+          "zookeeper " + config.id(),
+          e,
+          new ListeningPort("zookeeper.port", config.host(), config.port()),
+          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
+    }
+  }
+
+  @Override
+  public void bookie(BookieConfig config) {
+    try {
+      StorageTlsSetup.ofClients(config.tls());
+      JournalBookie bookie =
+          JournalBookie.start(
+              new BookieSettings(
+                  config.id(),
+                  config.dataDir(),
+                  connectString(config.zookeeper()),
+                  config.sessionTimeout(),
+                  Optional.of(new InetSocketAddress(config.host(), config.port())),
+                  true,
+                  true,
+                  config.zone()));
+      AutoCloseable shown =
+          withMetrics(
+              bookie,
+              config.metricsHost(),
+              config.metricsPort(),
+              config.dataDir(),
+              () -> ShardHealth.SERVING);
+      say("bookie " + config.id() + " is ready: " + config.host() + ":" + config.port());
+      Foreground.run(shown, bookie.stopped());
+    } catch (CliException e) {
+      throw e;
+    } catch (IOException | RuntimeException e) {
+      throw notStarted(
+          "bookie",
+          e,
+          new ListeningPort("bookie.port", config.host(), config.port()),
+          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
+    }
+  }
+
+  /**
+   * Shows what a server's process and disk do, beside the server, if there is a port for that. The
+   * server is closed if that fails.
+   */
+  private static AutoCloseable withMetrics(
+      AutoCloseable server, String host, int port, Path data, Supplier<ShardHealth> health)
+      throws IOException {
+    if (port == 0) {
+      return server;
+    }
+    StartedParts parts = new StartedParts();
+    parts.push(server);
+    try {
+      parts.push(MetricsServer.start(host, port, ProcessMetrics.registry(data), health));
+      return parts;
+    } catch (IOException | RuntimeException e) {
+      parts.closeAfter(e);
+      throw e;
+    }
+  }
+
+  @Override
+  public void shardServer(ShardConfig config) {
+    StartedParts started = new StartedParts();
+    try {
+      ServerSecurity security = SecuritySetup.of(config.security());
+      StorageTlsSetup.ofClients(config.storageTls());
+      CuratorCoordination coordination =
+          CuratorCoordination.connect(
+              new CoordinationSettings(
+                  connectString(config.zookeeper()),
+                  config.clusterName(),
+                  Math.toIntExact(config.sessionTimeout().toMillis()),
+                  config.ranges(),
+                  config.zookeeperLogin()));
+      started.push(coordination);
+      BookKeeperJournals journals =
+          BookKeeperJournals.connect(
+              JournalSettings.defaults(config.clusterName(), connectString(config.zookeeper()))
+                  .withZooKeeperSessionTimeout(config.sessionTimeout())
+                  .withRollBytes(config.journalRollBytes())
+                  .withRetention(config.journalRetention()),
+              coordination.ranges());
+      started.push(journals);
+      PrometheusMeterRegistry metrics = ProcessMetrics.registry();
+      journals.register(metrics);
+      if (coordination.watch().view().isServed()) {
+        // Others are at work: this one has the time, and its ranges' producers should not wait.
+        try (RangeJournals unknown = journals.forRehearsal()) {
+          HandOffWarmUp.run(unknown, HandOffWarmUp.AT_MOST);
+        }
+      } else {
+        started.push(
+            HandOffWarmUp.later(
+                journals.forRehearsal(), HandOffWarmUp.DELAY, HandOffWarmUp.AT_MOST));
+      }
+      ShardServer shard =
+          ShardServer.start(
+              new ShardServerSettings(
+                  config.clusterName(),
+                  config.id(),
+                  config.host(),
+                  config.port(),
+                  config.weight(),
+                  config.zone(),
+                  config.engineLoops(),
+                  new RangeSettings(
+                      config.journalSnapshotBytes(),
+                      RangeSettings.DEFAULT.snapshotEntries(),
+                      config.inFlightBytes()),
+                  config.expectedMembers(),
+                  config.rejoinGrace(),
+                  config.movesAtOnce(),
+                  security,
+                  config.limits()),
+              coordination,
+              journals,
+              journals.archive(),
+              InstantSource.system(),
+              metrics);
+      started.push(shard);
+      if (config.metricsPort() != 0) {
+        started.push(
+            MetricsServer.start(
+                config.metricsHost(),
+                config.metricsPort(),
+                metrics,
+                shard::health,
+                shard::isReady,
+                security));
+      }
+      if (!config.drainTimeout().isZero()) {
+        // Closed first: while it hands its ranges on it is as it was.
+        started.push(() -> shard.drain(config.drainTimeout()));
+      }
+      say(config.id() + " is ready: " + config.host() + ":" + shard.port());
+    } catch (IOException | RuntimeException e) {
+      started.closeAfter(e);
+      throw notStarted(
+          config.id(),
+          e,
+          new ListeningPort("shard.port", config.host(), config.port()),
+          new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
+    }
+    Foreground.run(started, config.drainTimeout());
+  }
+
+  @Override
+  public void aggregator(AggregatorRoleConfig config) {
+    try {
+      ServerSecurity security = SecuritySetup.of(config.security());
+      AggregatorServer aggregator =
+          AggregatorServer.start(
+              new AggregatorConfig(
+                  config.host(),
+                  config.port(),
+                  config.seeds().stream().map(HostPort::toString).toList(),
+                  InstantSource.system(),
+                  ProcessMetrics.registry(),
+                  config.sites(),
+                  security,
+                  config.limits()));
+      say("aggregator is ready: " + scheme(security) + config.host() + ":" + aggregator.port());
+      Foreground.run(aggregator);
+    } catch (RuntimeException e) {
+      throw notStarted(
+          "aggregator", e, new ListeningPort("aggregator.port", config.host(), config.port()));
+    }
+  }
+
+  private static String scheme(ServerSecurity security) {
+    return security.certificates() == null ? "http://" : "https://";
+  }
+
+  private void say(String line) {
+    console.out().println(line);
+    console.out().flush();
+  }
+
+  private static String connectString(List<HostPort> servers) {
+    return servers.stream().map(HostPort::toString).collect(Collectors.joining(","));
+  }
+
+  private static CliException notStarted(String what, Exception cause, ListeningPort... ports) {
+    return CliException.failed(
+        what + ": not started: " + StartFailure.reason(cause, List.of(ports)), cause);
+  }
+}

@@ -1,0 +1,148 @@
+package org.tallyring.cli.server;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.config.OriginText;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.standalone.StandaloneSettings;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+@Command(
+    name = "standalone",
+    description = {
+      "Runs a whole cluster in one process, on loopback, until Ctrl-C.",
+      "It prints one line with its address when it is ready."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally standalone",
+      "  tally standalone --data /var/lib/tallyring --shards 4",
+      "  tally standalone --demo"
+    })
+public final class StandaloneCommand implements Callable<Integer> {
+
+  private static final int MAX_PORT = 65_535 - StandaloneSettings.ZOOKEEPER_PORT_OFFSET;
+
+  private final Roles roles;
+
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      defaultValue = "${sys:user.home}/.tallyring/standalone",
+      description = "Where everything is kept; made when missing. Default: ${DEFAULT-VALUE}.")
+  private Path data = Path.of(System.getProperty("user.home"), ".tallyring", "standalone");
+
+  @Option(
+      names = "--shards",
+      paramLabel = "N",
+      defaultValue = "3",
+      description = "How many shards, 1 to 16. Default: ${DEFAULT-VALUE}.")
+  private int shards = 3;
+
+  @Option(
+      names = "--ranges",
+      paramLabel = "N",
+      description = {
+        "Into how many ranges the keys are cut, a power of two, 1 to 4096. Default: 8, or as many as",
+        "there are processors. For new data; what exists keeps its own."
+      })
+  private @Nullable Integer ranges;
+
+  @Option(
+      names = "--port",
+      paramLabel = "P",
+      defaultValue = "7070",
+      description = {
+        "Where the aggregator serves REST and gRPC. Default: ${DEFAULT-VALUE}.",
+        "Shard i listens on P+i, ZooKeeper on P+20."
+      })
+  private int port = 7070;
+
+  @Option(
+      names = "--journal-retention",
+      paramLabel = "TIME",
+      defaultValue = "0s",
+      description = {
+        "For how long at least journals are kept after snapshots have made them unnecessary, for",
+        "example 7d. Default: ${DEFAULT-VALUE}."
+      })
+  private String journalRetention = "0s";
+
+  @Option(
+      names = "--sites",
+      paramLabel = "SITES",
+      defaultValue = "",
+      description = {
+        "Whose pages in a browser may use it besides its own, separated by commas, for example",
+        "http://localhost:3000. Default: none."
+      })
+  private String sites = "";
+
+  @Option(
+      names = "--secure",
+      description = {
+        "Encrypt connections, and ask callers for a token. Certificates and a first token are made",
+        "in the folder security of the data."
+      })
+  private boolean secure;
+
+  @Option(names = "--demo", description = "Make up the traffic of a small shop.")
+  private boolean demo;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  public StandaloneCommand(Roles roles) {
+    this.roles = roles;
+  }
+
+  @Override
+  public Integer call() {
+    if (port < 1 || port > MAX_PORT) {
+      throw CliException.usage("--port", port, "1-" + MAX_PORT);
+    }
+    roles.standalone(
+        new StandaloneOptions(
+            usableData(),
+            ClusterSize.shards(shards),
+            ranges == null ? null : ClusterSize.ranges(ranges),
+            port,
+            DurationText.parse("--journal-retention", journalRetention),
+            OriginText.parse("--sites", sites),
+            secure,
+            demo));
+    return ExitCode.DONE;
+  }
+
+  /** Some users of a system have no home; for a look at the demo they need none. */
+  private Path usableData() {
+    if (canBeWritten(data)) {
+      return data;
+    }
+    boolean chosen = spec.commandLine().getParseResult().hasMatchedOption("--data");
+    if (chosen || !demo) {
+      throw CliException.usage("--data", data, "a folder that can be made and written to");
+    }
+    try {
+      return Files.createTempDirectory("tallyring-demo-");
+    } catch (IOException e) {
+      throw CliException.failed("cannot make a folder for the demo; give it one with --data", e);
+    }
+  }
+
+  private static boolean canBeWritten(Path folder) {
+    Path present = folder.toAbsolutePath().normalize();
+    while (!Files.exists(present) && present.getParent() != null) {
+      present = present.getParent();
+    }
+    return Files.isDirectory(present) && Files.isWritable(present);
+  }
+}

@@ -1,0 +1,146 @@
+package org.tallyring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.CuratorFrameworkFactory;
+import org.apache.curator.retry.RetryOneTime;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.standalone.EnsembleZooKeeper;
+import org.tallyring.standalone.LocalZooKeeper;
+import org.tallyring.standalone.QuorumTls;
+import org.tallyring.standalone.ZooKeeperPeer;
+import org.tallyring.standalone.ZooKeeperPort;
+
+/** ZooKeeper servers that find each other, and what a single one leaves to them. */
+@Timeout(value = 2, unit = TimeUnit.MINUTES)
+final class EnsembleTest {
+
+  private static final String HOST = "127.0.0.1";
+  private static final int TICK_MILLIS = 200;
+  private static final byte[] VALUE = "kept".getBytes(StandardCharsets.UTF_8);
+
+  @TempDir Path directory;
+
+  @Test
+  void threeServersGoOnWithCopiesOfTheFolderOfOne() throws Exception {
+    Path single = directory.resolve("single");
+    try (LocalZooKeeper server = LocalZooKeeper.start(single, HOST, 0, TICK_MILLIS);
+        CuratorFramework client = client(server.port())) {
+      client.create().forPath("/node", VALUE);
+    }
+    List<Integer> ports = freePorts(9);
+    List<ZooKeeperPeer> peers = new ArrayList<>();
+    for (int id = 1; id <= 3; id++) {
+      peers.add(new ZooKeeperPeer(id, HOST, ports.get(2 + id), ports.get(5 + id)));
+    }
+    List<EnsembleZooKeeper> servers = new ArrayList<>();
+    try {
+      for (int id = 1; id <= 3; id++) {
+        Path data = directory.resolve("copy-" + id);
+        copy(single, data);
+        servers.add(
+            EnsembleZooKeeper.start(
+                data,
+                HOST,
+                ports.get(id - 1),
+                TICK_MILLIS,
+                id,
+                peers,
+                ZooKeeperPort.PLAIN,
+                QuorumTls.PLAIN));
+      }
+      for (int i = 0; i < servers.size(); i++) {
+        servers.get(i).serving().get(1, TimeUnit.MINUTES);
+        try (CuratorFramework client = client(ports.get(i))) {
+          assertThat(client.getData().forPath("/node")).isEqualTo(VALUE);
+        }
+      }
+    } finally {
+      servers.forEach(EnsembleZooKeeper::close);
+    }
+  }
+
+  @Test
+  void aFolderOfAnotherServerIsRefused() throws IOException {
+    Files.writeString(directory.resolve("myid"), "2\n");
+    List<Integer> ports = freePorts(3);
+    List<ZooKeeperPeer> peers = List.of(new ZooKeeperPeer(1, HOST, ports.get(1), ports.get(2)));
+
+    assertThatThrownBy(
+            () ->
+                EnsembleZooKeeper.start(
+                    directory,
+                    HOST,
+                    ports.get(0),
+                    TICK_MILLIS,
+                    1,
+                    peers,
+                    ZooKeeperPort.PLAIN,
+                    QuorumTls.PLAIN))
+        .hasMessage(directory + ": the data of server 2 (expected: of server 1)");
+  }
+
+  @Test
+  void aPortInUseIsToldByItsNumber() throws IOException {
+    try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
+      int port = taken.getLocalPort();
+      List<ZooKeeperPeer> peers = List.of(new ZooKeeperPeer(1, HOST, port, port + 1));
+
+      assertThatThrownBy(
+              () ->
+                  EnsembleZooKeeper.start(
+                      directory,
+                      HOST,
+                      port,
+                      TICK_MILLIS,
+                      1,
+                      peers,
+                      ZooKeeperPort.PLAIN,
+                      QuorumTls.PLAIN))
+          .hasMessageStartingWith(HOST + ":" + port + ": ");
+    }
+  }
+
+  private static CuratorFramework client(int port) {
+    CuratorFramework client =
+        CuratorFrameworkFactory.newClient(HOST + ":" + port, new RetryOneTime(100));
+    client.start();
+    return client;
+  }
+
+  private static List<Integer> freePorts(int count) throws IOException {
+    List<ServerSocket> sockets = new ArrayList<>();
+    try {
+      for (int i = 0; i < count; i++) {
+        sockets.add(new ServerSocket(0, 1, InetAddress.getLoopbackAddress()));
+      }
+      return sockets.stream().map(ServerSocket::getLocalPort).toList();
+    } finally {
+      for (ServerSocket socket : sockets) {
+        socket.close();
+      }
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> tree = Files.walk(from)) {
+      for (Path path : tree.toList()) {
+        Files.copy(path, to.resolve(from.relativize(path).toString()));
+      }
+    }
+  }
+}

@@ -1,0 +1,92 @@
+package org.tallyring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.access.ServerLimits;
+import org.tallyring.cli.config.AggregatorRoleConfig;
+import org.tallyring.cli.config.BookieConfig;
+import org.tallyring.cli.config.SecurityConfig;
+import org.tallyring.cli.config.ShardConfig;
+import org.tallyring.cli.config.ZooKeeperConfig;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.failure.ExitCode;
+
+final class InitClusterTest {
+
+  @TempDir Path directory;
+
+  private final Shell shell = new Shell();
+
+  private List<String> commands(List<String> lines) {
+    return lines.stream().filter(line -> line.contains(" --config ")).toList();
+  }
+
+  @Test
+  void everyPrintedCommandStartsAProcess() {
+    Path cluster = directory.resolve("new");
+    Shell.Outcome outcome =
+        shell.run("init", "cluster", cluster.toString(), "--zookeepers", "3", "--port", "8000");
+    assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
+
+    List<String> commands = commands(outcome.outLines());
+    assertThat(commands).hasSize(10);
+    for (String command : commands) {
+      assertThat(command).startsWith("tally ").endsWith(" &");
+      String[] words = command.split(" ");
+      assertThat(shell.run(words[1], words[2], words[3]).err()).isEmpty();
+    }
+    assertThat(shell.started.subList(0, 3)).hasOnlyElementsOfType(ZooKeeperConfig.class);
+    assertThat(shell.started.subList(3, 6)).hasOnlyElementsOfType(BookieConfig.class);
+    assertThat(shell.started.subList(6, 9)).hasOnlyElementsOfType(ShardConfig.class);
+    assertThat(shell.started.get(9))
+        .isEqualTo(
+            new AggregatorRoleConfig(
+                "127.0.0.1",
+                8000,
+                List.of(
+                    new HostPort("127.0.0.1", 8001),
+                    new HostPort("127.0.0.1", 8002),
+                    new HostPort("127.0.0.1", 8003)),
+                Set.of(),
+                SecurityConfig.NONE,
+                ServerLimits.DEFAULT));
+  }
+
+  @Test
+  void whatIsThereIsNotOverwritten() throws IOException {
+    Path mine = Files.writeString(directory.resolve("shard-1.conf"), "mine");
+
+    Shell.Outcome outcome = shell.run("init", "cluster", directory.toString());
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(outcome.err())
+        .isEqualTo("tally: DIR: " + directory + " (expected: a new or an empty folder)\n");
+    assertThat(directory).isDirectoryContaining(mine::equals);
+    assertThat(Files.readString(mine)).isEqualTo("mine");
+  }
+
+  @Test
+  void itIsSaidWhichHostRunsWhatAndKeptBesideTheFiles() throws IOException {
+    Path cluster = directory.resolve("new");
+    Shell.Outcome outcome = shell.run("init", "cluster", cluster.toString(), "--hosts", "a,b,c");
+
+    assertThat(commands(outcome.outLines()))
+        .hasSize(10)
+        .contains("b     tally shard-server --config " + cluster.resolve("shard-2.conf") + " &");
+    assertThat(outcome.out())
+        .contains("export TALLY_CA=" + cluster.resolve("security").resolve("ca.pem"))
+        .endsWith(Files.readString(cluster.resolve("README")));
+    assertThat(Files.readString(cluster.resolve("shard-1.conf")))
+        .contains("tls.cert = " + cluster.resolve("security").resolve("server.pem"))
+        .contains("auth.callers = " + cluster.resolve("security").resolve("callers"));
+    assertThat(Files.readString(cluster.resolve("zookeeper-1.conf")))
+        .contains("tls.servers = required");
+  }
+}

@@ -1,0 +1,64 @@
+package org.tallyring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The script {@code bin/tally}, with a Java that only says that it was started. */
+final class LauncherTest {
+
+  /** Takes ten seconds for a class-data archive, unless nobody waits for it any more. */
+  private static final String JAVA =
+      """
+      #!/bin/sh
+      case $* in
+        *-Xshare:dump*)
+          : >"$JAVA_HOME/archiving"
+          for i in $(seq 200); do
+            [ -e "$JAVA_HOME/enough" ] && exit 1
+            sleep 0.05
+          done
+          : >"$JAVA_HOME/archived" ;;
+        *)
+          until [ -e "$JAVA_HOME/archiving" ]; do sleep 0.05; done
+          echo answered ;;
+      esac
+      """;
+
+  @TempDir private Path folder;
+
+  private Path write(String name, String text) throws IOException {
+    Path file = folder.resolve(name);
+    Files.createDirectories(file.getParent());
+    return Files.writeString(file, text);
+  }
+
+  @Test
+  void whoReadsAnAnswerDoesNotWaitForTheArchiveThatIsMadeMeanwhile() throws Exception {
+    assertThat(write("java/bin/java", JAVA).toFile().setExecutable(true)).isTrue();
+    write("java/release", "JAVA_VERSION=\"17.0.1\"\n");
+    write("tally.jar", "");
+    write("lib/any.jar", "");
+    String script = Files.readString(Path.of("../deploy/bin/tally"));
+    ProcessBuilder question =
+        new ProcessBuilder("sh", write("bin/tally", script).toString(), "top");
+    question.environment().put("JAVA_HOME", folder.resolve("java").toString());
+    question.environment().remove("TALLY_CONTAINER");
+    question.environment().remove("TALLY_JAVA_OPTS");
+    Process process = question.redirectErrorStream(true).start();
+    try {
+      // Reads to the end of the stream, which is when nobody has it open any more.
+      String answer = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertThat(answer).isEqualTo("answered\n");
+      assertThat(folder.resolve("java/archived")).doesNotExist();
+    } finally {
+      write("java/enough", "");
+    }
+    assertThat(process.waitFor()).isZero();
+  }
+}

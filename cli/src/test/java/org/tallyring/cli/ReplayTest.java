@@ -1,0 +1,333 @@
+package org.tallyring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.ZoneOffset;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.client.Increment;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.connection.Login;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.connection.Timeouts;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.files.ColumnRef;
+import org.tallyring.files.Columns;
+import org.tallyring.files.MessageReader;
+import org.tallyring.files.Rejections;
+import org.tallyring.files.ReplayPlan;
+import org.tallyring.files.ReplayTarget;
+
+/** Replays through the client library, against a cluster that counts in a map. */
+final class ReplayTest {
+
+  @TempDir Path directory;
+
+  private final FakeCluster cluster = FakeCluster.start();
+  private final Shell shell = new Shell();
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  @Test
+  void aPackedFileIsRecordedAndMetricsAreMadeAsTheyAreSeen() throws IOException {
+    Path file = directory.resolve("events.csv.gz");
+    Files.write(
+        file,
+        gzip(
+            "at,what,item,by\n"
+                + "2012-07-04T07:00:00Z,VIEW,a,x\n"
+                + "2012-07-04T07:00:01Z,COMMENT CREATED,a,y\n"
+                + "2012-07-04T07:00:02Z,VIEW,\"b,c\",z\n"));
+
+    Shell.Outcome outcome =
+        replay(file, "--key item --time at --metric-column what --namespace shop --create");
+
+    assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
+    assertThat(outcome.out()).isEqualTo("recorded 3, duplicate 0, rejected 0\n");
+    assertThat(cluster.metrics("shop")).containsExactly("view", "comment_created");
+    assertThat(cluster.count("shop", "view", "a")).isEqualTo(1);
+    assertThat(cluster.count("shop", "comment_created", "a")).isEqualTo(1);
+    assertThat(cluster.count("shop", "view", "b,c")).isEqualTo(1);
+  }
+
+  @Test
+  void reactionsThatDifferInAnEmojiAreTwoMetricsAndTheSameOnesInEveryRun() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("f.csv"),
+            "k,m\n"
+                + "post-7,react \uD83D\uDC4D\n"
+                + "post-7,react \uD83D\uDC4D\n"
+                + "post-7,react \uD83D\uDC4E\n");
+    Path other = Files.writeString(directory.resolve("g.csv"), "k,m\npost-7,react \uD83D\uDC4E\n");
+
+    Shell.Outcome outcome = replay(file, "--key k --metric-column m --namespace shop --create");
+    replay(other, "--key k --metric-column m --namespace shop --create");
+
+    assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
+    assertThat(cluster.metrics("shop")).containsExactly("react__u1f44d", "react__u1f44e");
+    assertThat(cluster.count("shop", "react__u1f44d", "post-7")).isEqualTo(2);
+    assertThat(cluster.count("shop", "react__u1f44e", "post-7")).isEqualTo(2);
+  }
+
+  @Test
+  void ofNamesThatComeOutAlikeOnlyTheFirstCounts() throws IOException {
+    Path file =
+        Files.writeString(directory.resolve("f.csv"), "k,m\na,Get page\na,get.page\na,GET PAGE\n");
+
+    Shell.Outcome outcome = replay(file, "--key k --metric-column m --namespace shop --create");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.INPUT_REJECTED);
+    assertThat(outcome.out()).isEqualTo("recorded 2, duplicate 0, rejected 1\n");
+    assertThat(outcome.err()).contains("f.csv:3: rejected: ", "get.page", "Get page");
+    assertThat(cluster.count("shop", "get_page", "a")).isEqualTo(2);
+  }
+
+  @Test
+  void timesInAnotherUnitAreWrongUsageBeforeAnythingIsSent() throws IOException {
+    Path good = Files.writeString(directory.resolve("good.csv"), "k,t\na,1795497000123\n");
+    Path bad = Files.writeString(directory.resolve("bad.csv"), "k,t\na,1795497000\n");
+
+    Shell.Outcome outcome = replay(good, bad + " --key k --time t --time-format epoch_ms");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(outcome.err())
+        .startsWith("tally: --time-format: epoch_ms (expected: epoch_s, since ")
+        .endsWith("bad.csv:2 has 1795497000)\n");
+    assertThat(cluster.count("default", "clicks", "a")).isZero();
+  }
+
+  @Test
+  void eventsThatAllLieDecadesBackAreToldOf() throws IOException {
+    Path old = Files.writeString(directory.resolve("f.csv"), "k,t\na,07:30\nb,08:00\n");
+    Path mixed = Files.writeString(directory.resolve("g.csv"), "k,t\na,1970-01-01\nb,2025-01-01\n");
+
+    Shell.Outcome outcome = replay(old, "--key k --time t --time-format HH:mm");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
+    assertThat(outcome.out()).isEqualTo("recorded 2, duplicate 0, rejected 0\n");
+    assertThat(outcome.err())
+        .startsWith("tally: all events are of 1970-01-01T07:30:00Z to 1970-01-01T08:00:00Z; ");
+    assertThat(replay(mixed, "--key k --time t").err()).isEmpty();
+  }
+
+  @Test
+  void aNamespaceThatAnotherReplayMakesMeanwhileIsShared() throws IOException {
+    Path file = Files.writeString(directory.resolve("f.csv"), "k\na\n");
+    cluster.makeAfterListing("shop", "views");
+
+    Shell.Outcome outcome = replay(file, "--key k --metric clicks --namespace shop --create");
+
+    assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
+    assertThat(cluster.metrics("shop")).containsExactly("views", "clicks");
+    assertThat(cluster.count("shop", "clicks", "a")).isEqualTo(1);
+  }
+
+  @Test
+  void totalsAreOverAllFilesAndRejectedLinesAreShownByFile() throws IOException {
+    Path one = Files.writeString(directory.resolve("one.csv"), "k,n\na,2\nb,0\n");
+    Path two = Files.writeString(directory.resolve("two.csv"), "n,k\n3,a\n,c\nx,d\n5\n1,\n7,b\n");
+
+    Shell.Outcome outcome = replay(one, two.toString() + " --key k --delta n");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.INPUT_REJECTED);
+    assertThat(outcome.out()).isEqualTo("recorded 3, duplicate 0, rejected 5\n");
+    assertThat(outcome.errLines())
+        .extracting(line -> line.substring(line.lastIndexOf('/') + 1, line.indexOf(": rejected")))
+        .containsExactly("one.csv:3", "two.csv:3", "two.csv:4", "two.csv:5", "two.csv:6");
+    assertThat(cluster.count("default", "clicks", "a")).isEqualTo(5);
+    assertThat(cluster.count("default", "clicks", "b")).isEqualTo(7);
+  }
+
+  @Test
+  void whatTheClusterRefusesIsRejectedWithItsLine() throws IOException {
+    Path file =
+        Files.writeString(
+            directory.resolve("f.tsv"), "a\t1\nfuture\t" + Long.MAX_VALUE / 1_000_000 + "\nb\t2\n");
+
+    Shell.Outcome outcome =
+        replay(file, "--format tsv --no-header --key 1 --time 2 --time-format epoch_s");
+
+    assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.INPUT_REJECTED);
+    assertThat(outcome.out()).isEqualTo("recorded 2, duplicate 0, rejected 1\n");
+    assertThat(outcome.err()).contains("f.tsv:2: rejected: ").contains("event");
+    assertThat(cluster.count("default", "clicks", "future")).isZero();
+  }
+
+  @Test
+  void rowsWithAnEventIdCountOnceHoweverOftenTheFileIsReplayed() throws IOException {
+    Path file = Files.writeString(directory.resolve("f.csv"), "k,id\na,e-1\nb,e-1\na,e-2\na,e-1\n");
+
+    assertThat(replay(file, "--key k --event-id id").out())
+        .isEqualTo("recorded 3, duplicate 1, rejected 0\n");
+    assertThat(replay(file, "--key k --event-id 2").out())
+        .isEqualTo("recorded 0, duplicate 4, rejected 0\n");
+    assertThat(cluster.count("default", "clicks", "a")).isEqualTo(2);
+    assertThat(cluster.count("default", "clicks", "b")).isEqualTo(1);
+  }
+
+  @Test
+  void keysThatLookAlikeAreCountedTogetherUnlessTheyAreExact() throws IOException {
+    Path file = Files.writeString(directory.resolve("f.csv"), "k;n\na;1\n a\u00A0;1\n");
+
+    assertThat(replay(file, "--key k").out())
+        .isEqualTo("recorded 2, duplicate 0, rejected 0, keys changed 1\n");
+    assertThat(replay(file, "--key k --exact-keys --output json").out())
+        .isEqualTo(
+            "{\"recorded\":2,\"duplicate\":0,\"rejected\":0,\"left_out\":0,\"keys_changed\":0}\n");
+    assertThat(cluster.count("default", "clicks", "a")).isEqualTo(3);
+  }
+
+  @Test
+  void standardInputIsRead() {
+    Shell.Outcome outcome =
+        shell.runWithInput(
+            "1 -1 2\n2\n", "replay", "-", "--format", "items", "--server", cluster.address());
+
+    assertThat(outcome.out()).isEqualTo("recorded 3, duplicate 0, rejected 0\n");
+    assertThat(cluster.count("default", "clicks", "2")).isEqualTo(2);
+  }
+
+  @Test
+  void moreRowsThanFitInFlightAreAllRecorded() throws IOException {
+    int rows = 300_000;
+    StringBuilder text = new StringBuilder();
+    for (int i = 0; i < rows; i++) {
+      text.append("u key-").append(i % 1_000).append(" 134110097").append(i % 10).append(" MT\n");
+    }
+    Path file = Files.writeString(directory.resolve("f.txt"), text);
+
+    Shell.Outcome outcome =
+        shell.run(
+            "replay",
+            file.toString(),
+            "--no-header",
+            "--delimiter",
+            " ",
+            "--key",
+            "2",
+            "--time",
+            "3",
+            "--time-format",
+            "epoch_s",
+            "--metric-column",
+            "4",
+            "--create",
+            "--server",
+            cluster.address());
+
+    assertThat(outcome.out()).isEqualTo("recorded 300000, duplicate 0, rejected 0\n");
+    assertThat(cluster.count("default", "mt", "key-7")).isEqualTo(rows / 1_000);
+  }
+
+  @Test
+  void withoutCreateWhatIsMissingIsAFailureOrARejection() throws IOException {
+    Path file = Files.writeString(directory.resolve("f.csv"), "k,m\na,views\nb,clicks\n");
+
+    assertThat(replay(file, "--key k --namespace shop").err()).contains("--create");
+    assertThat(replay(file, "--key k --namespace shop").exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(replay(file, "--key k --metric views").exitCode()).isEqualTo(ExitCode.FAILED);
+
+    Shell.Outcome outcome = replay(file, "--key k --metric-column m");
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.INPUT_REJECTED);
+    assertThat(outcome.out()).isEqualTo("recorded 1, duplicate 0, rejected 1\n");
+    assertThat(cluster.metrics("default")).containsExactly("clicks");
+  }
+
+  @Test
+  void aColumnThatIsMissingInOneFileIsWrongUsageBeforeAnythingIsSent() throws IOException {
+    Path good = Files.writeString(directory.resolve("good.csv"), "k\na\n");
+    Path bad = Files.writeString(directory.resolve("bad.csv"), "x\na\n");
+
+    Shell.Outcome outcome = replay(good, bad + " --key k");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(outcome.err()).contains("--key: k (expected: one of the columns x)");
+    assertThat(cluster.count("default", "clicks", "a")).isZero();
+  }
+
+  @Test
+  void aFileThatIsCutOffIsAFailureThatSaysHowFarItWasRead() throws IOException {
+    byte[] whole = gzip("k\n" + "a\n".repeat(100_000));
+    Path file = Files.write(directory.resolve("f.gz"), Arrays.copyOf(whole, whole.length - 20));
+
+    Shell.Outcome outcome = replay(file, "--key k");
+
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(outcome.err()).contains("f.gz after line ", "damaged or cut off");
+    assertThat(outcome.out())
+        .isEqualTo(
+            "recorded " + cluster.count("default", "clicks", "a") + ", duplicate 0, rejected 0\n");
+  }
+
+  @Test
+  void aMessageIsOneEventAlsoIfItHasAList() {
+    List<String> notes = new ArrayList<>();
+    StringWriter rejected = new StringWriter();
+    HostPort server = HostPort.parse("server", cluster.address());
+    ColumnRef key = new ColumnRef("--key", "items.sku");
+    Columns columns = new Columns(key, null, null, null, null, null, null, Map.of());
+    ReplayPlan plan =
+        new ReplayPlan(
+            null, columns, null, true, null, ZoneOffset.UTC, null, null, null, null, false);
+    ReplayTarget target =
+        new ReplayTarget(
+            server,
+            Timeouts.DEFAULT,
+            Login.NONE,
+            "default",
+            null,
+            false,
+            List.of(),
+            Duration.ofSeconds(30),
+            notes::add);
+    try (ServerConnection connection = ServerConnection.to(server, Timeouts.DEFAULT, Login.NONE)) {
+      Rejections rejections = new Rejections(new PrintWriter(rejected), "");
+      MessageReader reader = new MessageReader(plan, target, connection, rejections, notes::add);
+
+      assertThat(read(reader, "{\"items\":[{\"sku\":\"a\"}]}"))
+          .isEqualTo(Increment.builder("clicks", "a").eventTimeMillis(7).build());
+      assertThat(read(reader, "{\"items\":[{\"sku\":\"a\"},{\"sku\":\"b\"}]}")).isNull();
+    }
+    assertThat(rejected.toString())
+        .isEqualTo(
+            "topic-0:1: rejected: message: 2 elements of a list (expected: one event a message)\n");
+  }
+
+  private static @Nullable Increment read(MessageReader reader, String message) {
+    return reader.read("topic-0", 1, message.getBytes(StandardCharsets.UTF_8), 7);
+  }
+
+  private Shell.Outcome replay(Path file, String options) {
+    List<String> all = new ArrayList<>(List.of("replay", file.toString()));
+    all.addAll(List.of(options.split(" ")));
+    all.addAll(List.of("--server", cluster.address()));
+    return shell.run(all.toArray(String[]::new));
+  }
+
+  private static byte[] gzip(String text) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (GZIPOutputStream gzip = new GZIPOutputStream(bytes)) {
+      gzip.write(text.getBytes(StandardCharsets.UTF_8));
+    }
+    return bytes.toByteArray();
+  }
+}

@@ -1,0 +1,195 @@
+package org.tallyring.export;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.util.List;
+import java.util.NavigableMap;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.v1.RankedRow;
+import org.tallyring.topology.window.Calendar;
+
+/**
+ * A folder with a file for each window in which anything was counted, for example {@code
+ * clicks/hour/2026-11-24T05.csv}. A file is written beside and renamed, so whoever reads it finds
+ * all of a revision. What is written and not in the manifest yet when the process is killed is
+ * written again, and replaces itself.
+ */
+public final class DirectoryTarget implements Target {
+
+  private static final String LOCK = ".lock";
+  private static final String PART = ".part";
+
+  private final Path folder;
+  private final String namespace;
+  private final FileFormat format;
+  private final FileChannel lock;
+  private final Manifest manifest;
+
+  private DirectoryTarget(
+      Path folder, String namespace, FileFormat format, FileChannel lock, Manifest manifest) {
+    this.folder = folder;
+    this.namespace = namespace;
+    this.format = format;
+    this.lock = lock;
+    this.manifest = manifest;
+  }
+
+  /**
+   * A folder, which is made if it is missing.
+   *
+   * @param rows which rows are written and how, as the options say it: files that were written with
+   *     other ones are written anew
+   */
+  public static Opener at(Path folder, FileFormat format, String namespace, String rows) {
+    return (namespaceUid, calendar) ->
+        open(folder, format, new Subject(namespace, namespaceUid, rows), calendar);
+  }
+
+  private static DirectoryTarget open(
+      Path folder, FileFormat format, Subject subject, Calendar calendar) {
+    try {
+      Files.createDirectories(folder);
+      FileChannel lock =
+          FileChannel.open(
+              folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+      try {
+        if (!isLocked(lock)) {
+          throw CliException.failed(
+              "--to: "
+                  + folder
+                  + " is being written by another export (expected: one at a time; --window and"
+                  + " --metric take several, separated by commas)");
+        }
+        Path manifest = folder.resolve("manifest-" + format.extension() + ".json");
+        return new DirectoryTarget(
+            folder, subject.namespace(), format, lock, Manifest.read(manifest, subject, calendar));
+      } catch (IOException | RuntimeException e) {
+        lock.close();
+        throw e;
+      }
+    } catch (IOException e) {
+      throw failure(folder, e);
+    }
+  }
+
+  private static boolean isLocked(FileChannel lock) throws IOException {
+    try {
+      return lock.tryLock() != null;
+    } catch (OverlappingFileLockException byThisProcess) {
+      return false;
+    }
+  }
+
+  private static CliException failure(Path path, IOException e) {
+    return CliException.failed(
+        "--to: "
+            + path
+            + ": "
+            + e.getClass().getSimpleName()
+            + " "
+            + e.getMessage()
+            + " (expected: a folder that can be written to); start it again when it can, it goes on"
+            + " where it was",
+        e);
+  }
+
+  @Override
+  public NavigableMap<MetricWindow, Long> revisions() {
+    return manifest.revisions();
+  }
+
+  @Override
+  public Writing begin(MetricWindow window, long revision) {
+    try {
+      return new FileWriting(window, revision);
+    } catch (IOException e) {
+      throw failure(folder.resolve(PART), e);
+    }
+  }
+
+  @Override
+  public void close() {
+    try (lock) {
+      manifest.save();
+    } catch (IOException e) {
+      throw failure(folder, e);
+    }
+  }
+
+  private final class FileWriting implements Writing {
+
+    private final Path part = folder.resolve(PART);
+    private final Path file;
+    private final MetricWindow window;
+    private final long revision;
+    private final FileFormat.Rows rows;
+    private boolean isEmpty = true;
+    private boolean isClosed;
+
+    FileWriting(MetricWindow window, long revision) throws IOException {
+      this.window = window;
+      this.file = folder.resolve(window.name() + "." + format.extension());
+      this.revision = revision;
+      OutputStream out = Files.newOutputStream(part);
+      try {
+        this.rows = format.begin(out, namespace, window, revision);
+      } catch (IOException | RuntimeException e) {
+        out.close();
+        throw e;
+      }
+    }
+
+    @Override
+    public void write(List<RankedRow> page) {
+      try {
+        for (RankedRow row : page) {
+          rows.write(row);
+          isEmpty = false;
+        }
+      } catch (IOException e) {
+        throw failure(part, e);
+      }
+    }
+
+    @Override
+    public void finish() {
+      try {
+        isClosed = true;
+        rows.close();
+        if (isEmpty) {
+          Files.deleteIfExists(file);
+          Files.delete(part);
+        } else {
+          // The manifest must not know of a file that a loss of power leaves empty.
+          try (FileChannel written = FileChannel.open(part, StandardOpenOption.WRITE)) {
+            written.force(true);
+          }
+          Files.createDirectories(file.getParent());
+          Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
+        }
+        manifest.put(window, revision);
+      } catch (IOException e) {
+        throw failure(file, e);
+      }
+    }
+
+    @Override
+    public void close() {
+      if (isClosed) {
+        return;
+      }
+      try {
+        rows.close();
+        Files.deleteIfExists(part);
+      } catch (IOException e) {
+        throw failure(part, e);
+      }
+    }
+  }
+}

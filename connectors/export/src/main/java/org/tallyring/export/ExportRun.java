@@ -1,0 +1,100 @@
+package org.tallyring.export;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+
+/**
+ * Exports a namespace, once or for as long as it runs. It can be killed at any time: what it was
+ * writing then is written again.
+ */
+public final class ExportRun {
+
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
+
+  /** Who follows waits for a cluster as long as it takes. */
+  private static final Duration FOR_EVER = Duration.ofDays(10_000);
+
+  private final Supplier<ServerConnection> connections;
+  private final Scope scope;
+  private final Target.Opener opener;
+  private final ExportListener listener;
+  private volatile boolean stopped;
+
+  /** Has not begun. */
+  public ExportRun(
+      Supplier<ServerConnection> connections,
+      Scope scope,
+      Target.Opener opener,
+      ExportListener listener) {
+    this.connections = connections;
+    this.scope = scope;
+    this.opener = opener;
+    this.listener = listener;
+  }
+
+  /**
+   * Writes what is missing.
+   *
+   * @return what there is now
+   */
+  public List<Series> once() {
+    try (ServerConnection connection = connections.get()) {
+      return run(rankings(connection, PATIENCE), null);
+    }
+  }
+
+  /** Writes what is missing, and what comes, until it is stopped. */
+  public void follow() {
+    try (ServerConnection connection = connections.get();
+        Corrections corrections = new Corrections(connections.get(), scope.namespace())) {
+      Rankings rankings = rankings(connection, FOR_EVER);
+      while (!stopped) {
+        run(rankings, corrections);
+      }
+    }
+  }
+
+  /** Asks it to end after the window that it is writing. */
+  public void stop() {
+    stopped = true;
+  }
+
+  private Rankings rankings(ServerConnection connection, Duration patience) {
+    return new Rankings(connection, scope.namespace(), patience, listener::waiting);
+  }
+
+  private List<Series> run(Rankings rankings, @Nullable Corrections corrections) {
+    NamespaceDefinition definition = rankings.definition();
+    checkMetrics(definition);
+    if (corrections != null) {
+      corrections.forget(definition.getRevision());
+    }
+    try (Target target = opener.open(definition.getUid(), Namespaces.calendar(definition))) {
+      Export export = new Export(rankings, target, scope, definition, listener, () -> stopped);
+      List<Series> all = export.writeAll();
+      if (corrections != null) {
+        listener.caughtUp(all);
+        export.follow(corrections);
+      }
+      return all;
+    }
+  }
+
+  private void checkMetrics(NamespaceDefinition definition) {
+    List<String> known =
+        definition.getMetricsList().stream().map(MetricDefinition::getName).toList();
+    for (String metric : scope.metrics()) {
+      if (!known.contains(metric)) {
+        throw CliException.failed(
+            "--metric: " + metric + " (expected: one of " + String.join(", ", known) + ")");
+      }
+    }
+  }
+}

@@ -1,0 +1,31 @@
+package org.tallyring.export;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import org.tallyring.proto.v1.RankedRow;
+
+/** How the rows of a window are written to a file. */
+public interface FileFormat {
+
+  /** What the names of its files end in. */
+  String extension();
+
+  /**
+   * Begins a file.
+   *
+   * @param out the file, closed with the rows
+   */
+  Rows begin(OutputStream out, String namespace, MetricWindow window, long revision)
+      throws IOException;
+
+  /** The rows of a file. */
+  interface Rows extends AutoCloseable {
+
+    /** Adds a row. */
+    void write(RankedRow row) throws IOException;
+
+    /** Ends the file. */
+    @Override
+    void close() throws IOException;
+  }
+}

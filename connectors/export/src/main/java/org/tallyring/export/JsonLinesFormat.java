@@ -1,0 +1,46 @@
+package org.tallyring.export;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonGenerator;
+import java.io.IOException;
+import java.io.OutputStream;
+import org.tallyring.proto.v1.RankedRow;
+
+/** A JSON object a line. */
+public final class JsonLinesFormat implements FileFormat {
+
+  private static final JsonFactory JSON = new JsonFactory().setRootValueSeparator("");
+
+  @Override
+  public String extension() {
+    return "jsonl";
+  }
+
+  @Override
+  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision)
+      throws IOException {
+    JsonGenerator json = JSON.createGenerator(out);
+    return new Rows() {
+      @Override
+      public void write(RankedRow row) throws IOException {
+        json.writeStartObject();
+        json.writeStringField("namespace", namespace);
+        json.writeStringField("metric", window.metric());
+        json.writeStringField("window", window.kind());
+        json.writeStringField("start", window.start().toString());
+        json.writeStringField("end", window.end().toString());
+        json.writeNumberField("rank", row.getRank());
+        json.writeStringField("key", row.getKey().toStringUtf8());
+        json.writeNumberField("count", row.getCount());
+        json.writeNumberField("revision", revision);
+        json.writeEndObject();
+        json.writeRaw('\n');
+      }
+
+      @Override
+      public void close() throws IOException {
+        json.close();
+      }
+    };
+  }
+}

@@ -1,0 +1,43 @@
+package org.tallyring.export;
+
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import org.apache.parquet.bytes.BytesInput;
+import org.apache.parquet.compression.CompressionCodecFactory;
+import org.apache.parquet.hadoop.metadata.CompressionCodecName;
+import org.xerial.snappy.Snappy;
+
+/**
+ * Compresses the pages of Parquet files. The library's own way there leads through the
+ * configuration of Hadoop, which needs half a dozen more libraries and half a second.
+ */
+final class SnappyCodec implements CompressionCodecFactory {
+
+  @Override
+  public BytesInputCompressor getCompressor(CompressionCodecName name) {
+    return new BytesInputCompressor() {
+      @Override
+      public BytesInput compress(BytesInput bytes) throws IOException {
+        ByteArrayOutputStream plain = new ByteArrayOutputStream(Math.toIntExact(bytes.size()));
+        bytes.writeAllTo(plain);
+        return BytesInput.from(Snappy.compress(plain.toByteArray()));
+      }
+
+      @Override
+      public CompressionCodecName getCodecName() {
+        return CompressionCodecName.SNAPPY;
+      }
+
+      @Override
+      public void release() {}
+    };
+  }
+
+  @Override
+  public BytesInputDecompressor getDecompressor(CompressionCodecName name) {
+    throw new UnsupportedOperationException("files are only written");
+  }
+
+  @Override
+  public void release() {}
+}

@@ -1,0 +1,219 @@
+package org.tallyring.export;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.v1.RankedRow;
+import org.tallyring.topology.window.Calendar;
+import org.tallyring.topology.window.WindowLevel;
+
+/** What is written to a folder, and when, whatever happens in between. */
+final class ExportRunTest {
+
+  @TempDir
+  @SuppressWarnings("NullAway.Init")
+  Path folder;
+
+  @SuppressWarnings("NullAway.Init")
+  private FakeRankings rankings;
+
+  private final List<String> told = new ArrayList<>();
+
+  @BeforeEach
+  void start() throws IOException {
+    rankings = new FakeRankings();
+  }
+
+  @AfterEach
+  void stop() {
+    rankings.close();
+  }
+
+  private Series export(long top) {
+    ExportListener listener =
+        new ExportListener() {
+          @Override
+          public void progress(long done, long total) {}
+
+          @Override
+          public void written(MetricWindow window, long revision, long keys) {
+            told.add(window.name() + " " + revision + " " + keys);
+          }
+
+          @Override
+          public void retired(MetricWindow kept, boolean missed) {
+            told.add((missed ? "missed " : "retired ") + kept.name());
+          }
+
+          @Override
+          public void withoutWindows(String metric) {
+            told.add("without windows");
+          }
+
+          @Override
+          public void waiting(CliException why) {
+            told.add("waiting");
+          }
+
+          @Override
+          public void caughtUp(List<Series> all) {}
+        };
+    Scope scope =
+        new Scope(
+            "shop", List.of(), List.of(WindowLevel.HOUR), 0, WindowLevel.MAX_TIME_MILLIS, top);
+    return new ExportRun(rankings::connection, scope, target("top " + top), listener).once().get(0);
+  }
+
+  private Target.Opener target(String rows) {
+    return DirectoryTarget.at(folder, new JsonLinesFormat(), "shop", rows);
+  }
+
+  /** The keys in each file, by the hour. */
+  private Map<String, List<String>> files() throws IOException {
+    Map<String, List<String>> keys = new TreeMap<>();
+    try (Stream<Path> files = Files.walk(folder)) {
+      for (Path file : files.filter(path -> path.toString().endsWith(".jsonl")).toList()) {
+        keys.put(
+            file.getFileName().toString(),
+            Files.readAllLines(file).stream()
+                .map(line -> line.replaceAll(".*\"key\":\"(.*)\",\"count\":(\\d+),.*", "$1=$2"))
+                .toList());
+      }
+    }
+    return keys;
+  }
+
+  @Test
+  void whatIsNewOrCorrectedIsWrittenAndNothingElse() throws IOException {
+    rankings.count(1, 0, Map.of("a", 5L));
+    rankings.count(30, 2, Map.of("b", 7L));
+    assertThat(export(Scope.ALL).written()).isEqualTo(2);
+    assertThat(told)
+        .containsExactly("clicks/hour/2023-11-13T16 2 1", "clicks/hour/2023-11-14T21 0 1");
+    told.clear();
+
+    assertThat(export(Scope.ALL).written()).isZero();
+    rankings.count(30, 3, Map.of("c", 1L));
+    assertThat(export(Scope.ALL).written()).isEqualTo(1);
+
+    assertThat(told).containsExactly("clicks/hour/2023-11-13T16 3 1");
+    assertThat(files())
+        .isEqualTo(
+            Map.of("2023-11-13T16.jsonl", List.of("c=1"), "2023-11-14T21.jsonl", List.of("a=5")));
+  }
+
+  @Test
+  void aWindowBeginsAgainWhenItsPagesAreForgotten() throws IOException {
+    Map<String, Long> counts = new TreeMap<>(Map.of("a", 9L, "b", 8L, "c", 7L, "d", 6L, "e", 5L));
+    rankings.count(1, 0, counts);
+    rankings.expire(2);
+
+    export(Scope.ALL);
+
+    assertThat(files())
+        .isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=9", "b=8", "c=7", "d=6", "e=5")));
+  }
+
+  @Test
+  void onlyTheFirstKeysAreWrittenIfSoManyAreWantedAndAllIfThatChanges() throws IOException {
+    rankings.count(1, 0, new TreeMap<>(Map.of("a", 9L, "b", 8L, "c", 7L, "d", 6L)));
+
+    export(3);
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=9", "b=8", "c=7")));
+    export(Scope.ALL);
+
+    assertThat(files())
+        .isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=9", "b=8", "c=7", "d=6")));
+  }
+
+  @Test
+  void whatAnotherNamespaceOfTheNameHadIsTakenAway() throws IOException {
+    rankings.count(1, 0, Map.of("a", 5L));
+    rankings.count(2, 0, Map.of("b", 5L));
+    export(Scope.ALL);
+
+    rankings.replaceNamespace();
+    rankings.count(2, 0, Map.of("c", 5L));
+    export(Scope.ALL);
+
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T20.jsonl", List.of("c=5")));
+  }
+
+  @Test
+  void whatIsGoneBeforeItWasExportedIsToldAndFilesStay() throws IOException {
+    rankings.count(9, 0, Map.of("a", 5L));
+    export(Scope.ALL);
+    told.clear();
+
+    // All was exported up to the latest hour.
+    rankings.retire(5);
+    export(Scope.ALL);
+    assertThat(told).containsExactly("retired clicks/hour/2023-11-14T17");
+    told.clear();
+
+    // Nobody knows whether anything was counted in the hours between.
+    rankings.pass(90);
+    rankings.retire(-50);
+    export(Scope.ALL);
+    assertThat(told).containsExactly("missed clicks/hour/2023-11-17T00");
+    assertThat(files()).containsOnlyKeys("2023-11-14T13.jsonl");
+  }
+
+  @Test
+  void whatAKilledExportLeftIsWrittenAgain() throws IOException {
+    rankings.count(1, 0, Map.of("a", 5L));
+    MetricWindow window = new MetricWindow("clicks", WindowLevel.HOUR, FakeRankings.hour(1));
+    try (Target target = target("top " + Scope.ALL).open(1, Calendar.UTC)) {
+      // It is in the folder, and the manifest does not know it yet; then half of another one.
+      write(target, window, true);
+      assertThat(Files.exists(folder.resolve("manifest-jsonl.json"))).isFalse();
+      write(target, window.at(FakeRankings.hour(2)), false);
+      Files.writeString(folder.resolve(".part"), "{\"half\":");
+      assertThatThrownBy(() -> target("").open(1, Calendar.UTC))
+          .isInstanceOf(CliException.class)
+          .hasMessageContaining("written by another export");
+    }
+    Files.delete(folder.resolve("manifest-jsonl.json"));
+
+    export(Scope.ALL);
+
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=5")));
+  }
+
+  private static void write(Target target, MetricWindow window, boolean finished) {
+    try (Target.Writing writing = Objects.requireNonNull(target.begin(window, 0))) {
+      writing.write(List.of(RankedRow.newBuilder().setRank(1).setCount(3).build()));
+      if (finished) {
+        writing.finish();
+      }
+    }
+  }
+
+  @Test
+  void aFolderIsOfOneNamespace() {
+    target("").open(1, Calendar.UTC).close();
+    rankings.count(1, 0, Map.of("a", 5L));
+    export(Scope.ALL);
+
+    assertThatThrownBy(
+            () ->
+                DirectoryTarget.at(folder, new JsonLinesFormat(), "other", "")
+                    .open(1, Calendar.UTC))
+        .isInstanceOf(CliException.class)
+        .hasMessageContaining("has the namespace shop (expected: a folder for each namespace)");
+  }
+}

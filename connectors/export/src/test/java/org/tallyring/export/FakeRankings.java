@@ -1,0 +1,205 @@
+package org.tallyring.export;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Grpc;
+import io.grpc.InsecureServerCredentials;
+import io.grpc.Server;
+import io.grpc.Status;
+import io.grpc.stub.StreamObserver;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.connection.Login;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.connection.Timeouts;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
+import org.tallyring.proto.v1.GetTopKRequest;
+import org.tallyring.proto.v1.GetTopKResponse;
+import org.tallyring.proto.v1.ListRankingRequest;
+import org.tallyring.proto.v1.ListRankingResponse;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RankedKey;
+import org.tallyring.proto.v1.RankedRow;
+import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Hours of the metric clicks, on a loopback port. The latest final one never has keys. Pages have
+ * two rows.
+ */
+final class FakeRankings implements AutoCloseable {
+
+  static final long LATEST = WindowLevel.HOUR.start(1_700_000_000_000L);
+
+  private static final int PAGE = 2;
+
+  private final NavigableMap<Long, Hour> hours =
+      Collections.synchronizedNavigableMap(new TreeMap<>());
+  private final Server server;
+  private volatile long latest = LATEST;
+  private final AtomicInteger uid = new AtomicInteger(1);
+  private volatile long keptFrom;
+  private final AtomicInteger expireNext = new AtomicInteger();
+
+  private record Hour(long revision, List<RankedRow> rows) {}
+
+  FakeRankings() throws IOException {
+    hours.put(LATEST, new Hour(0, List.of()));
+    server =
+        Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
+            .addService(new Ranking())
+            .addService(new Admin())
+            .build()
+            .start();
+  }
+
+  /** When the hour starts that is so many before the latest. */
+  static long hour(int before) {
+    return LATEST - before * 3_600_000L;
+  }
+
+  /** What is counted in an hour, best first. */
+  void count(int before, long revision, Map<String, Long> counts) {
+    List<RankedRow> rows = new ArrayList<>();
+    new LinkedHashMap<>(counts)
+        .forEach(
+            (key, count) ->
+                rows.add(
+                    RankedRow.newBuilder()
+                        .setRank(rows.size() + 1L)
+                        .setKey(ByteString.copyFromUtf8(key))
+                        .setCount(count)
+                        .build()));
+    hours.put(hour(before), new Hour(revision, rows));
+  }
+
+  /** Another hour is the latest final one. */
+  void pass(int hoursLater) {
+    latest = hour(-hoursLater);
+  }
+
+  /** Hours before this one are gone. */
+  void retire(int before) {
+    keptFrom = hour(before);
+    hours.headMap(keptFrom).clear();
+  }
+
+  /** Another namespace has the name, and nothing is counted in it. */
+  void replaceNamespace() {
+    uid.incrementAndGet();
+    hours.headMap(LATEST).clear();
+  }
+
+  /** The next so many second pages come too late. */
+  void expire(int pages) {
+    expireNext.set(pages);
+  }
+
+  ServerConnection connection() {
+    return ServerConnection.to(
+        new HostPort("127.0.0.1", server.getPort()), Timeouts.DEFAULT, Login.NONE);
+  }
+
+  @Override
+  public void close() {
+    server.shutdownNow();
+  }
+
+  private AnswerLabel label(long start, long revision) {
+    return AnswerLabel.newBuilder()
+        .setStartTime(ProtoTimes.timestamp(start))
+        .setEndTime(ProtoTimes.timestamp(WindowLevel.HOUR.end(start)))
+        .setAsOfTime(ProtoTimes.timestamp(LATEST + 1_000 * 3_600_000L))
+        .setFinal(true)
+        .setRevision(revision)
+        .build();
+  }
+
+  private static <T> void answer(StreamObserver<T> observer, T answer) {
+    observer.onNext(answer);
+    observer.onCompleted();
+  }
+
+  private final class Admin extends AdminServiceGrpc.AdminServiceImplBase {
+    @Override
+    public void getNamespace(
+        GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> observer) {
+      answer(
+          observer,
+          GetNamespaceResponse.newBuilder()
+              .setNamespace(
+                  NamespaceDefinition.newBuilder()
+                      .setName(request.getName())
+                      .setUid(uid.get())
+                      .addMetrics(MetricDefinition.newBuilder().setName("clicks")))
+              .build());
+    }
+  }
+
+  private final class Ranking extends TopKServiceGrpc.TopKServiceImplBase {
+    @Override
+    public void getTopK(GetTopKRequest request, StreamObserver<GetTopKResponse> observer) {
+      long start =
+          request.getWindow().hasTime() ? ProtoTimes.millis(request.getWindow().getTime()) : latest;
+      if (start < keptFrom) {
+        observer.onError(
+            Errors.of(
+                Status.Code.NOT_FOUND,
+                ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
+                "window: gone",
+                Map.of("keptFromMillis", Long.toString(keptFrom))));
+        return;
+      }
+      Hour hour = hours.getOrDefault(start, new Hour(0, List.of()));
+      GetTopKResponse.Builder response =
+          GetTopKResponse.newBuilder().setLabel(label(start, hour.revision()));
+      hour.rows().stream()
+          .limit(request.getK())
+          .forEach(row -> response.addItems(RankedKey.newBuilder().setKey(row.getKey())));
+      @Nullable Long previous = hours.lowerKey(start);
+      if (previous != null) {
+        response.setPreviousStartTime(ProtoTimes.timestamp(previous));
+      }
+      answer(observer, response.build());
+    }
+
+    @Override
+    public void listRanking(
+        ListRankingRequest request, StreamObserver<ListRankingResponse> observer) {
+      int from = request.getPageToken().isEmpty() ? 0 : Integer.parseInt(request.getPageToken());
+      if (from > 0 && expireNext.getAndDecrement() > 0) {
+        observer.onError(
+            Errors.of(
+                Status.Code.FAILED_PRECONDITION,
+                ErrorReason.ERROR_REASON_CURSOR_EXPIRED,
+                "page_token: expired"));
+        return;
+      }
+      long start = ProtoTimes.millis(request.getWindow().getTime());
+      Hour hour = hours.getOrDefault(start, new Hour(0, List.of()));
+      int to = Math.min(from + PAGE, hour.rows().size());
+      answer(
+          observer,
+          ListRankingResponse.newBuilder()
+              .setLabel(label(start, hour.revision()))
+              .addAllRows(hour.rows().subList(from, to))
+              .setNextPageToken(to < hour.rows().size() ? Integer.toString(to) : "")
+              .build());
+    }
+  }
+}

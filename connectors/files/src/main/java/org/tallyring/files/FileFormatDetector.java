@@ -1,0 +1,264 @@
+package org.tallyring.files;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.io.StringReader;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.files.accesslog.DescribedForm;
+import org.tallyring.files.accesslog.LogForm;
+import org.tallyring.files.content.Content;
+import org.tallyring.files.content.TextEncoding;
+import org.tallyring.files.workbook.Worksheet;
+
+/**
+ * Decides by the beginning of a file how it is read. What the command line says is not looked for.
+ */
+final class FileFormatDetector {
+
+  private final ReplayPlan plan;
+  private final String file;
+  private final Content content;
+
+  /** What is not as usual, for a person. */
+  private final List<String> found = new ArrayList<>();
+
+  private FileFormatDetector(ReplayPlan plan, String file, Content content) {
+    this.plan = plan;
+    this.file = file;
+    this.content = content;
+  }
+
+  /**
+   * How to read a file.
+   *
+   * @throws CliException if that cannot be told, with the option that says it
+   */
+  static FileForm of(ReplayPlan plan, String file, Content content) throws IOException {
+    return new FileFormatDetector(plan, file, content).form();
+  }
+
+  private FileForm form() throws IOException {
+    Path workbook = content.workbook();
+    if (workbook != null) {
+      return workbook(workbook);
+    }
+    if (plan.format() == ReplayFormat.XLSX || plan.sheet() != null) {
+      String option = plan.sheet() == null ? "--format xlsx" : "--sheet " + plan.sheet();
+      throw CliException.usage(
+          option + ": given (expected: an Excel workbook; " + file + " is none)");
+    }
+    Charset charset = charset();
+    List<String> lines = lines(charset);
+    ReplayFormat format = plan.format() == null ? format(lines) : plan.format();
+    if (format.isLog()) {
+      return log(lines, charset);
+    }
+    if (format.isJson()) {
+      return json(format, lines, charset);
+    }
+    if (format == ReplayFormat.ITEMS) {
+      return lineForm(format, false, charset, ItemsReader::new);
+    }
+    return delimited(format, lines, charset);
+  }
+
+  private ReplayFormat format(List<String> lines) {
+    boolean table = plan.delimiter() != null || !plan.header();
+    if (plan.logFormat() != null) {
+      return ReplayFormat.LOG;
+    }
+    if (!table && LogColumns.fit(plan.columns()) && SyntaxDetector.isLog(lines)) {
+      return ReplayFormat.LOG;
+    }
+    return !table && SyntaxDetector.isJson(lines) ? ReplayFormat.JSONL : ReplayFormat.CSV;
+  }
+
+  private FileForm workbook(Path path) throws IOException {
+    String given = plan.sheet();
+    List<String> names = Worksheet.names(path);
+    String sheet =
+        given != null
+            ? given
+            : plan.header() && !names.isEmpty()
+                ? WorkbookRows.find(path, names, plan.columns())
+                : names.get(0);
+    boolean chosen = given != null || names.size() == 1;
+    found.add("Excel workbook, sheet " + sheet + (chosen ? "" : " (--sheet names another)"));
+    return new FileForm(
+        ReplayFormat.XLSX,
+        String.join(", ", found),
+        plan.columns().metric() != null,
+        null,
+        in -> new WorkbookRows(Worksheet.open(path, sheet), plan.columns(), plan.header()));
+  }
+
+  private FileForm log(List<String> lines, Charset charset) {
+    String described = plan.logFormat();
+    LogForm form = described == null ? SyntaxDetector.logForm(lines) : new DescribedForm(described);
+    if (plan.format() == null) {
+      found.add(form.name());
+    }
+    LogColumns columns = LogColumns.of(plan.columns());
+    boolean methodIsMetric = plan.metric() == null;
+    return lineForm(
+        ReplayFormat.LOG,
+        methodIsMetric || columns.metric() != null,
+        charset,
+        () ->
+            new AccessLogReader(
+                described == null ? SyntaxDetector.logForm(lines) : form, columns, methodIsMetric));
+  }
+
+  private FileForm json(ReplayFormat format, List<String> lines, Charset charset)
+      throws IOException {
+    Columns columns = JsonNames.resolve(plan.columns(), new StringReader(String.join("\n", lines)));
+    boolean hasMetrics = plan.columns().metric() != null;
+    if (plan.format() == null) {
+      found.add("JSON");
+    }
+    if (SyntaxDetector.isJsonLines(lines)) {
+      return lineForm(format, hasMetrics, charset, () -> new JsonLinesReader(columns));
+    }
+    return new FileForm(
+        format,
+        String.join(", ", found),
+        hasMetrics,
+        null,
+        in ->
+            new JsonDocument(
+                columns, new InputStreamReader(withoutMark(in, charset), charset.newDecoder())));
+  }
+
+  private FileForm delimited(ReplayFormat format, List<String> lines, Charset charset)
+      throws IOException {
+    Character given = plan.delimiter();
+    if (plan.format() == null && given == null && SyntaxDetector.isItems(lines)) {
+      if (plan.columns().key() == null) {
+        throw CliException.usage(
+            "--format", "not given", "items, since " + file + " has several ids on a line");
+      }
+      found.add("several ids on a line, of which --format items counts each");
+    }
+    char usual = format == ReplayFormat.TSV ? '\t' : ',';
+    char delimiter =
+        given != null
+            ? given
+            : format == ReplayFormat.TSV
+                ? usual
+                : DelimiterDetector.find(lines, plan.columns(), plan.header());
+    if (given == null && delimiter != usual) {
+      String name =
+          delimiter == '\t' ? "tabs" : delimiter == ' ' ? "blanks" : "\"" + delimiter + "\"";
+      found.add("fields separated by " + name);
+    }
+    // Programs write tabs between fields as they are, spreadsheets put quotes around some.
+    boolean quoted = given != null ? format != ReplayFormat.TSV : delimiter != '\t';
+    return lineForm(
+        format,
+        plan.columns().metric() != null,
+        charset,
+        () -> new DelimitedReader(plan.columns(), delimiter, quoted, plan.header()));
+  }
+
+  private interface ReaderMaker {
+    RowReader make();
+  }
+
+  private FileForm lineForm(
+      ReplayFormat format, boolean hasMetrics, Charset charset, ReaderMaker maker) {
+    return new FileForm(
+        format,
+        String.join(", ", found),
+        hasMetrics,
+        null,
+        in -> RowSource.of(maker.make(), lineSource(in, charset)));
+  }
+
+  private Charset charset() throws IOException {
+    Charset charset = plan.charset();
+    if (charset != null) {
+      return charset;
+    }
+    charset = TextEncoding.of(content.head(), content.isWhole());
+    if (charset == null) {
+      throw unknownEncoding(file, content.head());
+    }
+    if (!charset.equals(StandardCharsets.UTF_8)) {
+      found.add("encoding " + charset.name());
+    }
+    return charset;
+  }
+
+  /** What to say of a text whose encoding cannot be told. */
+  static CliException unknownEncoding(String file, byte[] head) {
+    // Only the wide encodings have zeros in a text. Images and programs have them too.
+    boolean zeros = new String(head, StandardCharsets.ISO_8859_1).indexOf('\0') >= 0;
+    return CliException.usage(
+        "--encoding",
+        "not given",
+        zeros
+            ? "a text file, and "
+                + file
+                + " looks like binary data; if it is a text, its encoding, for example UTF-16LE"
+            : "the encoding of "
+                + file
+                + ", which is neither UTF-8 nor a Western one, for example windows-1251, GBK or"
+                + " Shift_JIS; or save it as UTF-8");
+  }
+
+  /** The lines at the start that are not empty. */
+  private List<String> lines(Charset charset) throws IOException {
+    List<String> lines = new ArrayList<>();
+    try (LineSource source = lineSource(new ByteArrayInputStream(head(content)), charset)) {
+      LineSource.Line line = source.nextNonEmpty(RowHandler.NONE);
+      while (line != null) {
+        if (!TextNormalizer.isBlank(line.text())) {
+          lines.add(line.text());
+        }
+        line = source.nextNonEmpty(RowHandler.NONE);
+      }
+    }
+    return lines;
+  }
+
+  /** The head without a last line that is cut off. */
+  static byte[] head(Content content) throws IOException {
+    byte[] head = content.head();
+    if (content.isWhole()) {
+      return head;
+    }
+    int end = head.length;
+    while (end > 0 && head[end - 1] != '\n' && head[end - 1] != '\r') {
+      end--;
+    }
+    // In UTF-16 a line end is two bytes, of which the first may be the one that was found.
+    boolean wide = end % 2 == 1 && end < head.length && head[end] == 0;
+    return end == 0 ? head : Arrays.copyOf(head, wide ? end + 1 : end);
+  }
+
+  /** The lines of a text in an encoding. */
+  static LineSource lineSource(InputStream in, Charset charset) throws IOException {
+    return TextEncoding.isWide(charset)
+        ? new LineSource(TextEncoding.narrow(in, charset))
+        : new LineSource(in, charset);
+  }
+
+  private static InputStream withoutMark(InputStream in, Charset charset) throws IOException {
+    in.mark(4);
+    byte[] mark = "\uFEFF".getBytes(charset);
+    boolean marked =
+        charset.newEncoder().canEncode('\uFEFF') && Arrays.equals(in.readNBytes(mark.length), mark);
+    if (!marked) {
+      in.reset();
+    }
+    return in;
+  }
+}

@@ -1,0 +1,162 @@
+package org.tallyring.files;
+
+import java.io.FileInputStream;
+import java.io.FilterInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.files.content.Content;
+import org.tallyring.files.content.Decompression;
+
+/**
+ * A file to read, or standard input. How it is packed is known by its first bytes and not by its
+ * name.
+ */
+public final class InputFile {
+
+  private static final String STDIN = "-";
+
+  private final String name;
+  private final @Nullable Path path;
+  private final InputStream stdin;
+  private LongConsumer progress = bytes -> {};
+
+  /** What was opened to be looked at and cannot be opened again. */
+  private @Nullable Content kept;
+
+  private InputFile(String name, @Nullable Path path, InputStream stdin) {
+    this.name = name;
+    this.path = path;
+    this.stdin = stdin;
+  }
+
+  /**
+   * A file by its name; {@code -} is {@code stdin}.
+   *
+   * @throws CliException if it cannot be opened
+   */
+  public static InputFile of(String name, InputStream stdin) {
+    if (name.equals(STDIN)) {
+      return new InputFile(name, null, stdin);
+    }
+    try {
+      Path path = Path.of(name);
+      if (Files.isDirectory(path)) {
+        throw CliException.failed("cannot read " + name + ": it is a directory");
+      }
+      if (!Files.exists(path)) {
+        throw CliException.failed("cannot read " + name + ": there is no such file");
+      }
+      if (!Files.isReadable(path)) {
+        throw CliException.failed("cannot read " + name + ": it may not be read by this user");
+      }
+      return new InputFile(name, path, stdin);
+    } catch (InvalidPathException e) {
+      throw CliException.failed("cannot read " + name + ": " + e.getReason(), e);
+    }
+  }
+
+  /** A file that is read while it grows. */
+  public static InputFile growing(String name, InputStream stream) {
+    return new InputFile(name, null, stream);
+  }
+
+  /** What it begins with, unpacked. */
+  byte[] head() {
+    try (Content content = content(bytes -> {})) {
+      return content.head();
+    } catch (IOException e) {
+      throw CliException.failed("cannot read " + name + ": " + e.getMessage(), e);
+    }
+  }
+
+  /** As it was given. */
+  public String name() {
+    return name;
+  }
+
+  /** Whether it can be opened more than once. */
+  boolean isRegular() {
+    return path != null && Files.isRegularFile(path);
+  }
+
+  /** Its size in bytes as it is stored; 0 if that is not known. */
+  long size() throws IOException {
+    return path != null && isRegular() ? Files.size(path) : 0;
+  }
+
+  /**
+   * Opens it, unpacked.
+   *
+   * @param listener is told how many stored bytes have been read, at each read
+   */
+  Content content(LongConsumer listener) throws IOException {
+    progress = listener;
+    Content again = kept;
+    if (again != null) {
+      kept = null;
+      return again;
+    }
+    InputStream raw = raw();
+    try {
+      boolean regular = isRegular();
+      return Decompression.of(
+          new Counting(raw, bytes -> progress.accept(bytes)), regular ? path : null, !regular);
+    } catch (IOException e) {
+      raw.close();
+      throw e;
+    }
+  }
+
+  private InputStream raw() throws IOException {
+    if (path == null) {
+      return stdin;
+    }
+    // Of a pipe, the newer kind of stream cannot say how much is there.
+    return isRegular() ? Files.newInputStream(path) : new FileInputStream(path.toFile());
+  }
+
+  /** Ends a look at the head: what cannot be opened again is kept for the one who reads it. */
+  void endLook(Content content) throws IOException {
+    if (isRegular()) {
+      content.close();
+    } else {
+      kept = content;
+    }
+  }
+
+  /** Opens it, unpacked. */
+  InputStream open(LongConsumer listener) throws IOException {
+    return content(listener).in();
+  }
+
+  /** Opens it, unpacked. */
+  public InputStream open() throws IOException {
+    return open(bytes -> {});
+  }
+
+  private static final class Counting extends FilterInputStream {
+    private final LongConsumer progress;
+    private long total;
+
+    Counting(InputStream in, LongConsumer progress) {
+      super(in);
+      this.progress = progress;
+    }
+
+    @Override
+    public int read(byte[] bytes, int offset, int length) throws IOException {
+      int read = super.read(bytes, offset, length);
+      if (read > 0) {
+        total += read;
+        progress.accept(total);
+      }
+      return read;
+    }
+  }
+}

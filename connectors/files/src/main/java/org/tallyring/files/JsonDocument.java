@@ -1,0 +1,57 @@
+package org.tallyring.files;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.Reader;
+
+/** JSON objects in a list, or over several lines each, one after the other. */
+final class JsonDocument implements RowSource {
+
+  private final JsonObjectReader object;
+  private final JsonParser parser;
+
+  JsonDocument(Columns columns, Reader text) throws IOException {
+    object = new JsonObjectReader(columns);
+    parser = JsonObjectReader.JSON.createParser(text);
+  }
+
+  @Override
+  public void begin(RowHandler handler) {}
+
+  @Override
+  public boolean readNext(RowHandler handler) throws IOException {
+    try {
+      JsonToken token = parser.nextToken();
+      while (token == JsonToken.START_ARRAY || token == JsonToken.END_ARRAY) {
+        token = parser.nextToken();
+      }
+      if (token == null) {
+        return false;
+      }
+      long line = parser.currentTokenLocation().getLineNr();
+      if (token != JsonToken.START_OBJECT) {
+        handler.rejected(line, "value: not an object (expected: JSON objects)");
+        return true;
+      }
+      String violation = object.read(parser);
+      if (violation == null) {
+        object.hand(line, handler);
+      } else {
+        handler.rejected(line, violation);
+      }
+      return true;
+    } catch (JsonProcessingException e) {
+      // Where the next object begins can no longer be told.
+      String where =
+          JsonObjectReader.isCutOff(e) ? "" : "line " + e.getLocation().getLineNr() + ": ";
+      throw new IOException(where + JsonObjectReader.violation(e), e);
+    }
+  }
+
+  @Override
+  public void close() throws IOException {
+    parser.close();
+  }
+}

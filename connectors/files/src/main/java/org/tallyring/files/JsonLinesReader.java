@@ -1,0 +1,59 @@
+package org.tallyring.files;
+
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.exc.StreamConstraintsException;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.files.LineSource.Line;
+
+/** One JSON object a line, so that what is wrong with one costs no other. */
+final class JsonLinesReader implements RowReader {
+
+  private final JsonObjectReader object;
+
+  JsonLinesReader(Columns columns) {
+    object = new JsonObjectReader(columns);
+  }
+
+  @Override
+  public boolean readNext(LineSource lines, RowHandler handler) throws IOException {
+    Line line = lines.nextNonEmpty(handler);
+    if (line == null) {
+      return false;
+    }
+    String violation;
+    boolean empty = false;
+    try (JsonParser parser = JsonObjectReader.JSON.createParser(line.text())) {
+      parser.nextToken();
+      empty = parser.currentToken() == null;
+      violation = readLine(parser);
+    } catch (JsonParseException | StreamConstraintsException e) {
+      violation = "line: " + JsonObjectReader.violation(e) + " (expected: one JSON object)";
+    }
+    if (empty) {
+      // A comment, or blanks.
+      return true;
+    }
+    if (violation == null) {
+      object.hand(line.number(), handler);
+    } else {
+      handler.rejected(line.number(), violation);
+    }
+    return true;
+  }
+
+  private @Nullable String readLine(JsonParser parser) throws IOException {
+    if (parser.currentToken() != JsonToken.START_OBJECT) {
+      return "line: not an object (expected: one JSON object)";
+    }
+    String violation = object.read(parser);
+    if (violation != null) {
+      return violation;
+    }
+    return parser.nextToken() == null
+        ? null
+        : "line: text after the object (expected: one JSON object)";
+  }
+}

@@ -1,0 +1,82 @@
+package org.tallyring.files;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.files.content.Content;
+import org.tallyring.files.content.TextEncoding;
+import org.tallyring.topology.name.KeyRules;
+
+/** A file of keys, one a line. */
+public final class KeyFile {
+
+  private KeyFile() {}
+
+  /**
+   * Reads all keys; lines without text are skipped.
+   *
+   * @param exact whether keys stay as they are, with blanks around them
+   * @param given the encoding; null to find it out
+   * @param rejections told of lines that are not keys
+   * @throws IOException if the file cannot be read to its end
+   */
+  public static void read(
+      InputFile file,
+      boolean exact,
+      @Nullable Charset given,
+      Rejections rejections,
+      Consumer<byte[]> consumer)
+      throws IOException {
+    TextNormalizer plain = new TextNormalizer(exact);
+    RowHandler handler =
+        new RowHandler() {
+          @Override
+          public void row(
+              long line,
+              String key,
+              @Nullable String time,
+              @Nullable String metric,
+              @Nullable String delta,
+              @Nullable String eventId,
+              @Nullable String user) {
+            byte[] bytes = plain.of(key).getBytes(StandardCharsets.UTF_8);
+            String violation = KeyRules.violation(bytes, 0, bytes.length);
+            if (violation == null) {
+              consumer.accept(bytes);
+            } else {
+              rejected(line, violation);
+            }
+          }
+
+          @Override
+          public void rejected(long line, String reason) {
+            rejections.add(file.name() + ":" + line, reason);
+          }
+        };
+    try (Content content = file.content(bytes -> {});
+        LineSource lines =
+            FileFormatDetector.lineSource(content.in(), charset(file, content, given))) {
+      LineSource.Line line = lines.nextNonEmpty(handler);
+      while (line != null) {
+        if (exact || !TextNormalizer.isBlank(line.text())) {
+          handler.row(line.number(), line.text(), null, null, null, null, null);
+        }
+        line = lines.nextNonEmpty(handler);
+      }
+    }
+  }
+
+  private static Charset charset(InputFile file, Content content, @Nullable Charset given)
+      throws IOException {
+    if (content.workbook() != null) {
+      throw new IOException("it is an Excel workbook; save the column of keys as text");
+    }
+    Charset charset = given == null ? TextEncoding.of(content.head(), content.isWhole()) : given;
+    if (charset == null) {
+      throw FileFormatDetector.unknownEncoding(file.name(), content.head());
+    }
+    return charset;
+  }
+}

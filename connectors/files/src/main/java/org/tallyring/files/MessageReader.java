@@ -1,0 +1,112 @@
+package org.tallyring.files;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.client.Increment;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.files.time.TimeFormat;
+
+/**
+ * Makes increments of messages, each a JSON object, as those of a file's lines. Not thread-safe.
+ */
+public final class MessageReader {
+
+  private final ReplayPlan plan;
+  private final Metrics metrics;
+  private final MetricNames metricNames;
+  private final TextNormalizer plain;
+  private final Rejections rejections;
+  private final JsonObjectReader object;
+  private final Map<String, RowParser> parsers = new HashMap<>();
+  private @Nullable Row row;
+
+  /**
+   * A reader that finds the metrics of a namespace by a connection.
+   *
+   * @param rejections told of messages that cannot be counted
+   * @param notes told what a person should know
+   */
+  public MessageReader(
+      ReplayPlan plan,
+      ReplayTarget target,
+      ServerConnection connection,
+      Rejections rejections,
+      Consumer<String> notes) {
+    this.plan = plan;
+    this.rejections = rejections;
+    metrics = target.metrics(connection);
+    metricNames = new MetricNames(metrics, notes);
+    plain = new TextNormalizer(plan.exactKeys());
+    object = new JsonObjectReader(plan.columns());
+    String violation =
+        plan.columns().metric() == null ? metrics.require(plan.defaultMetric()) : null;
+    if (violation != null) {
+      throw CliException.failed(violation);
+    }
+  }
+
+  /**
+   * The increment that a message means; null if it means none, which is told.
+   *
+   * @param from where it was read, for messages
+   * @param position its place there
+   * @param value what it says; null for nothing
+   * @param timeMillis when it happened, if it does not say so itself; below 0 for now
+   */
+  public @Nullable Increment read(
+      String from, long position, byte @Nullable [] value, long timeMillis) {
+    row = null;
+    RowParser parser = parsers.computeIfAbsent(from, this::parser);
+    String violation = value == null ? "message: nothing (expected: a JSON object)" : read(value);
+    if (violation == null && object.rows() > 1) {
+      // The cluster remembers one place for each message, which cannot stand for a part of it.
+      violation =
+          "message: " + object.rows() + " elements of a list (expected: one event a message)";
+    }
+    if (violation != null) {
+      parser.rejected(position, violation);
+      return null;
+    }
+    object.hand(position, parser);
+    Row read = row;
+    return read == null ? null : read.toIncrement(timeMillis < 0 ? null : timeMillis);
+  }
+
+  private @Nullable String read(byte[] value) {
+    try (JsonParser json = JsonObjectReader.JSON.createParser(value)) {
+      return json.nextToken() == JsonToken.START_OBJECT
+          ? object.read(json)
+          : "message: not an object (expected: a JSON object)";
+    } catch (JsonProcessingException malformed) {
+      return "message: " + JsonObjectReader.violation(malformed) + " (expected: a JSON object)";
+    } catch (IOException impossible) {
+      throw new UncheckedIOException("bytes in memory cannot be read", impossible);
+    }
+  }
+
+  private RowParser parser(String from) {
+    return new RowParser(
+        from,
+        () -> 0,
+        plan.timeFormat() == null
+            ? TimeFormat.any(plan.zone(), null)
+            : TimeFormat.of(plan.timeFormat(), plan.zone()),
+        plan.defaultMetric(),
+        metricNames,
+        metrics,
+        plain,
+        rejections,
+        read -> {
+          row = read;
+          return true;
+        });
+  }
+}

@@ -1,0 +1,94 @@
+package org.tallyring.files;
+
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
+
+/**
+ * Where the columns that matter are in a row, from 0; {@link #ABSENT} for those that are not given.
+ */
+record Positions(
+    int key,
+    int time,
+    int clock,
+    int metric,
+    int delta,
+    int eventId,
+    int user,
+    Map<String, Integer> labels) {
+
+  static final int ABSENT = -1;
+
+  /** Of a file that was not looked at. */
+  static final Positions FIRST =
+      new Positions(0, ABSENT, ABSENT, ABSENT, ABSENT, ABSENT, ABSENT, Map.of());
+
+  /** A row by position. */
+  interface Fields {
+    /** The text of a field that is there. */
+    String get(int position);
+  }
+
+  /**
+   * The positions in a file.
+   *
+   * @param names its headings; null if it has none
+   * @throws org.tallyring.console.failure.CliException if a column is not there
+   */
+  static Positions of(Columns columns, @Nullable List<String> names) {
+    if (columns.key() == null) {
+      String choice = names == null ? "" : ", one of " + ColumnRef.list(names);
+      throw CliException.usage(
+          "--key: missing (expected: the column that is counted" + choice + ")");
+    }
+    Map<String, Integer> labels = new TreeMap<>();
+    columns.labels().forEach((label, column) -> labels.put(label, position(column, names)));
+    return new Positions(
+        position(columns.key(), names),
+        position(columns.time(), names),
+        position(columns.clock(), names),
+        position(columns.metric(), names),
+        position(columns.delta(), names),
+        position(columns.eventId(), names),
+        position(columns.user(), names),
+        labels);
+  }
+
+  private static int position(@Nullable ColumnRef column, @Nullable List<String> names) {
+    if (column == null) {
+      return ABSENT;
+    }
+    return names == null ? column.positionWithoutNames() : column.positionIn(names);
+  }
+
+  /** How many fields a row needs to have all of them. */
+  int needed() {
+    return 1
+        + IntStream.concat(
+                IntStream.of(key, time, clock, metric, delta, eventId, user),
+                labels.values().stream().mapToInt(Integer::intValue))
+            .max()
+            .getAsInt();
+  }
+
+  /** Tells {@code handler} about a row that has as many fields as are needed. */
+  void hand(long line, Fields fields, RowHandler handler) {
+    if (!labels.isEmpty()) {
+      Map<String, String> values = new TreeMap<>();
+      labels.forEach((label, position) -> values.put(label, fields.get(position)));
+      handler.labels(values);
+    }
+    String when = time == ABSENT ? null : fields.get(time);
+    handler.row(
+        line,
+        fields.get(key),
+        when == null || clock == ABSENT ? when : when + " " + fields.get(clock),
+        metric == ABSENT ? null : fields.get(metric),
+        delta == ABSENT ? null : fields.get(delta),
+        eventId == ABSENT ? null : fields.get(eventId),
+        user == ABSENT ? null : fields.get(user));
+  }
+}

@@ -1,0 +1,61 @@
+package org.tallyring.files;
+
+import java.nio.charset.Charset;
+import java.time.ZoneId;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.files.time.TimeFormat;
+
+/**
+ * How the files of a replay are to be read. What is null is found out from each file.
+ *
+ * @param format how they are written
+ * @param columns which columns matter
+ * @param delimiter what separates fields
+ * @param header whether the columns have names
+ * @param timeFormat how times are written
+ * @param zone the zone of times that have none
+ * @param metric the metric of rows that do not say; null for clicks, or what the format has
+ * @param charset the encoding
+ * @param sheet the sheet of a workbook; null for the first
+ * @param logFormat the server's own description of an access log's lines; null for the usual ones
+ * @param exactKeys whether keys that look alike stay apart
+ */
+public record ReplayPlan(
+    @Nullable ReplayFormat format,
+    Columns columns,
+    @Nullable Character delimiter,
+    boolean header,
+    @Nullable String timeFormat,
+    ZoneId zone,
+    @Nullable String metric,
+    @Nullable Charset charset,
+    @Nullable String sheet,
+    @Nullable String logFormat,
+    boolean exactKeys) {
+
+  private static final String DEFAULT_METRIC = "clicks";
+
+  /** Checks what can be checked before a file is opened. */
+  public ReplayPlan {
+    if (timeFormat != null) {
+      TimeFormat.of(timeFormat, zone);
+    }
+    if (format != null && format.isLog()) {
+      LogColumns.of(columns);
+    }
+  }
+
+  /** The metric of rows that do not say. */
+  String defaultMetric() {
+    return metric == null ? DEFAULT_METRIC : metric;
+  }
+
+  /** What reads the times of a file. */
+  TimeFormat newTimeFormat(FileForm form) {
+    if (timeFormat == null) {
+      return TimeFormat.any(zone, form.order());
+    }
+    TimeFormat given = TimeFormat.of(timeFormat, zone);
+    return form.format() == ReplayFormat.XLSX ? given.orDate(zone) : given;
+  }
+}

@@ -1,0 +1,219 @@
+package org.tallyring.files;
+
+import io.grpc.StatusRuntimeException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.client.SourceRecorder;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
+import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.connection.Login;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.connection.Timeouts;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.files.follow.LogPart;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.time.DurationText;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.CreateMetricRequest;
+import org.tallyring.proto.v1.CreateNamespaceRequest;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.ListNamespacesRequest;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+
+/**
+ * Where a replay records.
+ *
+ * @param server an aggregator or a shard
+ * @param patience how long to wait for it at each attempt
+ * @param login as whom
+ * @param namespace the namespace
+ * @param source the log that the files are of: each goes on where it ended; null if they are none
+ * @param create whether to make the namespace and the metrics that are missing
+ * @param labels the names of the labels that increments will have
+ * @param deadline for how long to repeat what is not answered
+ * @param notes told what a person should know meanwhile
+ */
+public record ReplayTarget(
+    HostPort server,
+    Timeouts patience,
+    Login login,
+    String namespace,
+    @Nullable String source,
+    boolean create,
+    List<String> labels,
+    Duration deadline,
+    Consumer<String> notes) {
+
+  /**
+   * Records the rows of files that were checked.
+   *
+   * @throws CliException if nothing could be recorded at all
+   */
+  public Replay.Totals replay(Replay replay) {
+    return replay(replay, () -> {});
+  }
+
+  /**
+   * As {@link #replay(Replay)}, for a file whose next row can take long to come.
+   *
+   * @param givenUp called, from any thread, when no more rows are taken
+   */
+  public Replay.Totals replay(Replay replay, Runnable givenUp) {
+    try (ServerConnection connection = ServerConnection.to(server, patience, login)) {
+      Metrics metrics = metrics(connection);
+      if (replay.hasOneMetric()) {
+        String violation = metrics.require(replay.plan().defaultMetric());
+        if (violation != null) {
+          throw CliException.failed(violation);
+        }
+      }
+      try (IncrementSink sink =
+          new ClientSink(
+              server,
+              login,
+              namespace,
+              source,
+              deadline,
+              InstantSource.system(),
+              replay.rejections()::add,
+              givenUp)) {
+        return replay.run(metrics, sink);
+      }
+    }
+  }
+
+  /**
+   * Of the earlier files of a log those that an import has begun with, and all that came after the
+   * first of them: what was written before is no business of the source.
+   *
+   * @param begun parts that an import has begun with, though the cluster may not know it any more;
+   *     those that it knows are added
+   */
+  public List<InputFile> unfinished(List<Path> earlier, Set<String> begun) {
+    if (source == null || earlier.isEmpty()) {
+      return List.of();
+    }
+    begun.addAll(partsOf(source));
+    List<InputFile> unfinished = new ArrayList<>();
+    for (Path path : earlier) {
+      InputFile file = InputFile.of(path.toString(), InputStream.nullInputStream());
+      if (!unfinished.isEmpty() || LogPart.find(begun, file.head()).isPresent()) {
+        unfinished.add(file);
+      }
+    }
+    return unfinished;
+  }
+
+  private Set<String> partsOf(String log) {
+    try (TallyringClient client =
+            login
+                .applyTo(TallyringClient.builder())
+                .servers(server.toString())
+                .namespace(namespace)
+                .deadline(deadline)
+                .build();
+        SourceRecorder known = client.source(log)) {
+      return known.parts();
+    } catch (TallyringException e) {
+      if (e.reason() == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
+        return Set.of();
+      }
+      throw CliException.failed(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /** The metrics of the namespace, made as they are asked for if that is wanted. */
+  Metrics metrics(ServerConnection connection) {
+    ListNamespacesRequest all = ListNamespacesRequest.getDefaultInstance();
+    Optional<NamespaceDefinition> existing =
+        patiently(connection, stub -> stub.listNamespaces(all)).getNamespacesList().stream()
+            .filter(other -> other.getName().equals(namespace))
+            .findFirst();
+    if (existing.isPresent()) {
+      return new NamespaceMetrics(
+          existing.get(), labels, create ? metric -> createMetric(connection, metric) : null);
+    }
+    if (!create) {
+      throw CliException.failed(
+          "namespace: "
+              + namespace
+              + " (expected: one that exists; `tally namespace create` or --create makes it)");
+    }
+    // The namespace is made with the first metric that is seen, so that it gets no other.
+    boolean[] made = {false};
+    return new NamespaceMetrics(
+        NamespaceDefinition.getDefaultInstance(),
+        labels,
+        metric -> {
+          if (made[0]) {
+            createMetric(connection, metric);
+          } else {
+            createNamespace(connection, metric);
+            made[0] = true;
+          }
+        });
+  }
+
+  private void createNamespace(ServerConnection connection, String firstMetric) {
+    CreateNamespaceRequest request =
+        CreateNamespaceRequest.newBuilder()
+            .setNamespace(
+                NamespaceDefinition.newBuilder()
+                    .setName(namespace)
+                    .addMetrics(definition(firstMetric)))
+            .build();
+    boolean made = patiently(connection, stub -> isNew(stub, request));
+    if (!made) {
+      createMetric(connection, firstMetric);
+    }
+  }
+
+  /** False if somebody else has made it meanwhile, with other metrics. */
+  private static boolean isNew(
+      AdminServiceGrpc.AdminServiceBlockingStub stub, CreateNamespaceRequest request) {
+    try {
+      stub.createNamespace(request);
+      return true;
+    } catch (StatusRuntimeException failure) {
+      if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NAMESPACE_EXISTS) {
+        return false;
+      }
+      throw failure;
+    }
+  }
+
+  private void createMetric(ServerConnection connection, String name) {
+    CreateMetricRequest request =
+        CreateMetricRequest.newBuilder()
+            .setNamespace(namespace)
+            .setMetric(definition(name))
+            .build();
+    patiently(connection, stub -> stub.createMetric(request));
+  }
+
+  private MetricDefinition.Builder definition(String metric) {
+    return MetricDefinition.newBuilder().setName(metric).addAllLabels(labels);
+  }
+
+  private <T> T patiently(
+      ServerConnection connection, Function<AdminServiceGrpc.AdminServiceBlockingStub, T> rpc) {
+    return connection.callWithin(
+        deadline,
+        AdminServiceGrpc.newBlockingStub(connection.channel()),
+        rpc,
+        failure ->
+            notes.accept(
+                failure.getMessage() + " (repeating for " + DurationText.format(deadline) + ")"));
+  }
+}

@@ -1,0 +1,96 @@
+package org.tallyring.files;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.core.io.JsonEOFException;
+import java.io.IOException;
+import java.util.List;
+import java.util.regex.Pattern;
+import org.tallyring.files.accesslog.CommonForm;
+import org.tallyring.files.accesslog.FieldsForm;
+import org.tallyring.files.accesslog.JsonForm;
+import org.tallyring.files.accesslog.LogEntry;
+import org.tallyring.files.accesslog.LogForm;
+
+/** Finds out how a file is written by its first lines, none of which is empty. */
+final class SyntaxDetector {
+
+  /** How many lines tell. Some of a log are requests of attackers and have another form. */
+  private static final int LINES = 20;
+
+  private static final Pattern IDS = Pattern.compile("-?[0-9]+( -?[0-9]+)* *");
+
+  private SyntaxDetector() {}
+
+  /** The form of an access log; a file that is none has the usual one too. */
+  static LogForm logForm(List<String> lines) {
+    if (lines.stream().limit(LINES).anyMatch(FieldsForm::isFieldsLine)) {
+      return new FieldsForm();
+    }
+    return !lines.isEmpty() && lines.get(0).startsWith("{") ? new JsonForm() : new CommonForm();
+  }
+
+  /** Whether it is an access log. */
+  static boolean isLog(List<String> lines) {
+    if (lines.isEmpty()) {
+      return false;
+    }
+    if (lines.get(0).startsWith("#") && logForm(lines) instanceof FieldsForm) {
+      return true;
+    }
+    List<String> first = lines.subList(0, Math.min(LINES, lines.size()));
+    if (first.get(0).startsWith("{")) {
+      return first.stream().anyMatch(JsonForm::isEntry);
+    }
+    CommonForm form = new CommonForm();
+    long entries = first.stream().filter(line -> form.read(line, new LogEntry()) == null).count();
+    return 2 * entries > first.size();
+  }
+
+  /** Whether each line has ids with blanks between them, on some lines more than on others. */
+  static boolean isItems(List<String> lines) {
+    List<String> first = lines.subList(0, Math.min(LINES, lines.size()));
+    return first.stream().allMatch(line -> IDS.matcher(line).matches())
+        && first.stream().mapToInt(line -> line.split(" ").length).distinct().count() > 1;
+  }
+
+  /** Whether it has JSON objects. */
+  static boolean isJson(List<String> lines) {
+    String start = String.join("\n", lines.subList(0, Math.min(LINES, lines.size())));
+    try (JsonParser parser = JsonObjectReader.JSON.createParser(start)) {
+      JsonToken token = parser.nextToken();
+      while (token == JsonToken.START_ARRAY) {
+        token = parser.nextToken();
+      }
+      // An empty list is one of objects, too.
+      return token == JsonToken.END_ARRAY
+          || (token == JsonToken.START_OBJECT
+              && (parser.nextToken() == JsonToken.FIELD_NAME
+                  || parser.currentToken() == JsonToken.END_OBJECT));
+    } catch (JsonEOFException cutOff) {
+      return start.startsWith("[") || start.startsWith("{");
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Whether a file of JSON has an object a line, of which the first may be damaged. */
+  static boolean isJsonLines(List<String> all) {
+    List<String> lines =
+        all.stream().filter(line -> !line.startsWith("//") && !line.startsWith("#")).toList();
+    if (lines.isEmpty() || !lines.get(0).stripLeading().startsWith("{")) {
+      return lines.isEmpty() || !lines.get(0).stripLeading().startsWith("[");
+    }
+    boolean listBegins = lines.get(0).stripTrailing().endsWith("[");
+    if (lines.size() > 1 && lines.get(1).startsWith("{") && !listBegins) {
+      return true;
+    }
+    try (JsonParser parser = JsonObjectReader.JSON.createParser(lines.get(0))) {
+      parser.nextToken();
+      parser.skipChildren();
+      return parser.nextToken() == null;
+    } catch (IOException e) {
+      return false;
+    }
+  }
+}

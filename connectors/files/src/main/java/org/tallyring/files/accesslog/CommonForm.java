@@ -1,0 +1,132 @@
+package org.tallyring.files.accesslog;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The form that Apache calls common or combined and nginx writes too: {@code host ident user [time]
+ * "METHOD target HTTP/x" status bytes "referrer" "agent"}, perhaps with the name of the site before
+ * it. Targets stay as they are logged, with Apache's escapes.
+ */
+public final class CommonForm implements LogForm {
+
+  private static final String RULE =
+      " (expected: host ident user [time] \"METHOD target HTTP/x\" ...)";
+
+  /** Servers write this for connections that were closed before a request came. */
+  private static final String NOTHING = "-";
+
+  /** How many words stand before the time, without a site. */
+  private static final int WORDS_BEFORE_TIME = 3;
+
+  /** Reads any line of this form. */
+  public CommonForm() {}
+
+  @Override
+  public String name() {
+    return "access log";
+  }
+
+  @Override
+  public @Nullable String read(String line, LogEntry entry) {
+    int timeStart = line.indexOf(" [") + 2;
+    int timeEnd = timeStart < 2 ? -1 : line.indexOf("] \"", timeStart);
+    if (timeEnd < 0) {
+      return "line: no time in brackets before a request in quotes" + RULE;
+    }
+    int requestStart = timeEnd + 3;
+    int requestEnd = endOfQuoted(line, requestStart);
+    if (requestEnd < 0) {
+      return "request: not closed by a quote" + RULE;
+    }
+    if (line.substring(requestStart, requestEnd).equals(NOTHING)) {
+      return NO_REQUEST;
+    }
+    if (!readRequest(line, requestStart, requestEnd, entry)) {
+      return "request: malformed" + RULE;
+    }
+    entry.set(LogField.TIME, line.substring(timeStart, timeEnd));
+    readClient(line.substring(0, timeStart - 2), entry);
+    readOutcome(line, requestEnd + 1, entry);
+    return null;
+  }
+
+  /** Reads {@code METHOD target HTTP/x}; returns false if it is written otherwise. */
+  static boolean readRequest(String line, int start, int end, LogEntry entry) {
+    int methodEnd = line.indexOf(' ', start);
+    int targetEnd = line.lastIndexOf(' ', end - 1);
+    boolean wellFormed =
+        methodEnd >= 0
+            && methodEnd + 1 < targetEnd
+            && isMethod(line, start, methodEnd)
+            && line.startsWith("HTTP/", targetEnd + 1)
+            && targetEnd + 6 < end;
+    if (wellFormed) {
+      entry.set(LogField.METHOD, line.substring(start, methodEnd));
+      entry.set(LogField.TARGET, line.substring(methodEnd + 1, targetEnd));
+    }
+    return wellFormed;
+  }
+
+  /**
+   * Reads what stands before the time. The second word is {@code -} in nearly every log, so that a
+   * third one {@code -} after another second word shows that there is one more in front. A user's
+   * name may have blanks.
+   */
+  private static void readClient(String text, LogEntry entry) {
+    String[] words = text.split(" ", WORDS_BEFORE_TIME + 1);
+    boolean site =
+        words.length > WORDS_BEFORE_TIME && !words[1].equals(NOTHING) && words[2].equals(NOTHING);
+    int first = site ? 1 : 0;
+    if (site) {
+      entry.set(LogField.HOST, words[0]);
+    }
+    entry.set(LogField.ADDRESS, words[first]);
+    if (words.length > first + 2) {
+      String[] parts = text.split(" ", first + WORDS_BEFORE_TIME);
+      entry.set(LogField.USER, parts[parts.length - 1]);
+    }
+  }
+
+  private static void readOutcome(String line, int start, LogEntry entry) {
+    if (start + 1 >= line.length()) {
+      return;
+    }
+    int end = line.indexOf(' ', start + 1);
+    entry.set(LogField.STATUS, line.substring(start + 1, end < 0 ? line.length() : end));
+    int referrer = line.indexOf(" \"", start);
+    int referrerEnd = referrer < 0 ? -1 : endOfQuoted(line, referrer + 2);
+    if (referrerEnd < 0) {
+      return;
+    }
+    int agent = line.indexOf('"', referrerEnd + 1);
+    int agentEnd = agent < 0 ? -1 : endOfQuoted(line, agent + 1);
+    if (agentEnd >= 0) {
+      entry.set(LogField.REFERRER, line.substring(referrer + 2, referrerEnd));
+      entry.set(LogField.AGENT, line.substring(agent + 1, agentEnd));
+    }
+  }
+
+  /** Where a quoted text ends; Apache writes a quote inside it as {@code \"}. */
+  private static int endOfQuoted(String text, int start) {
+    for (int i = start; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c == '\\') {
+        i++;
+      } else if (c == '"') {
+        return i;
+      }
+    }
+    return -1;
+  }
+
+  private static boolean isMethod(String text, int start, int end) {
+    for (int i = start; i < end; i++) {
+      char c = text.charAt(i);
+      boolean letter = (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z');
+      if (!letter && c != '-' && c != '_') {
+        return false;
+      }
+    }
+    return end > start;
+  }
+}

@@ -1,0 +1,99 @@
+package org.tallyring.files.accesslog;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The extended log format of the W3C, which IIS and CloudFront write: a line {@code #Fields: date
+ * time c-ip cs-method ...} says what the following ones have.
+ */
+public final class FieldsForm implements LogForm {
+
+  private static final String FIELDS = "#fields:";
+
+  /** The names of fields as servers write them, in lower case. Later ones of a field win. */
+  private static final Map<String, LogField> NAMES =
+      Map.ofEntries(
+          Map.entry("cs-method", LogField.METHOD),
+          Map.entry("cs-host", LogField.HOST),
+          Map.entry("cs(host)", LogField.HOST),
+          Map.entry("x-host-header", LogField.HOST),
+          Map.entry("c-ip", LogField.ADDRESS),
+          Map.entry("cs-username", LogField.USER),
+          Map.entry("sc-status", LogField.STATUS),
+          Map.entry("cs(referer)", LogField.REFERRER),
+          Map.entry("cs(user-agent)", LogField.AGENT),
+          Map.entry("cs-uri-stem", LogField.PATH),
+          Map.entry("cs-uri", LogField.TARGET));
+
+  private static final Pattern WORD = Pattern.compile("\"(?:[^\"]|\"\")*\"|[^ \t]+");
+
+  private List<String> fields = List.of();
+
+  /** Knows no fields yet. */
+  public FieldsForm() {}
+
+  @Override
+  public String name() {
+    return "access log with a #Fields line";
+  }
+
+  /** Whether a line says what the fields of the following ones are. */
+  public static boolean isFieldsLine(String line) {
+    return line.regionMatches(true, 0, FIELDS, 0, FIELDS.length());
+  }
+
+  @Override
+  public @Nullable String read(String line, LogEntry entry) {
+    if (line.startsWith("#")) {
+      if (isFieldsLine(line)) {
+        fields = words(line.substring(FIELDS.length()).toLowerCase(Locale.ROOT));
+      }
+      return NO_REQUEST;
+    }
+    List<String> values = words(line);
+    if (values.size() != fields.size()) {
+      return "fields: " + values.size() + " (expected: " + fields.size() + ", as #Fields says)";
+    }
+    String date = "";
+    String time = "";
+    String query = "-";
+    for (int i = 0; i < values.size(); i++) {
+      String name = fields.get(i);
+      String value = values.get(i);
+      switch (name) {
+        case "date" -> date = value;
+        case "time" -> time = value;
+        case "cs-uri-query" -> query = value;
+        default -> {
+          LogField field = NAMES.get(name);
+          if (field != null && !value.equals("-")) {
+            entry.set(field, value);
+          }
+        }
+      }
+    }
+    entry.set(LogField.TIME, (date + " " + time).strip());
+    String path = entry.get(LogField.PATH);
+    if (entry.get(LogField.TARGET) == null && path != null) {
+      entry.set(LogField.TARGET, query.equals("-") ? path : path + "?" + query);
+    }
+    return entry.get(LogField.TARGET) == null ? NO_REQUEST : null;
+  }
+
+  private static List<String> words(String line) {
+    List<String> words = new ArrayList<>();
+    Matcher matcher = WORD.matcher(line);
+    while (matcher.find()) {
+      String word = matcher.group();
+      boolean quoted = word.length() > 1 && word.startsWith("\"");
+      words.add(quoted ? word.substring(1, word.length() - 1).replace("\"\"", "\"") : word);
+    }
+    return words;
+  }
+}

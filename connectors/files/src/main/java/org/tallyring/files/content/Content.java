@@ -1,0 +1,107 @@
+package org.tallyring.files.content;
+
+import java.io.BufferedInputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Path;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/** What a file holds when it is unpacked. Not thread-safe. */
+public final class Content implements Closeable {
+
+  /** How much of a file is looked at before anything of it is recorded. */
+  public static final int HEAD_BYTES = 1 << 16;
+
+  /** Whoever writes line by line has not got more ready; a program that copies a file has. */
+  private static final long PATIENCE_MILLIS = 100;
+
+  private static final long POLL_MILLIS = 5;
+
+  private final BufferedInputStream in;
+  private final @Nullable Path workbook;
+  private final boolean live;
+  private byte @Nullable [] head;
+  private boolean whole;
+
+  /**
+   * Content of which nothing has been read.
+   *
+   * @param workbook where it can be read if it is an Excel workbook; null if it is none
+   * @param live whether somebody may still be writing it
+   */
+  Content(InputStream in, @Nullable Path workbook, boolean live) {
+    this.in = in instanceof BufferedInputStream buffered ? buffered : new BufferedInputStream(in);
+    this.workbook = workbook;
+    this.live = live;
+  }
+
+  /** All bytes from the first one on, whether or not the head was looked at. */
+  public InputStream in() {
+    return in;
+  }
+
+  /** The file of the workbook that it is; null if it is none. */
+  public @Nullable Path workbook() {
+    return workbook;
+  }
+
+  /**
+   * The first {@link #HEAD_BYTES} bytes, or all if there are fewer. Of a pipe that somebody writes
+   * line by line it is what is there, but at least a line.
+   */
+  public byte[] head() throws IOException {
+    if (head == null) {
+      in.mark(HEAD_BYTES + 1);
+      head = readHead();
+      in.reset();
+    }
+    return head;
+  }
+
+  /** Whether {@link #head()} is everything. */
+  public boolean isWhole() throws IOException {
+    head();
+    return whole;
+  }
+
+  private byte[] readHead() throws IOException {
+    byte[] bytes = new byte[HEAD_BYTES];
+    int length = 0;
+    boolean hasLine = false;
+    while (length < bytes.length && !(live && hasLine && isPausing())) {
+      int read = in.read(bytes, length, bytes.length - length);
+      if (read < 0) {
+        whole = true;
+        break;
+      }
+      for (int i = length; i < length + read && !hasLine; i++) {
+        hasLine = bytes[i] == '\n' || bytes[i] == '\r';
+      }
+      length += read;
+    }
+    return Arrays.copyOf(bytes, length);
+  }
+
+  private boolean isPausing() throws IOException {
+    long end = System.nanoTime() + PATIENCE_MILLIS * 1_000_000;
+    while (in.available() == 0) {
+      if (System.nanoTime() > end) {
+        return true;
+      }
+      try {
+        Thread.sleep(POLL_MILLIS);
+      } catch (InterruptedException e) {
+        Thread.currentThread().interrupt();
+        return true;
+      }
+    }
+    return false;
+  }
+
+  @Override
+  public void close() throws IOException {
+    in.close();
+  }
+}

@@ -1,0 +1,69 @@
+package org.tallyring.files.content;
+
+import org.jspecify.annotations.Nullable;
+
+/** Kinds of files that are known by the bytes at a fixed place, usually the first ones. */
+enum FileKind {
+  GZIP(0, "\u001F\u008B", null),
+  /** Its first bytes could be the name of a column; these follow. */
+  BZIP2(4, "1AY&SY", null),
+  XZ(0, "\u00FD7zXZ\0", null),
+  ZSTD(0, "(\u00B5/\u00FD", null),
+  ZIP(0, "PK\u0003\u0004", null),
+  EMPTY_ZIP(0, "PK\u0005\u0006", "an empty zip archive"),
+  TAR(257, "ustar", "a tar archive; unpack it and give its files"),
+  SEVEN_ZIP(0, "7z\u00BC\u00AF'\u001C", "a 7z archive; unpack it and give its files"),
+  RAR(0, "Rar!\u001A\u0007", "a rar archive; unpack it and give its files"),
+  OLD_WORKBOOK(
+      0,
+      "\u00D0\u00CF\u0011\u00E0",
+      "an Excel workbook of the old form, or one with a password; save it as .xlsx without a"
+          + " password, or as CSV"),
+  PARQUET(0, "PAR1", "a Parquet file; write it as CSV or JSON lines"),
+  AVRO(0, "Obj\u0001", "an Avro file; write it as CSV or JSON lines"),
+  SQLITE(0, "SQLite format 3\0", "a SQLite database; write the table as CSV"),
+  PDF(0, "%PDF-", "a PDF document; save the table as CSV");
+
+  /** How many bytes tell every kind. */
+  static final int HEAD_BYTES = 262;
+
+  private final int offset;
+
+  /** Bytes as characters of ISO 8859-1. */
+  private final String magic;
+
+  private final @Nullable String refusal;
+
+  FileKind(int offset, String magic, @Nullable String refusal) {
+    this.offset = offset;
+    this.magic = magic;
+    this.refusal = refusal;
+  }
+
+  /** What a file of this kind is and what to do with it; null if it can be read. */
+  @Nullable String refusal() {
+    return refusal;
+  }
+
+  /** The kind of a file that begins so; null if it is none of these, as all text. */
+  static @Nullable FileKind of(byte[] head, int length) {
+    for (FileKind kind : values()) {
+      if (kind.matches(head, length)) {
+        return kind;
+      }
+    }
+    return null;
+  }
+
+  private boolean matches(byte[] head, int length) {
+    if (length < offset + magic.length()) {
+      return false;
+    }
+    for (int i = 0; i < magic.length(); i++) {
+      if (head[offset + i] != (byte) magic.charAt(i)) {
+        return false;
+      }
+    }
+    return true;
+  }
+}

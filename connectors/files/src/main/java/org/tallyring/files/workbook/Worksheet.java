@@ -1,0 +1,144 @@
+package org.tallyring.files.workbook;
+
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Iterator;
+import java.util.List;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import java.util.zip.ZipFile;
+import org.dhatim.fastexcel.reader.Cell;
+import org.dhatim.fastexcel.reader.ExcelReaderException;
+import org.dhatim.fastexcel.reader.ReadableWorkbook;
+import org.dhatim.fastexcel.reader.ReadingOptions;
+import org.dhatim.fastexcel.reader.Row;
+import org.dhatim.fastexcel.reader.Sheet;
+import org.dhatim.fastexcel.reader.SheetVisibility;
+import org.jspecify.annotations.Nullable;
+
+/** The rows of one sheet, one at a time. Not thread-safe. */
+public final class Worksheet implements Closeable {
+
+  private static final Pattern FROM_1904 = Pattern.compile("date1904\\s*=\\s*[\"'](1|true)[\"']");
+
+  private final ReadableWorkbook workbook;
+  private final String name;
+  private final CellText text;
+  private final Stream<Row> stream;
+  private final Iterator<Row> rows;
+  private int number;
+
+  private Worksheet(ReadableWorkbook workbook, Sheet sheet, CellText text) throws IOException {
+    this.workbook = workbook;
+    this.name = sheet.getName();
+    this.text = text;
+    this.stream = sheet.openStream();
+    this.rows = stream.iterator();
+  }
+
+  /**
+   * Opens a sheet.
+   *
+   * @param name null for the first that is not hidden
+   * @throws IOException with a message for a person if there is none
+   */
+  public static Worksheet open(Path file, @Nullable String name) throws IOException {
+    ReadableWorkbook workbook = open(file);
+    try {
+      List<Sheet> sheets = workbook.getSheets().toList();
+      List<Sheet> visible =
+          sheets.stream().filter(s -> s.getVisibility() == SheetVisibility.VISIBLE).toList();
+      for (Sheet sheet : name == null ? visible : sheets) {
+        if (name == null || sheet.getName().strip().equalsIgnoreCase(name.strip())) {
+          return new Worksheet(workbook, sheet, new CellText(isFrom1904(file)));
+        }
+      }
+      throw new IOException(
+          "it has no sheet "
+              + name
+              + " (expected: one of "
+              + sheets.stream().map(Sheet::getName).collect(Collectors.joining(", "))
+              + ")");
+    } catch (IOException | RuntimeException e) {
+      workbook.close();
+      throw e;
+    }
+  }
+
+  /** The names of all sheets that are not hidden. */
+  public static List<String> names(Path file) throws IOException {
+    try (ReadableWorkbook workbook = open(file)) {
+      return workbook
+          .getSheets()
+          .filter(sheet -> sheet.getVisibility() == SheetVisibility.VISIBLE)
+          .map(Sheet::getName)
+          .toList();
+    }
+  }
+
+  /** The library knows "true" for it, and Excel writes "1". */
+  private static boolean isFrom1904(Path file) throws IOException {
+    try (ZipFile zip = new ZipFile(file.toFile());
+        InputStream in = zip.getInputStream(zip.getEntry("xl/workbook.xml"))) {
+      return FROM_1904.matcher(new String(in.readAllBytes(), StandardCharsets.UTF_8)).find();
+    }
+  }
+
+  private static ReadableWorkbook open(Path file) throws IOException {
+    try {
+      return new ReadableWorkbook(file.toFile(), new ReadingOptions(true, false));
+    } catch (ExcelReaderException e) {
+      // Programs that write no dates leave out the formats of cells.
+      try {
+        return new ReadableWorkbook(file.toFile());
+      } catch (ExcelReaderException again) {
+        throw new IOException("it is a damaged Excel workbook: " + again.getMessage(), again);
+      }
+    }
+  }
+
+  /** Its name. */
+  public String name() {
+    return name;
+  }
+
+  /** The cells of the next row, up to the last one that is not empty; null at the end. */
+  public @Nullable List<String> next() throws IOException {
+    try {
+      if (!rows.hasNext()) {
+        return null;
+      }
+      Row row = rows.next();
+      number = row.getRowNum();
+      List<String> cells = new ArrayList<>(row.getCellCount());
+      for (Cell cell : row) {
+        if (cell != null) {
+          int column = cell.getColumnIndex();
+          cells.addAll(Collections.nCopies(Math.max(0, column - cells.size()), ""));
+          cells.add(text.of(cell));
+        }
+      }
+      return cells;
+    } catch (ExcelReaderException | UncheckedIOException e) {
+      throw new IOException(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  /** The number of the row that was read last, as Excel shows it. */
+  public int number() {
+    return number;
+  }
+
+  @Override
+  public void close() throws IOException {
+    stream.close();
+    workbook.close();
+  }
+}

@@ -1,0 +1,58 @@
+package org.tallyring.files;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.console.failure.CliException;
+
+final class ColumnRefTest {
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "Product ID | Order;Product ID;Time | 1",
+        "product_id | Order; Product ID ;Time | 1",
+        "product-id | order;ProductID;time | 1",
+        "time | Time;time | 1",
+        "2 | a;b;c | 1",
+        "#2 | a;b;c | 1",
+        "1 | 0;1;2 | 1",
+        "#1 | 0;1;2 | 0",
+        "2026 | product;2025;2026 | 2",
+      })
+  void aHeadingIsTakenInTheClosestSpellingAndBeforeANumber(
+      String text, String headings, int position) {
+    List<String> names = Arrays.asList(headings.split(";"));
+
+    assertThat(column(text).isIn(names)).isTrue();
+    assertThat(column(text).positionIn(names)).isEqualTo(position);
+  }
+
+  @Test
+  void aHeadingThatTwoColumnsCouldHaveIsRefused() {
+    List<String> names = List.of("User ID", "user_id");
+
+    assertThat(column("userid").isIn(names)).isFalse();
+    assertThatThrownBy(() -> column("userid").positionIn(names))
+        .isInstanceOf(CliException.class)
+        .hasMessage("--key: userid (expected: a number, since two columns have this name)");
+  }
+
+  @Test
+  void whoMayHaveMeantANumberIsTold() {
+    assertThat(column("1").doubtIn(List.of("0", "1")))
+        .isEqualTo("--key 1 is the column with the heading 1, the second; --key '#1' is the first");
+    assertThat(column("1").doubtIn(List.of("1", "2"))).isNull();
+    assertThat(column("2").doubtIn(List.of("a", "b"))).isNull();
+  }
+
+  private static ColumnRef column(String text) {
+    return new ColumnRef("--key", text);
+  }
+}

@@ -1,0 +1,47 @@
+package org.tallyring.files.follow;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class FollowedFileTest {
+
+  @Test
+  void whatAServerStillWritesToARenamedFileIsRead(@TempDir Path folder) throws IOException {
+    Path log = Files.writeString(folder.resolve("access.log"), "first\n");
+    Path renamed = folder.resolve("access.log.1");
+    AtomicBoolean written = new AtomicBoolean();
+    try (FollowedFile file =
+        FollowedFile.open(
+            log,
+            () -> {
+              // Asked again at the end of the file, by which time it was replaced.
+              if (Files.exists(renamed) && written.compareAndSet(false, true)) {
+                append(renamed, "late\n");
+              }
+              return false;
+            })) {
+      Files.move(log, renamed);
+      Files.writeString(log, "next\n");
+      assertThat(new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.UTF_8))
+          .isEqualTo("first\nlate\n");
+    }
+  }
+
+  private static void append(Path file, String text) {
+    try {
+      Files.writeString(file, text, StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+}

@@ -1,0 +1,120 @@
+package org.tallyring.console.connection;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.credential.ShownToken;
+
+/** What is sent, and which answers are taken; a real aggregator answers in the system tests. */
+final class GrpcWebConnectionTest {
+
+  private static final int MAX_ANSWER_BYTES = 100;
+
+  private static final String HEADER =
+      "HTTP/1.1 200 OK\r\nContent-Type: application/grpc-web+proto\r\ncontent-length: ";
+
+  private final ServerSocket server;
+  private final GrpcWebConnection connection;
+
+  GrpcWebConnectionTest() throws IOException {
+    server = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    connection =
+        new GrpcWebConnection(
+            new HostPort("127.0.0.1", server.getLocalPort()),
+            Duration.ofSeconds(30),
+            Credentials.of(null, ShownToken.of("secret")),
+            MAX_ANSWER_BYTES);
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    connection.close();
+    server.close();
+  }
+
+  @Test
+  void questionsAreAnsweredOnOneConnection() throws Exception {
+    String answer = "\0\0\0\0\2hi\u0080\0\0\0\20grpc-status: 0\r\n";
+    CompletableFuture<String> asked =
+        answering(HEADER + answer.length() + "\r\n\r\n" + answer, "what?", "again?");
+
+    assertThat(connection.ask("a.Service/Get", "what?".getBytes(ISO_8859_1)))
+        .asString()
+        .isEqualTo("hi");
+    assertThat(connection.ask("a.Service/Get", "again?".getBytes(ISO_8859_1)))
+        .asString()
+        .isEqualTo("hi");
+
+    assertThat(asked.get())
+        .startsWith("POST /a.Service/Get HTTP/1.1\r\n")
+        .contains("\r\nauthorization: Bearer secret\r\n", "\r\ncontent-length: 11\r\n")
+        .endsWith("\r\n\r\n\0\0\0\0\6again?");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "",
+        "\0\0\22\4\0\0\0\0\0\0\3\0\0\0\u0080",
+        "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n",
+        "HTTP/1.1 200 OK\r\ncontent-type: text/html\r\ncontent-length: 5\r\n\r\nhello",
+        // An error, in place of a message or behind one.
+        HEADER + "21\r\n\r\n\u0080\0\0\0\20grpc-status: 5\r\n",
+        HEADER + "28\r\n\r\n\0\0\0\0\2hi\u0080\0\0\0\20grpc-status: 5\r\n",
+        // A message that is cut off, longer than its answer, compressed, or more than is taken.
+        HEADER + "28\r\n\r\n\0\0\0\0\2hi",
+        HEADER + "28\r\n\r\n\0\0\0\1\2hi\u0080\0\0\0\20grpc-status: 0\r\n",
+        HEADER + "28\r\n\r\n\1\0\0\0\2hi\u0080\0\0\0\20grpc-status: 0\r\n",
+        HEADER + "101\r\n\r\n",
+      })
+  void anythingElseIsNoAnswer(String said) throws Exception {
+    CompletableFuture<String> asked = answering(said, "what?");
+
+    assertThatThrownBy(() -> connection.ask("a.Service/Get", "what?".getBytes(ISO_8859_1)))
+        .isInstanceOf(IOException.class);
+
+    assertThat(asked.get()).endsWith("what?");
+  }
+
+  /** Says the same after each question, then ends; the last request. */
+  private CompletableFuture<String> answering(String said, String... questions) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          try (Socket caller = server.accept()) {
+            String request = "";
+            for (String question : questions) {
+              request = read(caller.getInputStream(), question);
+              caller.getOutputStream().write(said.getBytes(ISO_8859_1));
+            }
+            return request;
+          } catch (IOException e) {
+            throw new IllegalStateException(e);
+          }
+        });
+  }
+
+  private static String read(InputStream in, String end) throws IOException {
+    StringBuilder read = new StringBuilder();
+    while (!read.toString().endsWith(end)) {
+      int next = in.read();
+      if (next < 0) {
+        throw new IOException("ended after " + read);
+      }
+      read.append((char) next);
+    }
+    return read.toString();
+  }
+}

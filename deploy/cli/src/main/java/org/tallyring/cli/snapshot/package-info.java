@@ -1,5 +1,0 @@
-/** Files that hold a snapshot. */
-@NullMarked
-package org.tallyring.cli.snapshot;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,183 @@
+package org.tallyring.test.cluster;
+
+import io.grpc.Server;
+import io.grpc.netty.shaded.io.grpc.netty.NettyServerBuilder;
+import io.grpc.protobuf.services.HealthStatusManager;
+import io.grpc.protobuf.services.ProtoReflectionServiceV1;
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.access.AuthInterceptor;
+import org.tallyring.access.ServerLimits;
+import org.tallyring.access.ServerSecurity;
+import org.tallyring.aggregator.server.AggregatorConfig;
+import org.tallyring.aggregator.server.AggregatorServer;
+import org.tallyring.aggregator.server.AggregatorServices;
+import org.tallyring.shardserver.controller.ControllerSettings;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.coordination.InMemoryCluster;
+import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.server.ShardServer;
+import org.tallyring.shardserver.server.ShardServerSettings;
+import org.tallyring.standalone.ProcessMetrics;
+
+/**
+ * A shard and an aggregator as in any cluster. Only what they rest on is memory: ZooKeeper and a
+ * bookie would take longer to start than both of them.
+ */
+final class MemoryCluster implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(MemoryCluster.class);
+
+  /** Not whatever Java calls loopback, which may be the one of IPv6. */
+  static final String HOST = "127.0.0.1";
+
+  /** Each costs a few milliseconds at the start, and tests have few keys. */
+  private static final int RANGES = 4;
+
+  /** How often clients may ask whether the server is there. */
+  private static final int ASKED_AT_MOST_EVERY_SECONDS = 1;
+
+  private static final int READY_WITHIN_SECONDS = 120;
+
+  private final int port;
+  private final PrometheusMeterRegistry metrics = ProcessMetrics.registry();
+
+  /** What has been started, the last one first; stopped in this order. */
+  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+
+  private @Nullable AggregatorServer rest;
+  private boolean restStopped;
+
+  private MemoryCluster(int port) {
+    this.port = port;
+  }
+
+  /** Starts one; returns when it can be recorded to and read from. */
+  static MemoryCluster start(
+      int port, InMemoryCluster cluster, RangeJournals journals, SnapshotArchive snapshots) {
+    MemoryCluster started = new MemoryCluster(port);
+    try {
+      started.startAll(cluster, journals, snapshots);
+      return started;
+    } catch (IOException e) {
+      started.close();
+      throw new UncheckedIOException(e);
+    } catch (RuntimeException e) {
+      started.close();
+      throw e;
+    }
+  }
+
+  private void startAll(InMemoryCluster cluster, RangeJournals journals, SnapshotArchive snapshots)
+      throws IOException {
+    Coordination coordination = cluster.connect(RANGES);
+    parts.push(coordination);
+    parts.push(
+        ShardServer.start(
+            shardSettings(), coordination, journals, snapshots, InstantSource.system(), metrics));
+    AggregatorServices aggregator = AggregatorServices.start(aggregatorConfig());
+    parts.push(aggregator);
+    Server grpc = overGrpc(aggregator).start();
+    parts.push(grpc::shutdownNow);
+    aggregator.complete().copy().orTimeout(READY_WITHIN_SECONDS, TimeUnit.SECONDS).join();
+    parts.push(this::stopRest);
+    parts.push(ClusterPort.open(port, grpc.getPort(), this::restPort));
+  }
+
+  private static Server overGrpc(AggregatorServices aggregator) {
+    NettyServerBuilder server = NettyServerBuilder.forAddress(new InetSocketAddress(HOST, 0));
+    aggregator.overGrpc().forEach(server::addService);
+    return server
+        .addService(new HealthStatusManager().getHealthService())
+        .addService(ProtoReflectionServiceV1.newInstance())
+        // The last one comes first, and sees what the others refuse.
+        .intercept(new AuthInterceptor(ServerSecurity.NONE.gate()))
+        .intercept(new ErrorInterceptor())
+        .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
+        .permitKeepAliveTime(ASKED_AT_MOST_EVERY_SECONDS, TimeUnit.SECONDS)
+        .permitKeepAliveWithoutCalls(true)
+        .directExecutor()
+        .build();
+  }
+
+  /** Where REST is answered, from the first question on. */
+  private int restPort() {
+    AggregatorServer answering = rest();
+    try {
+      answering.complete().get();
+    } catch (InterruptedException | ExecutionException e) {
+      throw new IllegalStateException("port " + port + ": closed before there was an answer", e);
+    }
+    return answering.port();
+  }
+
+  private synchronized AggregatorServer rest() {
+    if (restStopped) {
+      throw new IllegalStateException("port " + port + ": closed");
+    }
+    if (rest == null) {
+      rest = AggregatorServer.start(aggregatorConfig(), StateMemory.ofProcess()::warning);
+    }
+    return rest;
+  }
+
+  private synchronized void stopRest() {
+    restStopped = true;
+    if (rest != null) {
+      rest.close();
+    }
+  }
+
+  private AggregatorConfig aggregatorConfig() {
+    return new AggregatorConfig(
+        HOST, 0, List.of(HOST + ":" + (port + 1)), InstantSource.system(), metrics);
+  }
+
+  private ShardServerSettings shardSettings() {
+    return new ShardServerSettings(
+        "test",
+        "shard-1",
+        HOST,
+        port + 1,
+        1,
+        "",
+        Runtime.getRuntime().availableProcessors(),
+        RangeSettings.DEFAULT,
+        1,
+        Duration.ZERO,
+        ControllerSettings.DEFAULT_MOVES_AT_ONCE,
+        ServerSecurity.NONE,
+        ServerLimits.DEFAULT);
+  }
+
+  @Override
+  public void close() {
+    while (!parts.isEmpty()) {
+      stop(parts.pop());
+    }
+  }
+
+  private static void stop(AutoCloseable part) {
+    try {
+      part.close();
+    } catch (Exception e) {
+      log.error("A part of the cluster did not stop cleanly", e);
+    }
+  }
+}

@@ -1,4 +1,0 @@
-@NullMarked
-package org.tallyring.kafka;
-
-import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,32 @@
+package org.tallyring.shardserver.engine.counts;
+
+import java.util.OptionalLong;
+
+/** Adds up counts: each fits in 64 bits, their sum need not. */
+public final class TotalCount implements SlotCounts.Consumer {
+
+  private static final long LOWER_HALF = 0xFFFF_FFFFL;
+
+  /** The halves of all counts are added up apart; neither sum can overflow below 2^31 counts. */
+  private long upper;
+
+  private long lower;
+
+  @Override
+  public void accept(int slot, long count) {
+    add(count);
+  }
+
+  public void add(long count) {
+    upper += count >> Integer.SIZE;
+    lower += count & LOWER_HALF;
+  }
+
+  /** The sum; empty if it does not fit in 64 bits. */
+  public OptionalLong sum() {
+    long carried = upper + (lower >>> Integer.SIZE);
+    return carried == (int) carried
+        ? OptionalLong.of(carried << Integer.SIZE | (lower & LOWER_HALF))
+        : OptionalLong.empty();
+  }
+}

@@ -1,0 +1,8 @@
+/**
+ * Time buckets and the counts in them, by key slot. From the outside in: {@link MetricBuckets},
+ * {@link BucketCounts}, {@link SlotCounts}. The last has one implementation per storage layout.
+ */
+@NullMarked
+package org.tallyring.shardserver.engine.counts;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,5 @@
+/** Maps key bytes to dense slots. All counts are stored by slot. */
+@NullMarked
+package org.tallyring.shardserver.engine.key;
+
+import org.jspecify.annotations.NullMarked;

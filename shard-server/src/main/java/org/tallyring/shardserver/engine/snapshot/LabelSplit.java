@@ -1,0 +1,90 @@
+package org.tallyring.shardserver.engine.snapshot;
+
+import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+
+import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.Map;
+import org.tallyring.proto.internal.v1.SnapshotBucket;
+import org.tallyring.proto.internal.v1.SnapshotLabelSets;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.shardserver.engine.state.LabelSets;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
+
+/**
+ * The part of {@link NamespaceSplit} that is about labels: a set goes where its key goes, and
+ * counts with it. As slots of keys, those of sets count on through all parts.
+ */
+final class LabelSplit {
+
+  private final RangeTable table;
+  private final KeyHash hash;
+  private final NamespaceSplit.Sink sink;
+
+  /** By metric, how many sets each range has by now. */
+  private final Map<Integer, int[]> setCounts = new HashMap<>();
+
+  /** By metric, where the sets of the present part go. */
+  private final Map<Integer, SlotTargets> targets = new HashMap<>();
+
+  LabelSplit(RangeTable table, KeyHash hash, NamespaceSplit.Sink sink) {
+    this.table = table;
+    this.hash = hash;
+    this.sink = sink;
+  }
+
+  /** Begins the next part. */
+  void begin() {
+    targets.clear();
+  }
+
+  /**
+   * Deals out sets.
+   *
+   * @param metric the metric's index in every range
+   */
+  void addSets(SnapshotLabelSets piece, int metric) {
+    int[] counts = setCounts.computeIfAbsent(metric, none -> new int[table.rangeCount()]);
+    SlotTargets slots = targets.computeIfAbsent(metric, none -> new SlotTargets());
+    ByRange<SnapshotLabelSets.Builder> sets =
+        new ByRange<>(table, () -> SnapshotLabelSets.newBuilder().setMetricIndex(metric));
+    ByRange<ByteString.Output> texts = new ByRange<>(table, ByteString::newOutput);
+    byte[] bytes = piece.getSets().toByteArray();
+    int start = 0;
+    for (int length : piece.getSetLengthsList()) {
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's labels are cut off");
+      int keyLength = LabelSets.partEnd(bytes, start, start + length) - start;
+      int range = table.rangeOf(hash.hash(bytes, start, keyLength));
+      slots.add(range, counts[range]++);
+      sets.of(range).addSetLengths(length);
+      texts.of(range).write(bytes, start, length);
+      start += length;
+    }
+    require(start == bytes.length, "the snapshot's labels are cut off");
+    sets.forEach(
+        (range, built) ->
+            sink.accept(
+                range,
+                SnapshotPiece.newBuilder()
+                    .setLabelSets(built.setSets(texts.of(range).toByteString()))
+                    .build()));
+  }
+
+  /** Deals out counts by sets. */
+  void addBucket(SnapshotBucket piece, int metric) {
+    int count = piece.getSlotsCount();
+    require(piece.getCountsCount() == count, "the snapshot's counts are incomplete");
+    SlotTargets slots = targets.computeIfAbsent(metric, none -> new SlotTargets());
+    ByRange<SnapshotBucket.Builder> buckets =
+        new ByRange<>(
+            table, () -> piece.toBuilder().setMetricIndex(metric).clearSlots().clearCounts());
+    for (int i = 0; i < count; i++) {
+      int slot = piece.getSlots(i);
+      buckets.of(slots.range(slot)).addSlots(slots.slot(slot)).addCounts(piece.getCounts(i));
+    }
+    buckets.forEach(
+        (range, built) ->
+            sink.accept(range, SnapshotPiece.newBuilder().setLabelledBucket(built).build()));
+  }
+}

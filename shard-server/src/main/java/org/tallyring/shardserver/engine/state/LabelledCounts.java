@@ -1,0 +1,285 @@
+package org.tallyring.shardserver.engine.state;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.ReceivedLabels;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.counts.CountOverflowException;
+import org.tallyring.shardserver.engine.counts.CountSum;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.counts.SlotCounts;
+import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.event.EventLog;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.topology.name.LabelRules;
+import org.tallyring.topology.window.Interval;
+
+/**
+ * The counts of one metric by the values of its labels: a key counts here once more, in the same
+ * buckets, for each set of values. So all that is said of buckets holds for these too: retention,
+ * spans, late increments.
+ *
+ * <p>What there is no room for counts in the metric itself and not here. Questions say how much
+ * that is, and so it always adds up.
+ */
+public final class LabelledCounts {
+
+  /** In place of a key's slot: all keys. */
+  public static final int ALL_KEYS = -2;
+
+  /** Corrections of final windows are told of once, by the metric itself. */
+  private static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
+
+  private final List<String> labels;
+  private final LabelSets sets;
+  private final MetricCounts metric;
+  private final MetricCounts counts;
+
+  /** Whose numbers {@link #combinations} and {@link #values} go by. */
+  private @Nullable ReceivedLabels received;
+
+  /** By the number of received labels their combination, or NO_SLOT if no set has had it so far. */
+  private int[] combinations = {};
+
+  /** Scratch: for each row what {@link #combinations} said before any was added. */
+  private final int[] combinationOf = new int[RowBlock.CAPACITY];
+
+  /** By the same number what comes behind the key in a set, while it is needed. */
+  private byte[] @Nullable [] values = {};
+
+  /**
+   * Nothing counted.
+   *
+   * @param labels the names
+   * @param keys of the namespace
+   * @param metric whose counts these are
+   * @param buckets for them
+   */
+  LabelledCounts(List<String> labels, KeyTable keys, MetricCounts metric, MetricBuckets buckets) {
+    this.labels = List.copyOf(labels);
+    this.sets = new LabelSets(keys, labels.size());
+    this.metric = metric;
+    // Nobody asks for these by key: the slots are those of the sets.
+    this.counts = new MetricCounts("", metric.name(), new KeyTable(""), buckets, metric.strategy());
+  }
+
+  public LabelSets sets() {
+    return sets;
+  }
+
+  /** The counts by the slots of the sets. */
+  public MetricCounts counts() {
+    return counts;
+  }
+
+  /** What sets and counts take in memory, about. */
+  public StateSize size() {
+    return counts.size().plus(new StateSize(sets.bytes(), 0));
+  }
+
+  /**
+   * Adds rows as {@link MetricCounts#add} does.
+   *
+   * @param columns of the batch
+   * @param scratch for the same rows with sets in place of keys
+   * @param events where nothing is told
+   */
+  void add(
+      long batch,
+      long acceptedAtMillis,
+      BatchColumns columns,
+      RowBlock rows,
+      int from,
+      int to,
+      RowBlock scratch,
+      EventLog events) {
+    receive(columns);
+    int count = to - from;
+    for (int i = 0; i < count; i++) {
+      int row = from + i;
+      combinationOf[i] = combination(columns, rows.labels(row));
+      scratch.hashes[i] = LabelSetIndex.hash(rows.slots[row], combinationOf[i]);
+    }
+    sets.guess(rows.slots, from, scratch.hashes, scratch.slots, count);
+    scratch.clear();
+    for (int i = 0; i < count; i++) {
+      int row = from + i;
+      int set = scratch.slots[i];
+      if (!sets.isRight(set, rows.slots[row], combinationOf[i])) {
+        set = setOfAdded(columns, rows.slots[row], rows.labels(row));
+      }
+      if (set != KeyTable.NO_SLOT) {
+        // Never ahead of the guesses.
+        scratch.append(rows, row, set);
+      }
+    }
+    if (scratch.size > 0) {
+      counts.moveTo(rows.timesMillis[from]);
+      counts.add(batch, acceptedAtMillis, NEVER_FINAL_MILLIS, scratch, 0, scratch.size, events);
+    }
+  }
+
+  /** Makes room for what is found out about the labels of a batch. */
+  private void receive(BatchColumns columns) {
+    ReceivedLabels labelsOfBatch = columns.receivedLabels();
+    if (received != labelsOfBatch) {
+      received = labelsOfBatch;
+      combinations = new int[0];
+      values = new byte[0][];
+    }
+    int known = combinations.length;
+    int needed = labelsOfBatch == null ? 1 : labelsOfBatch.size();
+    if (needed > known) {
+      combinations = Arrays.copyOf(combinations, needed + needed / 2);
+      Arrays.fill(combinations, known, combinations.length, KeyTable.NO_SLOT);
+      values = Arrays.copyOf(values, combinations.length);
+    }
+  }
+
+  /** The combination of values of received labels, or NO_SLOT if no set has it yet. */
+  private int combination(BatchColumns columns, int number) {
+    if (combinations[number] == KeyTable.NO_SLOT) {
+      combinations[number] = sets.combinationOf(values(columns, number));
+      if (combinations[number] != KeyTable.NO_SLOT) {
+        values[number] = null;
+      }
+    }
+    return combinations[number];
+  }
+
+  /** The slot of the set of a key and received labels, or NO_SLOT if there is no room for it. */
+  private int setOfAdded(BatchColumns columns, int keySlot, int number) {
+    int combination = combination(columns, number);
+    if (combination == KeyTable.NO_SLOT) {
+      combination = sets.combinationOfAdded(keySlot, values(columns, number));
+    }
+    return combination == KeyTable.NO_SLOT
+        ? KeyTable.NO_SLOT
+        : sets.slotOfAdded(keySlot, combination);
+  }
+
+  /** What comes behind the key in the set of a row with some received labels. */
+  private byte[] values(BatchColumns columns, int number) {
+    byte[] known = values[number];
+    if (known == null) {
+      known = valuesOf(columns, number);
+      values[number] = known;
+    }
+    return known;
+  }
+
+  private byte[] valuesOf(BatchColumns columns, int number) {
+    ReceivedLabels labelsOfBatch = columns.receivedLabels();
+    Map<String, String> given =
+        number == ReceivedLabels.NONE || labelsOfBatch == null
+            ? Map.of()
+            : labelsOfBatch.values(number);
+    ByteArrayOutputStream values = new ByteArrayOutputStream();
+    for (String label : labels) {
+      String value = given.getOrDefault(label, "");
+      values.write(LabelSets.SEPARATOR);
+      if (!LabelRules.isNone(value)) {
+        values.writeBytes(value.getBytes(StandardCharsets.UTF_8));
+      }
+    }
+    return values.toByteArray();
+  }
+
+  /** The set of a row, as a snapshot has it. */
+  public byte[] setOf(byte[] key, BatchColumns columns, int row) {
+    byte[] ofRow = valuesOf(columns, columns.labels(row));
+    byte[] set = Arrays.copyOf(key, key.length + ofRow.length);
+    System.arraycopy(ofRow, 0, set, key.length, ofRow.length);
+    return set;
+  }
+
+  /** Whether a row of a key that is here would need memory for a set. */
+  public boolean wouldAddSet(int keySlot, BatchColumns columns, int row) {
+    return sets.wouldAdd(keySlot, valuesOf(columns, columns.labels(row)));
+  }
+
+  /**
+   * How the counts of an interval spread.
+   *
+   * @param by the label; empty to tell no values apart
+   * @param where the values that sets must have
+   * @param keySlot of the key, or {@link #ALL_KEYS}
+   * @throws CountOverflowException if the total does not fit in 64 bits
+   */
+  public Breakdown breakdown(Interval interval, String by, Map<String, String> where, int keySlot) {
+    long[] sums = new long[sets.combinations()];
+    List<SlotCounts> parts = counts.parts(interval);
+    if (keySlot == ALL_KEYS) {
+      parts.forEach(part -> sets.addUp(part, sums));
+    } else {
+      for (int set = sets.latestOf(keySlot); set != KeyTable.NO_SLOT; set = sets.before(set)) {
+        for (SlotCounts part : parts) {
+          sums[sets.combination(set)] += part.get(set);
+        }
+      }
+    }
+    return spread(by, taken(where), sums, total(metric, interval, keySlot));
+  }
+
+  /** The count of a key or of all in an interval. */
+  public static long total(MetricCounts metric, Interval interval, int keySlot) {
+    return keySlot == ALL_KEYS
+        ? metric.total(interval).orElseThrow(CountOverflowException::new)
+        : metric.count(interval, keySlot);
+  }
+
+  private Breakdown spread(String by, boolean[] taken, long[] sums, long total) {
+    LabelValues valuesOfLabel = by.isEmpty() ? null : sets.values(labels.indexOf(by));
+    Map<String, Long> rows = new HashMap<>();
+    long known = 0;
+    for (int combination = 0; combination < sums.length; combination++) {
+      known += sums[combination];
+      if (taken[combination]) {
+        String value =
+            valuesOfLabel == null
+                ? LabelRules.NONE
+                : valuesOfLabel.text(valuesOfLabel.of(combination));
+        rows.merge(value, sums[combination], Long::sum);
+      }
+    }
+    rows.values().removeIf(count -> count == 0);
+    return new Breakdown(rows, total - known);
+  }
+
+  /** The counts of keys in an interval, of those sets alone that have some values. */
+  public CountSum byKey(Interval interval, Map<String, String> where) {
+    boolean[] taken = taken(where);
+    CountSum sum = new CountSum();
+    for (SlotCounts part : counts.parts(interval)) {
+      part.forEach(
+          Long.MIN_VALUE,
+          (set, count) -> {
+            if (taken[sets.combination(set)]) {
+              sum.add(sets.keySlot(set), count);
+            }
+          });
+    }
+    return sum;
+  }
+
+  /** By the number of a combination, whether it has some values. */
+  private boolean[] taken(Map<String, String> where) {
+    boolean[] taken = new boolean[sets.combinations()];
+    Arrays.fill(taken, true);
+    where.forEach(
+        (label, value) -> {
+          LabelValues valuesOfLabel = sets.values(labels.indexOf(label));
+          Integer wanted = valuesOfLabel.numberOf(value);
+          for (int combination = 0; combination < taken.length; combination++) {
+            taken[combination] &= wanted != null && valuesOfLabel.of(combination) == wanted;
+          }
+        });
+    return taken;
+  }
+}

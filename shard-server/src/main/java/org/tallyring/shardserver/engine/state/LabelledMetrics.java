@@ -1,0 +1,81 @@
+package org.tallyring.shardserver.engine.state;
+
+import java.util.Collection;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.event.EventLog;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+
+/** The metrics of a namespace that have labels, each with its counts by their values. */
+final class LabelledMetrics {
+
+  private final Map<String, LabelledCounts> byName = new LinkedHashMap<>();
+  private final RowBlock scratch = new RowBlock();
+
+  /** Nobody reads it: whatever happens is told of by the metrics themselves. */
+  private final EventLog unread = new EventLog(0);
+
+  /** The counts of a metric; null if it has no labels. */
+  @Nullable LabelledCounts of(String metric) {
+    return byName.get(metric);
+  }
+
+  /** All of them, in the order in which they were first counted. */
+  Collection<LabelledCounts> all() {
+    return byName.values();
+  }
+
+  /** Counts a metric by labels from here on. */
+  void add(List<String> labels, KeyTable keys, MetricCounts metric, MetricBuckets buckets) {
+    byName.put(metric.name(), new LabelledCounts(labels, keys, metric, buckets));
+  }
+
+  /** Adds rows of a metric, if it has labels. */
+  void add(
+      MetricCounts metric,
+      long batch,
+      long acceptedAtMillis,
+      BatchColumns columns,
+      RowBlock rows,
+      int from,
+      int to) {
+    LabelledCounts counts = byName.get(metric.name());
+    if (counts != null) {
+      counts.add(batch, acceptedAtMillis, columns, rows, from, to, scratch, unread);
+    }
+  }
+
+  /** As {@link MetricCounts#swap}. */
+  void swap(String metric, Strategy to, long watermarkMillis) {
+    LabelledCounts counts = byName.get(metric);
+    if (counts != null) {
+      counts.counts().swap(to, watermarkMillis, unread);
+    }
+  }
+
+  /** Lets go of the buckets that are added to: some were retired or sealed. */
+  void dropCursors() {
+    byName.values().forEach(each -> each.counts().dropCursor());
+  }
+
+  /** Drops the buckets before the edges. */
+  void retire() {
+    byName.values().forEach(each -> each.counts().buckets().retire());
+  }
+
+  /** What all of it takes in memory, about. */
+  StateSize size() {
+    StateSize size = StateSize.NONE;
+    for (LabelledCounts each : byName.values()) {
+      size = size.plus(each.size());
+    }
+    return size;
+  }
+}

@@ -1,0 +1,59 @@
+package org.tallyring.shardserver.grpc.audit;
+
+import com.google.protobuf.ByteString;
+import org.tallyring.proto.v1.LabelSet;
+import org.tallyring.proto.v1.RecordBatch;
+
+/**
+ * Gives batches the form that every reader knows: a key for each row, and sets of labels with names
+ * and values. In the journal some name each key and each value once.
+ */
+final class BatchExpander {
+
+  private BatchExpander() {}
+
+  /** The same rows. */
+  static RecordBatch of(RecordBatch batch) {
+    if (batch.getKeyRowsCount() == 0 && batch.getLabelSetValuesCount() == 0) {
+      return batch;
+    }
+    RecordBatch.Builder whole =
+        batch.toBuilder().clearKeyRows().clearLabelNames().clearLabelValues().clearLabelSetValues();
+    addKeys(batch, whole);
+    addLabelSets(batch, whole);
+    return whole.build();
+  }
+
+  private static void addKeys(RecordBatch batch, RecordBatch.Builder whole) {
+    int[] starts = new int[batch.getKeyLengthsCount()];
+    ByteString.Output keys = ByteString.newOutput();
+    int end = 0;
+    int shared = 0;
+    for (int row = 0; row < starts.length; row++) {
+      starts[row] = end;
+      end += batch.getKeyLengths(row);
+      int owner = batch.getKeyLengths(row) == 0 ? batch.getKeyRows(shared++) : row;
+      int length = batch.getKeyLengths(owner);
+      whole.setKeyLengths(row, length);
+      keys.write(
+          batch.getKeys().substring(starts[owner], starts[owner] + length).toByteArray(),
+          0,
+          length);
+    }
+    whole.setKeys(keys.toByteString());
+  }
+
+  private static void addLabelSets(RecordBatch batch, RecordBatch.Builder whole) {
+    int names = batch.getLabelNamesCount();
+    for (int first = 0; first < batch.getLabelSetValuesCount(); first += names) {
+      LabelSet.Builder set = LabelSet.newBuilder();
+      for (int name = 0; name < names; name++) {
+        int value = batch.getLabelSetValues(first + name);
+        if (value > 0) {
+          set.putLabels(batch.getLabelNames(name), batch.getLabelValues(value - 1));
+        }
+      }
+      whole.addLabelSets(set);
+    }
+  }
+}

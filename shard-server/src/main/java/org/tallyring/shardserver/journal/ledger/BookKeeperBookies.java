@@ -1,0 +1,231 @@
+package org.tallyring.shardserver.journal.ledger;
+
+import io.grpc.Status.Code;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.apache.bookkeeper.bookie.BookieException;
+import org.apache.bookkeeper.bookie.BookieException.CookieNotFoundException;
+import org.apache.bookkeeper.client.BKException;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.BookKeeperAdmin;
+import org.apache.bookkeeper.client.api.LedgerMetadata;
+import org.apache.bookkeeper.conf.ServerConfiguration;
+import org.apache.bookkeeper.discover.BookieServiceInfo;
+import org.apache.bookkeeper.discover.RegistrationClient;
+import org.apache.bookkeeper.discover.RegistrationManager;
+import org.apache.bookkeeper.meta.MetadataDrivers;
+import org.apache.bookkeeper.meta.exceptions.MetadataException;
+import org.apache.bookkeeper.net.BookieId;
+import org.apache.bookkeeper.versioning.Versioned;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.Bookie;
+import org.tallyring.proto.v1.BookieState;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.shardserver.coordination.CoordinationException;
+import org.tallyring.shardserver.journal.JournalSettings;
+import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.journal.placement.BookieZone;
+import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+
+/**
+ * The bookies by what BookKeeper has stored of them in ZooKeeper.
+ *
+ * <p>Their copies are made by the bookies themselves ({@code ReplicaRecovery}), which begin a
+ * minute after one has gone. Here only is seen whether they are done.
+ */
+final class BookKeeperBookies implements RegisteredBookies {
+
+  private static final Logger log = LoggerFactory.getLogger(BookKeeperBookies.class);
+
+  private static final long PATIENCE_SECONDS = 10;
+
+  private final JournalSettings settings;
+  private final BookKeeper client;
+  private final RegistrationClient registration;
+  private final AvailableBookies counted;
+
+  BookKeeperBookies(JournalSettings settings, BookKeeper client, AvailableBookies counted) {
+    this.settings = settings;
+    this.client = client;
+    this.registration = client.getMetadataClientDriver().getRegistrationClient();
+    this.counted = counted;
+  }
+
+  /** The ids of all, of those that take entries, and of those that only give them. */
+  private record Ids(Set<BookieId> all, Set<BookieId> writable, Set<BookieId> readOnly) {
+
+    BookieState state(BookieId id) {
+      if (writable.contains(id)) {
+        return BookieState.BOOKIE_STATE_WRITABLE;
+      }
+      return readOnly.contains(id)
+          ? BookieState.BOOKIE_STATE_READ_ONLY
+          : BookieState.BOOKIE_STATE_GONE;
+    }
+  }
+
+  private CompletableFuture<Ids> ids() {
+    CompletableFuture<Versioned<Set<BookieId>>> all = registration.getAllBookies();
+    CompletableFuture<Versioned<Set<BookieId>>> writable = registration.getWritableBookies();
+    CompletableFuture<Versioned<Set<BookieId>>> readOnly = registration.getReadOnlyBookies();
+    return CompletableFuture.allOf(all, writable, readOnly)
+        .thenApply(
+            done ->
+                new Ids(
+                    all.join().getValue(), writable.join().getValue(), readOnly.join().getValue()));
+  }
+
+  @Override
+  public CompletableFuture<List<Bookie>> list() {
+    return reached(ids().thenCompose(this::describe));
+  }
+
+  private CompletableFuture<List<Bookie>> describe(Ids ids) {
+    List<CompletableFuture<Bookie>> rows = new ArrayList<>();
+    for (BookieId id : ids.all()) {
+      rows.add(describe(id, ids.state(id)));
+    }
+    return CompletableFuture.allOf(rows.toArray(CompletableFuture[]::new))
+        .thenApply(
+            done ->
+                rows.stream()
+                    .map(CompletableFuture::join)
+                    .sorted(Comparator.comparing(Bookie::getId))
+                    .toList());
+  }
+
+  private CompletableFuture<Bookie> describe(BookieId id, BookieState state) {
+    Bookie.Builder row = Bookie.newBuilder().setId(id.toString()).setState(state);
+    if (state == BookieState.BOOKIE_STATE_GONE) {
+      return CompletableFuture.completedFuture(row.build());
+    }
+    return registration
+        .getBookieServiceInfo(id)
+        // It may have gone since.
+        .handle((info, failure) -> failure == null ? told(row, info.getValue()) : row)
+        .thenApply(Bookie.Builder::build);
+  }
+
+  private static Bookie.Builder told(Bookie.Builder row, BookieServiceInfo info) {
+    for (BookieServiceInfo.Endpoint endpoint : info.getEndpoints()) {
+      row.setAddress(endpoint.getHost() + ":" + endpoint.getPort());
+    }
+    return row.setZone(BookieZone.of(info));
+  }
+
+  /** Without ZooKeeper there is no answer, or none before it is back. */
+  private static <T> CompletableFuture<T> reached(CompletableFuture<T> answer) {
+    return answer
+        .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
+        .exceptionallyCompose(
+            thrown -> {
+              Throwable failure = Errors.unwrap(thrown);
+              return CompletableFuture.failedFuture(
+                  Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
+                      ? new CoordinationException("no metadata of the bookies", failure)
+                      : failure);
+            });
+  }
+
+  @Override
+  public CompletableFuture<Integer> remove(String id) {
+    BookieId bookie;
+    try {
+      bookie = BookieId.parse(id);
+    } catch (IllegalArgumentException malformed) {
+      return CompletableFuture.failedFuture(
+          Errors.invalid(
+              ErrorReason.ERROR_REASON_BAD_NAME,
+              "bookie_id",
+              String.valueOf(malformed.getMessage())));
+    }
+    return reached(ids().thenCompose(ids -> requireGone(bookie, ids)).thenCompose(this::ledgersOn))
+        .thenApplyAsync(
+            left -> {
+              if (left == 0) {
+                forget(bookie);
+                counted.lookForRemoved();
+              }
+              return left;
+            });
+  }
+
+  private static CompletableFuture<BookieId> requireGone(BookieId bookie, Ids ids) {
+    if (!ids.all().contains(bookie)) {
+      return CompletableFuture.failedFuture(
+          RegisteredBookies.unknown(bookie.toString(), names(ids.all())));
+    }
+    return ids.state(bookie) == BookieState.BOOKIE_STATE_GONE
+        ? CompletableFuture.completedFuture(bookie)
+        : CompletableFuture.failedFuture(live(bookie));
+  }
+
+  private static List<String> names(Set<BookieId> ids) {
+    return ids.stream().map(BookieId::toString).sorted().toList();
+  }
+
+  private static RuntimeException live(BookieId id) {
+    return Errors.of(
+        Code.FAILED_PRECONDITION,
+        ErrorReason.ERROR_REASON_BOOKIE_IS_LIVE,
+        "bookie: " + id + " (expected: one that has gone; this one runs. Stop it first)");
+  }
+
+  /** Counts the ledgers that a bookie has entries of which nobody has copied yet. */
+  private CompletableFuture<Integer> ledgersOn(BookieId bookie) {
+    CompletableFuture<Integer> answer = new CompletableFuture<>();
+    BookKeeperAdmin admin = new BookKeeperAdmin(client);
+    admin.asyncGetLedgersContainBookies(
+        Set.of(bookie),
+        (code, ledgers) -> {
+          if (code != BKException.Code.OK) {
+            answer.completeExceptionally(BKException.create(code));
+            return;
+          }
+          int left = 0;
+          for (Map.Entry<Long, LedgerMetadata> ledger : ledgers.entrySet()) {
+            if (BookKeeperAdmin.areEntriesOfLedgerStoredInTheBookie(
+                ledger.getKey(), bookie, ledger.getValue())) {
+              left++;
+            }
+          }
+          answer.complete(left);
+        });
+    return answer;
+  }
+
+  private void forget(BookieId bookie) {
+    ServerConfiguration keys = new ServerConfiguration();
+    keys.setMetadataServiceUri(BookKeeperClient.metadataUri(settings.zooKeeper()));
+    keys.setZkTimeout((int) settings.zooKeeperSessionTimeout().toMillis());
+    try {
+      MetadataDrivers.runFunctionWithRegistrationManager(
+          keys, manager -> removeCookie(manager, bookie));
+    } catch (MetadataException | ExecutionException e) {
+      throw new IllegalStateException("Bookie " + bookie + " could not be removed", e);
+    }
+  }
+
+  private static boolean removeCookie(RegistrationManager manager, BookieId bookie) {
+    try {
+      if (manager.isBookieRegistered(bookie)) {
+        throw live(bookie);
+      }
+      manager.removeCookie(bookie, manager.readCookie(bookie).getVersion());
+      log.info("Bookie {} was removed: the others have all that it kept", bookie);
+      return true;
+    } catch (CookieNotFoundException removedByOthers) {
+      return true;
+    } catch (BookieException e) {
+      throw new IllegalStateException("Bookie " + bookie + " could not be removed", e);
+    }
+  }
+}

@@ -1,0 +1,258 @@
+package org.tallyring.shardserver.journal.ledger;
+
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.InstantSource;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.api.BKException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.shardserver.coordination.RangeStore;
+import org.tallyring.shardserver.journal.JournalFollower;
+import org.tallyring.shardserver.journal.JournalReplay;
+import org.tallyring.shardserver.journal.JournalSettings;
+import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.RegisteredBookies;
+import org.tallyring.shardserver.journal.SnapshotArchive;
+import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.journal.bookie.JournalBookie;
+import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+
+/**
+ * The journals of all ranges on BookKeeper.
+ *
+ * <p>Connects to the bookies, begins journals and ends those that wait in vain. How a range's
+ * journal is taken from its last owner is told in {@link BookKeeperFollower}. Once connected, no
+ * thread waits anywhere here.
+ */
+public final class BookKeeperJournals implements RangeJournals {
+
+  private static final Logger log = LoggerFactory.getLogger(BookKeeperJournals.class);
+
+  /**
+   * After how many time-outs of a single bookie an answer is not to be expected any more: one may
+   * pass before a bookie is replaced, and the spare one can fail, too.
+   */
+  private static final int TIMEOUTS_OF_SILENCE = 4;
+
+  /** Enough to keep a bookie and the loops busy. */
+  private static final int REPLAYS_AT_ONCE = 8;
+
+  private final JournalSettings settings;
+  private final RangeStore store;
+  private final InstantSource clock;
+  private final BookKeeper client;
+  private final Ledgers ledgers;
+  private final AvailableBookies bookies;
+  private final SharedLedgers sharedLedgers;
+  private final SharedLedgerReader leftEntries;
+  private final ConcurrencyLimiter replays = new ConcurrencyLimiter(REPLAYS_AT_ONCE);
+  private final Set<BookKeeperJournal> journals = ConcurrentHashMap.newKeySet();
+  private final LongAdder appendedBytes = new LongAdder();
+
+  private final ScheduledExecutorService watch =
+      Executors.newSingleThreadScheduledExecutor(
+          task -> {
+            Thread thread = new Thread(task, "journal-watch");
+            thread.setDaemon(true);
+            return thread;
+          });
+
+  private BookKeeperJournals(
+      JournalSettings settings, RangeStore store, InstantSource clock, BookKeeper client) {
+    this.settings = settings;
+    this.store = store;
+    this.clock = clock;
+    this.client = client;
+    this.ledgers = new Ledgers(client, settings.cluster());
+    this.bookies =
+        new AvailableBookies(
+            client.getMetadataClientDriver().getRegistrationClient(),
+            settings.singleMachine(),
+            this::bookiesChanged);
+    this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
+    this.leftEntries = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
+  }
+
+  /** On the engines of others, with records of its own. */
+  private BookKeeperJournals(BookKeeperJournals others, RangeStore store) {
+    this.settings = others.settings;
+    this.store = store;
+    this.clock = others.clock;
+    this.client = others.client;
+    this.ledgers = others.ledgers;
+    this.bookies = others.bookies;
+    this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
+    this.leftEntries = others.leftEntries;
+  }
+
+  private void watchForSilence() {
+    long interval = settings.appendTimeout().toMillis();
+    watch.scheduleWithFixedDelay(this::endSilence, interval, interval, TimeUnit.MILLISECONDS);
+  }
+
+  private void endSilence() {
+    try {
+      bookies.lookForRemoved();
+      sharedLedgers.failIfSilent(TIMEOUTS_OF_SILENCE);
+      journals.forEach(journal -> journal.loseIfSilent(TIMEOUTS_OF_SILENCE));
+    } catch (RuntimeException defect) {
+      // One that left this method would end the watch.
+      log.error("Journals that wait in vain could not be ended", defect);
+    }
+  }
+
+  private void bookiesChanged() {
+    journals.forEach(BookKeeperJournal::bookiesChanged);
+    sharedLedgers.bookiesChanged();
+  }
+
+  @Override
+  public void shareLedgers(boolean understoodByAll) {
+    sharedLedgers.allow(understoodByAll);
+  }
+
+  /**
+   * Connects to the bookies. Blocks until it knows which there are; there may be none yet.
+   *
+   * @param store where the ranges' records are
+   * @throws IllegalStateException if the bookies' metadata cannot be reached, for instance because
+   *     no bookie has ever been started
+   */
+  public static BookKeeperJournals connect(JournalSettings settings, RangeStore store) {
+    return connect(settings, store, InstantSource.system());
+  }
+
+  /**
+   * As {@link #connect(JournalSettings, RangeStore)}, for a process that has the cluster's bookie.
+   *
+   * @param bookie must be closed after the journals
+   */
+  public static BookKeeperJournals connect(
+      JournalSettings settings, RangeStore store, JournalBookie bookie) {
+    return connect(
+        settings,
+        store,
+        InstantSource.system(),
+        BookKeeperClient.connect(settings, bookie::nearer));
+  }
+
+  /** As {@link #connect(JournalSettings, RangeStore)}, with a clock that retention goes by. */
+  static BookKeeperJournals connect(
+      JournalSettings settings, RangeStore store, InstantSource clock) {
+    return connect(settings, store, clock, BookKeeperClient.connect(settings));
+  }
+
+  private static BookKeeperJournals connect(
+      JournalSettings settings, RangeStore store, InstantSource clock, BookKeeper client) {
+    BookKeeperJournals journals = new BookKeeperJournals(settings, store, clock, client);
+    journals.bookies.start().join();
+    journals.watchForSilence();
+    return journals;
+  }
+
+  @Override
+  public CompletableFuture<RangeJournal> open(
+      int rangeId, String owner, JournalReplay replay, Executor executor) {
+    return follow(rangeId, owner, replay, executor).take();
+  }
+
+  @Override
+  public JournalFollower follow(
+      int rangeId, String owner, JournalReplay replay, Executor executor) {
+    return new BookKeeperFollower(
+        rangeId,
+        owner,
+        executor,
+        new JournalRecovery(
+            ledgers, settings.replayChunkBytes(), rangeId, replay, executor, replays),
+        store,
+        ledgers,
+        bookies,
+        sharedLedgers,
+        leftEntries,
+        clock,
+        (claim, first, replayedBytes) -> begin(rangeId, claim, first, replayedBytes));
+  }
+
+  /** Begins the journal of a range that a follower has taken. */
+  private RangeJournal begin(
+      int rangeId, BookKeeperFollower.Claim claim, Segment first, long replayedBytes) {
+    BookKeeperJournal journal =
+        new BookKeeperJournal(
+            settings,
+            ledgers,
+            bookies,
+            claim.segments(),
+            claim.garbage(),
+            claim.record(),
+            rangeId,
+            first,
+            replayedBytes,
+            sharedLedgers,
+            clock,
+            appendedBytes,
+            journals::remove);
+    journals.add(journal);
+    claim.garbage().collect();
+    return journal;
+  }
+
+  @Override
+  public CompletableFuture<StoredJournal> stored(int rangeId) {
+    return store
+        .read(rangeId)
+        .thenApply(
+            stored ->
+                new StoredLedgers(ledgers, settings.replayChunkBytes(), rangeId, stored.value()));
+  }
+
+  @Override
+  public RegisteredBookies bookies() {
+    return new BookKeeperBookies(settings, client, bookies);
+  }
+
+  /** Where named snapshots are stored, on the same bookies. */
+  public SnapshotArchive archive() {
+    return new BookKeeperArchive(ledgers, bookies, settings.replayChunkBytes());
+  }
+
+  /** The same for ranges that nobody else knows of; to be closed before these are. */
+  public RangeJournals forRehearsal() {
+    WarmUpRecords records = new WarmUpRecords();
+    BookKeeperJournals rehearsed = new BookKeeperJournals(this, records);
+    rehearsed.shareLedgers(true);
+    return new WarmUpJournals(rehearsed, records, ledgers);
+  }
+
+  /** Counts the bytes of the entries that all of these journals appended so far. */
+  public void register(MeterRegistry registry) {
+    FunctionCounter.builder("tallyring.journal.appended.bytes", appendedBytes, LongAdder::sum)
+        .description("Bytes of entries appended to journals, each counted once")
+        .register(registry);
+  }
+
+  /** Disconnects. Journals that are still open are lost. */
+  @Override
+  public void close() {
+    watch.shutdownNow();
+    sharedLedgers.close();
+    bookies.close();
+    try {
+      client.close();
+    } catch (BKException e) {
+      log.info("The bookies' client did not close cleanly: {}", e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

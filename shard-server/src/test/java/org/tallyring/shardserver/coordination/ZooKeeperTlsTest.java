@@ -1,0 +1,123 @@
+package org.tallyring.shardserver.coordination;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.TrustManager;
+import org.apache.zookeeper.common.QuorumX509Util;
+import org.apache.zookeeper.server.quorum.UnifiedServerSocket;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.tallyring.access.certificate.CertificateAuthority;
+import org.tallyring.proto.credential.CertificateFiles;
+
+/** How the servers of an ensemble meet, with the sockets that ZooKeeper has for it. */
+@Timeout(value = 1, unit = TimeUnit.MINUTES)
+final class ZooKeeperTlsTest {
+
+  @TempDir Path folder;
+
+  private final QuorumX509Util sockets = new QuorumX509Util();
+  private CertificateFiles files;
+  private ServerSocket server;
+
+  @BeforeEach
+  void listen() throws IOException {
+    issue();
+    files =
+        CertificateFiles.open(
+            folder.resolve("server.pem"),
+            folder.resolve("server.key"),
+            folder.resolve(CertificateAuthority.CERTIFICATE));
+    ZooKeeperTls.use(files);
+    server = new UnifiedServerSocket(sockets, false);
+    server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    server.close();
+    sockets.close();
+  }
+
+  private void issue() throws IOException {
+    Instant now = Instant.now();
+    CertificateAuthority.in(folder, now)
+        .issue(
+            "server",
+            List.of("localhost"),
+            now,
+            folder.resolve("server.pem"),
+            folder.resolve("server.key"));
+  }
+
+  /** Returns the number of the certificate that the server showed. */
+  private String meet(Socket caller, String host) throws Exception {
+    CompletableFuture<Integer> heard =
+        CompletableFuture.supplyAsync(
+            () -> {
+              try (Socket accepted = server.accept()) {
+                int first = accepted.getInputStream().read();
+                accepted.getOutputStream().write(first);
+                return first;
+              } catch (IOException refused) {
+                return -1;
+              }
+            });
+    try (caller) {
+      caller.connect(new InetSocketAddress(host, server.getLocalPort()));
+      caller.getOutputStream().write(7);
+      assertThat(caller.getInputStream().read()).isEqualTo(7);
+      return ((SSLSocket) caller).getSession().getPeerCertificates()[0].toString();
+    } finally {
+      assertThat(heard.join()).isIn(7, -1);
+    }
+  }
+
+  @Test
+  void aNewCertificateIsShownToWhoConnectsNext() throws Exception {
+    String first = meet(sockets.createSSLSocket(), "localhost");
+    assertThat(meet(sockets.createSSLSocket(), "localhost")).isEqualTo(first);
+
+    issue();
+    files.readAgain();
+
+    await()
+        .atMost(Duration.ofSeconds(10))
+        .until(() -> !meet(sockets.createSSLSocket(), "localhost").equals(first));
+  }
+
+  @Test
+  void aServerIsWhatItsCertificateSays() {
+    assertThatThrownBy(() -> meet(sockets.createSSLSocket(), "127.0.0.1"))
+        .isInstanceOf(SSLException.class)
+        .hasMessageContaining("127.0.0.1");
+  }
+
+  @Test
+  void whoShowsNoCertificateIsRefused() throws Exception {
+    SSLContext nobody = SSLContext.getInstance("TLS");
+    nobody.init(null, new TrustManager[] {files.trustManager()}, null);
+
+    assertThatThrownBy(() -> meet(nobody.getSocketFactory().createSocket(), "localhost"))
+        .isInstanceOf(IOException.class);
+  }
+}

@@ -1,0 +1,232 @@
+package org.tallyring.shardserver.engine.deduplication;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import net.jqwik.api.ForAll;
+import net.jqwik.api.Property;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamespaceRestored;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.Batches;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
+import org.tallyring.shardserver.engine.snapshot.NamespaceSplitTest;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/** What is read from logs counts once, whoever reads it, and however often. */
+class SourcePositionsTest {
+
+  private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
+  private static final int KEYS = 30;
+
+  private RangeEngine engine = new RangeEngine(0);
+
+  private int[] apply(Batches batch) {
+    engine.apply(batch.entry());
+    return engine.duplicateRows(0);
+  }
+
+  private long count(String key) {
+    return engine.count(Batches.UID, Batches.METRIC, ALL, Batches.bytes(key));
+  }
+
+  @Test
+  void whatWasReadBeforeDoesNotCountAgainAndIsTold() {
+    assertThat(apply(Batches.batch().row("a", 1).readFrom("log", "0", 5))).isEmpty();
+    assertThat(
+            apply(
+                Batches.batch()
+                    .row("a", 1)
+                    .readFrom("log", "0", 4)
+                    .row("b", 1)
+                    .readFrom("log", "0", 5)
+                    .row("a", 1)
+                    .readFrom("log", "0", 6)))
+        .containsExactly(0, 1);
+    assertThat(count("a")).isEqualTo(2);
+    assertThat(count("b")).isZero();
+    assertThat(engine.increments()).isEqualTo(2);
+    assertThat(engine.sourcePositions(Batches.UID, "log")).isEqualTo(Map.of("0", 6L));
+  }
+
+  @Test
+  void partsSourcesAndNamespacesHaveTheirOwnPositions() {
+    apply(Batches.batch().row("a", 1).readFrom("log", "0", 5));
+    assertThat(apply(Batches.batch().row("a", 1).readFrom("log", "1", 5))).isEmpty();
+    assertThat(apply(Batches.batch().row("a", 1).readFrom("other", "0", 5))).isEmpty();
+    assertThat(apply(Batches.batch().namespace(9, "other").row("a", 1).readFrom("log", "0", 5)))
+        .isEmpty();
+    assertThat(count("a")).isEqualTo(3);
+    assertThat(engine.sourcePositions(Batches.UID, "nothing")).isEmpty();
+  }
+
+  @Test
+  void anEventIdIsRememberedBesideAPosition() {
+    apply(Batches.batch().row("a", 1).eventId("x").readFrom("log", "0", 1));
+    assertThat(apply(Batches.batch().row("a", 1).eventId("x").readFrom("log", "0", 2)))
+        .containsExactly(0);
+    assertThat(apply(Batches.batch().row("a", 1).eventId("y").readFrom("log", "0", 2)))
+        .containsExactly(0);
+    assertThat(apply(Batches.batch().row("a", 1).eventId("y"))).isEmpty();
+    assertThat(count("a")).isEqualTo(2);
+  }
+
+  @Test
+  void morePartsThanCanBeRememberedAreRefused() {
+    for (int part = 0; part < SourcePositions.MAX_PARTS; part++) {
+      apply(Batches.batch().row("a", 1).readFrom("log", "part-" + part, 0));
+    }
+    assertThat(violation("log", "part-7")).isNull();
+    assertThat(violation("log", "one-more"))
+        .isEqualTo("source_parts: 10001 in the namespace (expected: at most 10000)");
+  }
+
+  @Test
+  void whoKnowsThePositionsOfOtherCountsIsRefused() {
+    AcceptedBatch read = Batches.batch().row("a", 1).readFrom("log", "0", 9).accepted();
+    for (long uid : new long[] {0, Batches.UID, Batches.UID + 1}) {
+      BatchViolation violation =
+          engine.sourcesViolation(
+              Batches.UID,
+              Batches.columns(
+                  Batches.changed(
+                      read, batch -> batch.getSourcePartsBuilder(0).setNamespaceUid(uid))));
+      assertThat(violation == null ? null : violation.reason())
+          .isEqualTo(uid > Batches.UID ? ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT : null);
+    }
+  }
+
+  private @Nullable String violation(String source, String part) {
+    BatchViolation violation =
+        engine.sourcesViolation(
+            Batches.UID,
+            Batches.columns(Batches.batch().row("a", 1).readFrom(source, part, 9).accepted()));
+    return violation == null ? null : violation.message();
+  }
+
+  /** A cluster, and who reads a log into it. */
+  private static final class Cluster {
+    final String namespace;
+    final long uid;
+    final RangeTable table;
+    final KeyHash hash;
+    final List<RangeEngine> ranges = new ArrayList<>();
+
+    Cluster(String namespace, long uid, int rangeCount) {
+      this.namespace = namespace;
+      this.uid = uid;
+      table = new RangeTable(rangeCount);
+      hash = new KeyHash(namespace);
+      for (int range = 0; range < rangeCount; range++) {
+        ranges.add(new RangeEngine(range));
+      }
+    }
+
+    int rangeOf(String key) {
+      return table.rangeOf(hash.hash(Batches.bytes(key)));
+    }
+
+    /** Reads a log from a place on, each row in a batch of its own. */
+    void read(List<String> log, int from, int to) {
+      for (int position = from; position < to; position++) {
+        String key = log.get(position);
+        ranges
+            .get(rangeOf(key))
+            .apply(
+                Batches.batch()
+                    .namespace(uid, namespace)
+                    .row(key, 1)
+                    .readFrom("log", "0", position)
+                    .entry());
+      }
+    }
+
+    void throughSnapshots() {
+      ranges.replaceAll(range -> RangeEngine.restore(ranges.indexOf(range), range.snapshot(4096)));
+    }
+
+    long count(String key) {
+      return ranges.get(rangeOf(key)).count(uid, Batches.METRIC, ALL, Batches.bytes(key));
+    }
+
+    Cluster restoredAs(String name, long newUid, int rangeCount) {
+      Cluster target = new Cluster(name, newUid, rangeCount);
+      List<List<SnapshotPiece>> pieces = new ArrayList<>();
+      target.ranges.forEach(range -> pieces.add(new ArrayList<>()));
+      NamespaceSplit split =
+          new NamespaceSplit(name, target.table, (range, piece) -> pieces.get(range).add(piece));
+      for (int part = 0; part < ranges.size(); part++) {
+        SnapshotCut cut = ranges.get(part).cutNamespace(uid, 4096);
+        if (cut != null) {
+          split.begin(part, ranges.size());
+          cut.write().forEach(split::add);
+        }
+      }
+      NamespaceDefinition.Builder definition =
+          NamespaceDefinition.newBuilder().setUid(newUid).setName(name).setRevision(1);
+      definition.addMetricsBuilder().setName(Batches.METRIC);
+      for (int range = 0; range < rangeCount; range++) {
+        RangeEngine engine = target.ranges.get(range);
+        engine.apply(
+            JournalEntry.newBuilder()
+                .setNamespaceRestored(
+                    NamespaceRestored.newBuilder()
+                        .setNamespaceUid(newUid)
+                        .setSequence(1)
+                        .setPieces(NamespaceSplitTest.delimited(pieces.get(range)))
+                        .setDefinition(definition))
+                .build());
+        engine.apply(Batches.definition(definition));
+      }
+      return target;
+    }
+  }
+
+  @Property(tries = 100)
+  void aLogCountsOnceWhateverHappensToItsReadersAndToTheCluster(@ForAll long seed) {
+    Random random = new Random(seed);
+    List<String> log = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      log.add("key-" + random.nextInt(KEYS));
+    }
+    Cluster cluster = new Cluster("shop", 7, 1 << random.nextInt(4));
+    int read = 0;
+    for (int step = 0; step < 12; step++) {
+      int to = read + random.nextInt(log.size() - read + 1);
+      cluster.read(log, random.nextInt(read + 1), to);
+      read = to;
+      switch (random.nextInt(4)) {
+        case 0 -> cluster.throughSnapshots();
+        case 1 ->
+            cluster =
+                cluster.restoredAs(
+                    random.nextBoolean() ? "shop" : "shop-" + step,
+                    8 + step,
+                    1 << random.nextInt(4));
+        default -> {}
+      }
+    }
+    cluster.read(log, 0, log.size());
+    for (int i = 0; i < KEYS; i++) {
+      String key = "key-" + i;
+      assertThat(cluster.count(key))
+          .as(key)
+          .isEqualTo(log.stream().filter(each -> Objects.equals(each, key)).count());
+    }
+  }
+}

@@ -1,0 +1,51 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Test;
+
+final class ChangeNotifierTest {
+
+  private static final Duration LONG = Duration.ofMinutes(10);
+  private static final Duration SHORT = Duration.ofMillis(1);
+
+  private long nanos;
+  private final ChangeNotifier news = new ChangeNotifier(() -> nanos);
+
+  @Test
+  void whoWaitsIsToldOfWhatHappensNext() {
+    nanos += LONG.toNanos();
+    CompletableFuture<Boolean> next = news.next(LONG);
+    assertThat(next).isNotDone();
+
+    news.tell();
+
+    assertThat(next).isCompletedWithValue(true);
+    assertThat(news.waiting()).isZero();
+  }
+
+  @Test
+  void patienceEnds() {
+    nanos += LONG.toNanos();
+    assertThat(news.next(SHORT)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(false);
+    Awaitility.await().untilAsserted(() -> assertThat(news.waiting()).isZero());
+  }
+
+  @Test
+  void whatHappenedAMomentAgoIsSoonToBeRead() {
+    nanos += LONG.toNanos();
+    news.tell();
+
+    assertThat(news.next(LONG)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(true);
+  }
+
+  @Test
+  void whoWaitsNoMoreIsForgotten() {
+    nanos += LONG.toNanos();
+    news.next(LONG).complete(false);
+    assertThat(news.waiting()).isZero();
+  }
+}

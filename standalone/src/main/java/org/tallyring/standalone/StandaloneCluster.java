@@ -1,0 +1,263 @@
+package org.tallyring.standalone;
+
+import static java.util.Objects.requireNonNull;
+
+import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.access.ServerLimits;
+import org.tallyring.aggregator.server.AggregatorConfig;
+import org.tallyring.aggregator.server.AggregatorServer;
+import org.tallyring.shardserver.controller.ControllerSettings;
+import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.coordination.CoordinationSettings;
+import org.tallyring.shardserver.coordination.CuratorCoordination;
+import org.tallyring.shardserver.journal.JournalSettings;
+import org.tallyring.shardserver.journal.bookie.BookieSettings;
+import org.tallyring.shardserver.journal.bookie.JournalBookie;
+import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
+import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
+import org.tallyring.shardserver.server.ShardServer;
+import org.tallyring.shardserver.server.ShardServerSettings;
+
+/**
+ * A whole cluster in one JVM: ZooKeeper, one bookie, shards and an aggregator, the same code as in
+ * a cluster of processes, on loopback ports.
+ *
+ * <p>There is one copy of everything: acknowledged increments survive the end of the process and of
+ * the operating system (they are fsynced), not the loss of the disk.
+ *
+ * <p>The aggregator starts beside the rest, since loading its classes takes about as long as
+ * everything else together, and looks for the shards when they listen.
+ */
+public final class StandaloneCluster implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(StandaloneCluster.class);
+
+  private static final String HOST = "127.0.0.1";
+  private static final String CLUSTER = "standalone";
+
+  /**
+   * Who has a session ends with ZooKeeper, so nobody waits for one to run out. But each says three
+   * times in it that he is there, and that is much of what a cluster at rest does.
+   */
+  private static final int SESSION_TIMEOUT_MILLIS = 30_000;
+
+  private static final int TICK_MILLIS = 2_000;
+  private static final Duration REJOIN_GRACE = Duration.ofSeconds(5);
+  private static final Duration READY_WITHIN = Duration.ofMinutes(2);
+
+  /** What has been started, in order; stopped in reverse. */
+  private final List<AutoCloseable> parts = new ArrayList<>();
+
+  private final List<ShardServer> shards = new ArrayList<>();
+
+  /**
+   * Threads of its own, which have the context class loader of who starts the cluster. By that the
+   * engines find their parts; the common pool's is the program's, which may have others.
+   */
+  private final ExecutorService parallel =
+      Executors.newCachedThreadPool(
+          task -> {
+            Thread thread = new Thread(task, "standalone-cluster");
+            thread.setDaemon(true);
+            return thread;
+          });
+
+  private final StandaloneSettings settings;
+  private CompletableFuture<@Nullable AggregatorServer> aggregator =
+      CompletableFuture.completedFuture(null);
+
+  private int ranges;
+
+  private StandaloneCluster(StandaloneSettings settings) {
+    this.settings = settings;
+  }
+
+  /**
+   * Starts a cluster; returns when every range is served and the aggregator has collected all of
+   * them.
+   *
+   * @throws IOException if the data directory or a port cannot be used, or the cluster does not
+   *     become ready; what was started is stopped again
+   */
+  public static StandaloneCluster start(StandaloneSettings settings) throws IOException {
+    StandaloneCluster cluster = new StandaloneCluster(settings);
+    try {
+      cluster.startAll();
+      return cluster;
+    } catch (IOException | RuntimeException e) {
+      cluster.close();
+      throw e;
+    }
+  }
+
+  private void startAll() throws IOException {
+    DataDirectory data = DataDirectory.lock(settings.data());
+    parts.add(data);
+    CompletableFuture<PrometheusMeterRegistry> metrics =
+        CompletableFuture.supplyAsync(() -> ProcessMetrics.registry(settings.data()), parallel);
+    aggregator = metrics.thenApplyAsync(this::startAggregator, parallel);
+    LocalZooKeeper zooKeeper =
+        LocalZooKeeper.start(
+            data.zooKeeper(),
+            HOST,
+            settings.port() + StandaloneSettings.ZOOKEEPER_PORT_OFFSET,
+            TICK_MILLIS);
+    parts.add(zooKeeper);
+    zooKeeper.endSessions();
+    String connect = HOST + ":" + zooKeeper.port();
+    List<CompletableFuture<Coordination>> coordinations = new ArrayList<>();
+    for (int i = 1; i <= settings.shards(); i++) {
+      // Each shard is a member and a candidate with a session of its own.
+      coordinations.add(CompletableFuture.supplyAsync(() -> join(connect), parallel));
+    }
+    JournalBookie bookie = JournalBookie.start(BookieSettings.embedded(data.bookie(), connect));
+    parts.add(bookie);
+    coordinations.forEach(coordination -> parts.add(coordination.join()));
+    BookKeeperJournals journals =
+        BookKeeperJournals.connect(
+            JournalSettings.defaults(CLUSTER, connect)
+                .withSingleMachine(true)
+                .withRetention(settings.journalRetention())
+                .withZooKeeperSessionTimeout(Duration.ofMillis(SESSION_TIMEOUT_MILLIS)),
+            coordinations.get(0).join().ranges(),
+            bookie);
+    parts.add(journals);
+    ranges = coordinations.get(0).join().watch().view().config().getRangeCount();
+    for (int i = 1; i <= settings.shards(); i++) {
+      shards.add(
+          ShardServer.start(
+              shardSettings(i),
+              coordinations.get(i - 1).join(),
+              journals,
+              journals.archive(),
+              InstantSource.system(),
+              metrics.join()));
+    }
+    ShardServer.introduce(shards);
+    journals.register(metrics.join());
+    AggregatorServer started = requireNonNull(aggregator.join());
+    awaitReady(started);
+    // Not before: the first collection makes the connections that all other questions need.
+    shards.forEach(shard -> started.meet(HOST + ":" + shard.port(), shard::collectTopK));
+  }
+
+  private Coordination join(String zooKeeper) {
+    return CuratorCoordination.connect(
+        new CoordinationSettings(zooKeeper, CLUSTER, SESSION_TIMEOUT_MILLIS, settings.ranges()));
+  }
+
+  /** Its {@code /metrics} shows the shards' meters too. */
+  private AggregatorServer startAggregator(PrometheusMeterRegistry metrics) {
+    List<String> seeds = new ArrayList<>();
+    for (int i = 1; i <= settings.shards(); i++) {
+      seeds.add(HOST + ":" + (settings.port() + i));
+    }
+    return AggregatorServer.start(
+        new AggregatorConfig(
+            HOST,
+            settings.port(),
+            seeds,
+            InstantSource.system(),
+            metrics,
+            settings.sites(),
+            settings.security(),
+            ServerLimits.DEFAULT),
+        StateMemory.ofProcess()::warning);
+  }
+
+  private ShardServerSettings shardSettings(int number) {
+    return new ShardServerSettings(
+        CLUSTER,
+        "shard-" + number,
+        HOST,
+        settings.port() + number,
+        1,
+        "",
+        loopsOfShard(),
+        RangeSettings.DEFAULT,
+        settings.shards(),
+        REJOIN_GRACE,
+        ControllerSettings.DEFAULT_MOVES_AT_ONCE,
+        settings.security(),
+        ServerLimits.DEFAULT);
+  }
+
+  /** The shards share the cores, so together they have about as many loops. */
+  private int loopsOfShard() {
+    int cores = Runtime.getRuntime().availableProcessors();
+    return (cores + settings.shards() - 1) / settings.shards();
+  }
+
+  private static void awaitReady(AggregatorServer aggregator) throws IOException {
+    aggregator.lookNow();
+    try {
+      aggregator.complete().get(READY_WITHIN.toSeconds(), TimeUnit.SECONDS);
+    } catch (TimeoutException e) {
+      throw new IOException("cluster: not ready after " + READY_WITHIN + " (see the log above)", e);
+    } catch (ExecutionException e) {
+      throw new IOException("cluster: not ready", e.getCause());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("cluster: interrupted while starting", e);
+    }
+  }
+
+  /** Into how many ranges its ring is cut, which was decided when the cluster was created. */
+  public int ranges() {
+    return ranges;
+  }
+
+  /** Where the aggregator answers, "host:port". */
+  public String server() {
+    return HOST + ":" + settings.port();
+  }
+
+  /**
+   * Stops everything: aggregator and shards side by side, then what they rest on, in reverse order.
+   * The shards stop deciding before the first of them leaves, or the others would take its ranges
+   * over for the last moment.
+   */
+  @Override
+  public void close() {
+    shards.forEach(ShardServer::resign);
+    List<CompletableFuture<Void>> stopping = new ArrayList<>();
+    shards.forEach(shard -> stopping.add(CompletableFuture.runAsync(() -> stop(shard), parallel)));
+    stopping.add(
+        aggregator.handleAsync(
+            (started, failure) -> {
+              if (started != null) {
+                stop(started);
+              }
+              return null;
+            },
+            parallel));
+    CompletableFuture.allOf(stopping.toArray(CompletableFuture[]::new)).join();
+    Collections.reverse(parts);
+    parts.forEach(StandaloneCluster::stop);
+    parts.clear();
+  }
+
+  private static void stop(AutoCloseable part) {
+    try {
+      part.close();
+    } catch (Exception e) {
+      log.warn("{} did not stop cleanly", part.getClass().getSimpleName(), e);
+    }
+  }
+}
