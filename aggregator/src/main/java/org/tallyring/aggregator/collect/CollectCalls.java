@@ -20,7 +20,7 @@ final class CollectCalls {
 
   private final ShardCalls calls;
   private final EventLoop loop;
-  private final Map<String, NearShard> near = new ConcurrentHashMap<>();
+  private final Map<String, InProcessShard> near = new ConcurrentHashMap<>();
 
   CollectCalls(ShardCalls calls, EventLoop loop) {
     this.calls = calls;
@@ -28,21 +28,21 @@ final class CollectCalls {
   }
 
   /** The shard that listens on this address is asked directly from now on. */
-  void meet(String address, NearShard shard) {
+  void meet(String address, InProcessShard shard) {
     near.put(address, shard);
   }
 
   /** Fails with DEADLINE_EXCEEDED after the time-out, whichever way it takes. */
   CompletableFuture<CollectTopKResponse> ask(
       String address, CollectTopKRequest request, Duration timeout) {
-    NearShard shard = near.get(address);
+    InProcessShard shard = near.get(address);
     return shard == null
         ? calls.to(address, RangeServiceGrpc.getCollectTopKMethod(), request, timeout)
         : askDirectly(shard, request, timeout);
   }
 
   private CompletableFuture<CollectTopKResponse> askDirectly(
-      NearShard shard, CollectTopKRequest request, Duration timeout) {
+      InProcessShard shard, CollectTopKRequest request, Duration timeout) {
     CompletableFuture<CollectTopKResponse> answer = new CompletableFuture<>();
     loop.schedule(() -> giveUp(answer, timeout), timeout);
     var unused =

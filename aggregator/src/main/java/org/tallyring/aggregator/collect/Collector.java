@@ -99,7 +99,7 @@ public final class Collector implements AutoCloseable {
   }
 
   /** Collects without gRPC from the shard that listens on an address, {@code host:port}. */
-  public void meet(String address, NearShard shard) {
+  public void meet(String address, InProcessShard shard) {
     calls.meet(address, shard);
   }
 

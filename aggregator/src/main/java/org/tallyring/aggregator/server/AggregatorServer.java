@@ -31,7 +31,7 @@ import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
-import org.tallyring.aggregator.collect.NearShard;
+import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.grpc.GrpcErrors;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
@@ -205,7 +205,7 @@ public final class AggregatorServer implements AutoCloseable {
   }
 
   /** Tells of a shard of this process, which listens on an address, {@code host:port}. */
-  public void meet(String address, NearShard shard) {
+  public void meet(String address, InProcessShard shard) {
     services.meet(address, shard);
   }
 

@@ -22,8 +22,8 @@ import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
 import org.tallyring.aggregator.collect.DefinitionChanges;
+import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
-import org.tallyring.aggregator.collect.NearShard;
 import org.tallyring.aggregator.collect.OpenRankings;
 import org.tallyring.aggregator.collect.RankQueries;
 import org.tallyring.aggregator.collect.SeededCluster;
@@ -161,7 +161,7 @@ public final class AggregatorServices implements AutoCloseable {
     cluster.lookNow();
   }
 
-  void meet(String address, NearShard shard) {
+  void meet(String address, InProcessShard shard) {
     collector.meet(address, shard);
   }
 

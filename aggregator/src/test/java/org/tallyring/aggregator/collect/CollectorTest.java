@@ -450,7 +450,7 @@ final class CollectorTest {
     assertThat(holdings.coverage().rangesOutdated()).isEqualTo(RANGES / 2);
   }
 
-  private void meet(String shardId, NearShard shard) {
+  private void meet(String shardId, InProcessShard shard) {
     collector.meet(requireNonNull(holdings.picture().addresses().get(shardId)), shard);
   }
 

@@ -27,11 +27,9 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
 import org.tallyring.shardserver.coordination.CuratorCoordination;
 import org.tallyring.shardserver.journal.JournalSettings;
-import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
-import org.tallyring.shardserver.ownership.HandOffWarmUp;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.server.MetricsServer;
 import org.tallyring.shardserver.server.ShardHealth;
@@ -268,16 +266,6 @@ public final class ServerRoles implements Roles {
       started.push(journals);
       PrometheusMeterRegistry metrics = ProcessMetrics.registry();
       journals.register(metrics);
-      if (coordination.watch().view().isServed()) {
-        // Others are at work: this one has the time, and its ranges' producers should not wait.
-        try (RangeJournals unknown = journals.forRehearsal()) {
-          HandOffWarmUp.run(unknown, HandOffWarmUp.AT_MOST);
-        }
-      } else {
-        started.push(
-            HandOffWarmUp.later(
-                journals.forRehearsal(), HandOffWarmUp.DELAY, HandOffWarmUp.AT_MOST));
-      }
       ShardServer shard =
           ShardServer.start(
               new ShardServerSettings(

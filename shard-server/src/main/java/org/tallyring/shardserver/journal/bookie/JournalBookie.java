@@ -86,7 +86,7 @@ public final class JournalBookie implements AutoCloseable {
   }
 
   /** A way to all bookies on which this one, which must be of this process, is near. */
-  public BookieClient nearer(BookieClient ownWay) {
+  public BookieClient inProcessClient(BookieClient ownWay) {
     return new InProcessBookieClient(BookieId.parse(id()), requireNonNull(bookie), ownWay);
   }
 

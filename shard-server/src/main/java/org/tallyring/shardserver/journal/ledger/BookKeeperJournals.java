@@ -83,18 +83,6 @@ public final class BookKeeperJournals implements RangeJournals {
     this.leftEntries = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
   }
 
-  /** On the engines of others, with records of its own. */
-  private BookKeeperJournals(BookKeeperJournals others, RangeStore store) {
-    this.settings = others.settings;
-    this.store = store;
-    this.clock = others.clock;
-    this.client = others.client;
-    this.ledgers = others.ledgers;
-    this.bookies = others.bookies;
-    this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
-    this.leftEntries = others.leftEntries;
-  }
-
   private void watchForSilence() {
     long interval = settings.appendTimeout().toMillis();
     watch.scheduleWithFixedDelay(this::endSilence, interval, interval, TimeUnit.MILLISECONDS);
@@ -143,7 +131,7 @@ public final class BookKeeperJournals implements RangeJournals {
         settings,
         store,
         InstantSource.system(),
-        BookKeeperClient.connect(settings, bookie::nearer));
+        BookKeeperClient.connect(settings, bookie::inProcessClient));
   }
 
   /** As {@link #connect(JournalSettings, RangeStore)}, with a clock that retention goes by. */
@@ -224,14 +212,6 @@ public final class BookKeeperJournals implements RangeJournals {
   /** Where named snapshots are stored, on the same bookies. */
   public SnapshotArchive archive() {
     return new BookKeeperArchive(ledgers, bookies, settings.replayChunkBytes());
-  }
-
-  /** The same for ranges that nobody else knows of; to be closed before these are. */
-  public RangeJournals forRehearsal() {
-    WarmUpRecords records = new WarmUpRecords();
-    BookKeeperJournals rehearsed = new BookKeeperJournals(this, records);
-    rehearsed.shareLedgers(true);
-    return new WarmUpJournals(rehearsed, records, ledgers);
   }
 
   /** Counts the bytes of the entries that all of these journals appended so far. */

@@ -52,7 +52,8 @@ final class InProcessBookieClientTest {
                 BookieSettings.embedded(
                     directory.resolve("near"), cluster.zooKeeper.getConnectString()));
         BookKeeper near =
-            BookKeeperClient.connect(cluster.settings(), ownWay -> bookie.nearer(counted(ownWay)));
+            BookKeeperClient.connect(
+                cluster.settings(), ownWay -> bookie.inProcessClient(counted(ownWay)));
         BookKeeper far = BookKeeperClient.connect(cluster.settings())) {
       LedgerHandle ledger = near.createLedger(1, 1, 1, DigestType.CRC32C, PASSWORD);
       byte[] small = {1, 2, 3};

@@ -36,7 +36,6 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
-import org.tallyring.shardserver.ownership.HandOffWarmUp;
 
 /** The promises on real bookies, and what only they can show. */
 final class BookKeeperJournalsTest extends RangeJournalsContractTest {
@@ -317,18 +316,6 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     follower.stop();
 
     await().untilAsserted(() -> assertThat(ledgers()).isEqualTo(before));
-  }
-
-  @Test
-  void whatIsRehearsedLeavesNothingBehind() throws Exception {
-    Set<Long> before = ledgers();
-    RangeRecord recorded = store.record(0);
-    try (RangeJournals unknown = journals.forRehearsal()) {
-      HandOffWarmUp.run(unknown, Duration.ofSeconds(20));
-      assertThat(ledgers()).hasSizeGreaterThan(before.size());
-    }
-    await().untilAsserted(() -> assertThat(ledgers()).isEqualTo(before));
-    assertThat(store.record(0)).isEqualTo(recorded);
   }
 
   @Test

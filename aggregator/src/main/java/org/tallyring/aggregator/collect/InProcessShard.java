@@ -6,7 +6,7 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 
 /** A shard in the aggregator's own process. */
 @FunctionalInterface
-public interface NearShard {
+public interface InProcessShard {
 
   /** Answers or fails as the call {@code CollectTopK} does. Must not block. */
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request);
