@@ -2,7 +2,6 @@ package org.tallyring.shardserver.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import static org.tallyring.shardserver.engine.Batches.UID;
 import static org.tallyring.shardserver.engine.Batches.bytes;
 
@@ -13,15 +12,23 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.LocalDateTime;
 import java.time.ZoneOffset;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.Set;
 import java.util.zip.GZIPInputStream;
-import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.tallyring.proto.v1.Distinct;
 import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.MetricDefinition;
@@ -33,16 +40,76 @@ import org.tallyring.shardserver.engine.strategy.UserSketch;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The approximate strategies against the counts of public data sets, where these are at hand. */
-final class StrategiesOnRealDataTest {
+/**
+ * Checks the approximate strategies against exact counts of generated events. The profile {@code
+ * long} adds public data sets if they are present.
+ */
+final class StrategyAccuracyTest {
 
-  private static final Path DATA = Path.of("..", "..", "shared", "data");
+  private static final Path DATA = Path.of(System.getProperty("tally.data", "../../shared/data"));
+  private static final String GENERATED = "generated";
+  private static final String HIGGS = "higgs";
+  private static final String KOSARAK = "kosarak-prefix";
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
   private static final int ROWS_AT_ONCE = 1000;
 
   private final RangeEngine engine = new RangeEngine(0);
   private Batches batch = Batches.batch();
   private int rows;
+
+  private record Event(String key, String user, long timeMillis, String type) {}
+
+  @BeforeAll
+  static void reportAbsentData() {
+    if (Boolean.getBoolean("tally.long") && !Files.isDirectory(DATA)) {
+      System.out.println(
+          "No public data sets in " + DATA + ": strategies are tested on generated data only.");
+    }
+  }
+
+  static List<String> sets() {
+    return Boolean.getBoolean("tally.long") && Files.isDirectory(DATA)
+        ? List.of(GENERATED, HIGGS, KOSARAK)
+        : List.of(GENERATED);
+  }
+
+  static List<String> setsWithTimes() {
+    return sets().stream().filter(set -> !set.equals(KOSARAK)).toList();
+  }
+
+  /** Generates two days of Zipf-distributed events. Of 300,000, about 300 keys get 100 or more. */
+  private static List<Event> generate(int size) {
+    Random random = new Random(20_120_704);
+    List<Event> events = new ArrayList<>();
+    for (int i = 0; i < size; i++) {
+      events.add(
+          new Event(
+              "key-" + (int) StrictMath.pow(20_000, random.nextDouble()),
+              "user-" + random.nextInt(size),
+              Batches.NOON + Duration.ofDays(2).toMillis() * i / size,
+              random.nextInt(4) == 0 ? "reply" : "retweet"));
+    }
+    return events;
+  }
+
+  /** Applies a data set and returns the exact count of each key. */
+  private Map<String, Long> replay(String set) throws IOException {
+    if (set.equals(GENERATED)) {
+      Map<String, Long> counts = new HashMap<>();
+      for (Event event : generate(300_000)) {
+        hit(event.key(), event.user(), event.timeMillis());
+        counts.merge(event.key(), 1L, Long::sum);
+      }
+      flush();
+      return counts;
+    }
+    if (set.equals(HIGGS)) {
+      replayHiggs();
+    } else {
+      replayKosarak();
+    }
+    return truth(set, "*");
+  }
 
   private void use(MetricDefinition.Builder metric) {
     engine.apply(
@@ -68,7 +135,6 @@ final class StrategiesOnRealDataTest {
 
   private static BufferedReader open(String set, String file) throws IOException {
     Path path = DATA.resolve(set).resolve(file);
-    assumeTrue(Files.exists(path), "no data set at " + path);
     InputStream in = Files.newInputStream(path);
     return new BufferedReader(
         new InputStreamReader(
@@ -76,7 +142,7 @@ final class StrategiesOnRealDataTest {
   }
 
   private void replayHiggs() throws IOException {
-    try (BufferedReader in = open("higgs", "higgs-activity_time.txt.gz")) {
+    try (BufferedReader in = open(HIGGS, "higgs-activity_time.txt.gz")) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         String[] fields = line.split(" ");
         hit(fields[1], fields[0], Long.parseLong(fields[2]) * 1000);
@@ -86,7 +152,7 @@ final class StrategiesOnRealDataTest {
   }
 
   private void replayKosarak() throws IOException {
-    try (BufferedReader in = open("kosarak-prefix", "kosarak-first-36682-lines.dat.gz")) {
+    try (BufferedReader in = open(KOSARAK, "kosarak-first-36682-lines.dat.gz")) {
       int session = 0;
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         session++;
@@ -111,18 +177,11 @@ final class StrategiesOnRealDataTest {
     return counts;
   }
 
-  @Test
-  void morrisCountersOfHiggsHaveTheirStandardError() throws IOException {
+  @ParameterizedTest
+  @MethodSource("sets")
+  void morrisCountersHaveTheirStandardError(String set) throws IOException {
     use(MetricDefinition.newBuilder().setMorris(Morris.getDefaultInstance()));
-    replayHiggs();
-    assertMorris("higgs", truth("higgs", "*"));
-  }
-
-  @Test
-  void morrisCountersOfKosarakHaveTheirStandardError() throws IOException {
-    use(MetricDefinition.newBuilder().setMorris(Morris.getDefaultInstance()));
-    replayKosarak();
-    assertMorris("kosarak-prefix", truth("kosarak-prefix", "*"));
+    assertMorris(set, replay(set));
   }
 
   private void assertMorris(String set, Map<String, Long> truth) {
@@ -154,22 +213,13 @@ final class StrategiesOnRealDataTest {
     assertThat(sum / trueSum).isCloseTo(1, within(0.01));
   }
 
-  @Test
-  void heavyHittersOfHiggsAreWithinTheirBound() throws IOException {
+  @ParameterizedTest
+  @MethodSource("sets")
+  void heavyHittersAreWithinTheirBound(String set) throws IOException {
     use(
         MetricDefinition.newBuilder()
             .setHeavyHitters(HeavyHitters.newBuilder().setMaxMapSize(4096)));
-    replayHiggs();
-    assertHitters("higgs", truth("higgs", "*"));
-  }
-
-  @Test
-  void heavyHittersOfKosarakAreWithinTheirBound() throws IOException {
-    use(
-        MetricDefinition.newBuilder()
-            .setHeavyHitters(HeavyHitters.newBuilder().setMaxMapSize(4096)));
-    replayKosarak();
-    assertHitters("kosarak-prefix", truth("kosarak-prefix", "*"));
+    assertHitters(set, replay(set));
   }
 
   private void assertHitters(String set, Map<String, Long> truth) {
@@ -195,10 +245,32 @@ final class StrategiesOnRealDataTest {
     assertThat(engine.keys()).isZero();
   }
 
-  @Test
-  void distinctUsersOfHiggsPerTypeAreWithinTheirBound() throws IOException {
-    use(MetricDefinition.newBuilder().setDistinct(Distinct.getDefaultInstance()));
-    try (BufferedReader in = open("higgs", "higgs-activity_time.txt.gz")) {
+  /** An event type, or "*" for all types, in a window that {@link #interval} can parse. */
+  private record TypeWindow(String type, String window) {}
+
+  private Map<TypeWindow, Long> replayGeneratedUsers() {
+    Map<TypeWindow, Set<String>> users = new HashMap<>();
+    for (Event event : generate(100_000)) {
+      String time = Instant.ofEpochMilli(event.timeMillis()).toString();
+      String day = time.substring(0, time.indexOf('T'));
+      String hour = time.substring(0, time.indexOf(':'));
+      for (String type : List.of(event.type(), "*")) {
+        hit(type, event.user(), event.timeMillis());
+        for (String window : List.of("-", day, hour)) {
+          users
+              .computeIfAbsent(new TypeWindow(type, window), absent -> new HashSet<>())
+              .add(event.user());
+        }
+      }
+    }
+    flush();
+    Map<TypeWindow, Long> truth = new HashMap<>();
+    users.forEach((window, ids) -> truth.put(window, (long) ids.size()));
+    return truth;
+  }
+
+  private Map<TypeWindow, Long> replayHiggsUsers() throws IOException {
+    try (BufferedReader in = open(HIGGS, "higgs-activity_time.txt.gz")) {
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         String[] fields = line.split(" ");
         long time = Long.parseLong(fields[2]) * 1000;
@@ -207,27 +279,40 @@ final class StrategiesOnRealDataTest {
       }
     }
     flush();
-    double error = UserSketch.standardError(UserSketch.DEFAULT_LOG2_REGISTERS);
-    int asked = 0;
-    double squares = 0;
-    double worst = 0;
-    try (BufferedReader in = open("higgs", "truth_totals.tsv")) {
+    Map<TypeWindow, Long> truth = new HashMap<>();
+    try (BufferedReader in = open(HIGGS, "truth_totals.tsv")) {
       in.readLine();
       for (String line = in.readLine(); line != null; line = in.readLine()) {
         String[] fields = line.split("\t");
-        long truth = Long.parseLong(fields[5]);
-        long users = engine.count(UID, "m", interval(fields[1]), bytes(fields[2]));
-        double off = users / (double) truth - 1;
-        assertThat((double) users).as(line).isCloseTo(truth, within(5 * error * truth));
-        squares += off * off;
-        worst = Math.max(worst, Math.abs(off));
-        asked++;
+        truth.put(new TypeWindow(fields[2], fields[1]), Long.valueOf(fields[5]));
       }
     }
+    return truth;
+  }
+
+  @ParameterizedTest
+  @MethodSource("setsWithTimes")
+  void distinctUsersPerTypeAreWithinTheirBound(String set) throws IOException {
+    use(MetricDefinition.newBuilder().setDistinct(Distinct.getDefaultInstance()));
+    Map<TypeWindow, Long> truths =
+        set.equals(GENERATED) ? replayGeneratedUsers() : replayHiggsUsers();
+    double error = UserSketch.standardError(UserSketch.DEFAULT_LOG2_REGISTERS);
+    double squares = 0;
+    double worst = 0;
+    for (Map.Entry<TypeWindow, Long> entry : truths.entrySet()) {
+      TypeWindow of = entry.getKey();
+      long truth = entry.getValue();
+      long users = engine.count(UID, "m", interval(of.window()), bytes(of.type()));
+      double off = users / (double) truth - 1;
+      assertThat((double) users).as("%s", of).isCloseTo((double) truth, within(5 * error * truth));
+      squares += off * off;
+      worst = Math.max(worst, Math.abs(off));
+    }
+    double rms = Math.sqrt(squares / truths.size());
     System.out.printf(
-        "distinct users on higgs: %d types and windows, rms error %.4f, worst %.4f (stated %.4f)%n",
-        asked, Math.sqrt(squares / asked), worst, error);
-    assertThat(Math.sqrt(squares / asked)).isLessThan(error);
+        "distinct users on %s: %d types and windows, rms error %.4f, worst %.4f (stated %.4f)%n",
+        set, truths.size(), rms, worst, error);
+    assertThat(rms).isLessThan(error);
   }
 
   /** A window as the truth names it: a day, an hour, or "-" for all time. */
