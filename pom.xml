@@ -182,6 +182,10 @@
     </test.timeouts>
     <!-- The last resort, for what no test can be blamed for. In seconds. -->
     <test.process.timeout>1200</test.process.timeout>
+
+    <!-- The profile "long" overrides both. -->
+    <test.excludedGroups>long</test.excludedGroups>
+    <tally.long>false</tally.long>
   </properties>
 
   <dependencyManagement>
@@ -1024,6 +1028,10 @@
             <includes>
               <include>**/*Test.java</include>
             </includes>
+            <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <systemPropertyVariables>
+              <tally.long>${tally.long}</tally.long>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
         </plugin>
@@ -1040,6 +1048,10 @@
             <includes>
               <include>**/*IT.java</include>
             </includes>
+            <excludedGroups>${test.excludedGroups}</excludedGroups>
+            <systemPropertyVariables>
+              <tally.long>${tally.long}</tally.long>
+            </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
           </configuration>
           <executions>
@@ -1163,6 +1175,15 @@
           </plugins>
         </pluginManagement>
       </build>
+    </profile>
+    <profile>
+      <!-- Adds the tests tagged "long", more property tries and all public data sets: see CONTRIBUTING.md. -->
+      <id>long</id>
+      <properties>
+        <test.excludedGroups/>
+        <tally.long>true</tally.long>
+        <test.process.timeout>3600</test.process.timeout>
+      </properties>
     </profile>
     <profile>
       <!-- The long run of faults and nothing else: see docs/faults.md. -->

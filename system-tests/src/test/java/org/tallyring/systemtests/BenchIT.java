@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
@@ -46,6 +47,7 @@ final class BenchIT {
   }
 
   @Test
+  @Tag("long")
   void aFreshClusterIsStartedLoadedVerifiedAndLeavesNothingBehind() throws IOException {
     Path data = Files.createDirectory(processes.directory().resolve("bench"));
 

@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,6 +32,7 @@ final class ClientArtifactsIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
+  @Tag("long")
   void aProjectElsewhereCountsWithWhatIsInstalled(@TempDir Path elsewhere) throws IOException {
     Path project = elsewhere.resolve("shop");
     copy(BuildPaths.root().resolve("system-tests/src/test/projects/shop"), project);

@@ -20,6 +20,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
@@ -74,6 +75,7 @@ final class ImageIT {
    * third. There is one aggregator, the chart's: that of the compose file is told the same.
    */
   @Test
+  @Tag("long")
   void whatComposeFileAndChartDescribeCountsTogether() throws Exception {
     for (int number = 1; number <= 2; number++) {
       hosts.name(number, "zookeeper-" + number, pod("zookeeper", number));

@@ -32,7 +32,7 @@ class RangeEngineModelTest {
   private static final int RANGE = 3;
   private static final int K = 5;
 
-  @Property(tries = 100)
+  @Property
   void everyAnswerEqualsTheModelsAtAnyTimeBeforeAndAfterSnapshots(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
@@ -62,7 +62,7 @@ class RangeEngineModelTest {
     }
   }
 
-  @Property(tries = 100)
+  @Property
   void publishingAgainAndAgainEqualsAFullScan(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
@@ -95,7 +95,7 @@ class RangeEngineModelTest {
     }
   }
 
-  @Property(tries = 60)
+  @Property
   void whatReachesTheFloorsIsPublishedWhole(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
@@ -128,7 +128,7 @@ class RangeEngineModelTest {
     }
   }
 
-  @Property(tries = 60)
+  @Property
   void whatHasNoRoomIsLeftOutFromTheEndAndTheFloorSaysSo(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
@@ -175,7 +175,7 @@ class RangeEngineModelTest {
     return new Ranking(keys, counts, ranking.revision()).with(ranking.quality());
   }
 
-  @Property(tries = 100)
+  @Property
   void theSameEntriesGiveTheSameBytesWithOrWithoutSnapshotsBetween(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     RangeEngine straight = new RangeEngine(RANGE);
@@ -194,7 +194,7 @@ class RangeEngineModelTest {
     assertThat(restored.snapshot(chunkBytes)).containsExactlyElementsOf(chunks);
   }
 
-  @Property(tries = 100)
+  @Property
   void aCutHoldsWhatWasThereWhenItWasMade(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     RangeEngine engine = new RangeEngine(RANGE);

@@ -102,7 +102,7 @@ final class StrategiesTest {
   }
 
   /** The property that recovery, hand-off and restore rest on. */
-  @Property(tries = 150)
+  @Property
   void replayAndSnapshotsGiveTheSameBytes(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     RangeEngine straight = new RangeEngine(0);
@@ -155,7 +155,7 @@ final class StrategiesTest {
   }
 
   /** What came after the cut is not in it, though it is written down only then. */
-  @Property(tries = 100)
+  @Property
   void aCutHoldsWhatWasThereWhenItWasMadeWhateverTheStrategy(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     RangeEngine range = new RangeEngine(0);

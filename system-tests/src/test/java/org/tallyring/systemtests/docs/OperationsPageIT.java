@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.process.BuildPaths;
@@ -11,6 +12,7 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 
 /** Whoever does what the page for operators says has a cluster of eight processes. */
+@Tag("long")
 final class OperationsPageIT {
 
   /** Every port that such a cluster takes, counted from the aggregator's. */

@@ -13,12 +13,33 @@ import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
+import net.jqwik.api.lifecycle.AddLifecycleHook;
+import net.jqwik.api.lifecycle.AroundPropertyHook;
+import net.jqwik.api.lifecycle.PropagationMode;
+import net.jqwik.api.lifecycle.PropertyExecutionResult;
+import net.jqwik.api.lifecycle.PropertyExecutor;
+import net.jqwik.api.lifecycle.PropertyLifecycleContext;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 import org.tallyring.topology.ring.Quota;
 
 /** What {@link AssignmentPlanner} promises, over histories of shards that join and leave. */
+@AddLifecycleHook(
+    value = PlanPropertiesTest.FewerTries.class,
+    propagateTo = PropagationMode.ALL_DESCENDANTS)
 final class PlanPropertiesTest {
+
+  /** Limits each property to 60 tries. The declared tries apply in the profile {@code long}. */
+  static final class FewerTries implements AroundPropertyHook {
+    @Override
+    public PropertyExecutionResult aroundProperty(
+        PropertyLifecycleContext context, PropertyExecutor property) {
+      if (!Boolean.getBoolean("tally.long")) {
+        context.attributes().setTries(60);
+      }
+      return property.execute();
+    }
+  }
 
   /**
    * A cluster that lives through a history: a step names a shard, which joins, or leaves if it is

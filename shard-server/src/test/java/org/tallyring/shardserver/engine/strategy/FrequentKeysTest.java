@@ -77,7 +77,7 @@ final class FrequentKeysTest {
                 .toList());
   }
 
-  @Property
+  @Property(tries = 200)
   void theSmallestAreThoseOfTheSorted(
       @ForAll @Size(min = 1, max = 60) List<@LongRange(min = 0) Long> values, @ForAll int seed) {
     int rank = Math.floorMod(seed, values.size());

@@ -16,6 +16,7 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
@@ -85,6 +86,7 @@ final class BookieDirectoryTest {
   }
 
   @Test
+  @Tag("long")
   void aFolderOpensAtAnyPath() throws IOException {
     Path home = directory.resolve("one");
     use(home);

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 final class ZoneSpreadTest {
 
-  @Property
+  @Property(tries = 200)
   void aZoneHasASecondCopyOnlyWhereNoOtherCouldHaveAFirst(
       @ForAll @Size(min = 1, max = 12) List<@IntRange(max = 4) Integer> zoneOf,
       @ForAll @IntRange(max = 3) int haveOne,
