@@ -1,9 +1,11 @@
 package org.tallyring.systemtests.process;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -18,7 +20,8 @@ import java.util.stream.Stream;
  */
 final class ClassArchive {
 
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  /** A dump takes about 40 s of CPU time, and longer on a busy machine. */
+  private static final Duration LIMIT = Duration.ofMinutes(2);
 
   private static final List<String> OPTIONS = options();
 
@@ -33,9 +36,7 @@ final class ClassArchive {
     Path jar = BuildPaths.jar();
     Path archive = jar.resolveSibling("tests-" + System.getProperty("java.version") + ".jsa");
     try {
-      if (!isFresh(archive, jar)) {
-        make(archive, jar);
-      }
+      makeIfStale(archive, jar);
       return List.of(
           "-XX:SharedArchiveFile=" + archive,
           "-Xshare:auto",
@@ -52,6 +53,19 @@ final class ClassArchive {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       return List.of();
+    }
+  }
+
+  /** Holds a file lock, so that only one of the concurrent test JVMs dumps the archive. */
+  private static void makeIfStale(Path archive, Path jar) throws IOException, InterruptedException {
+    Path lockFile = Files.createDirectories(BuildPaths.work()).resolveSibling("class-archive.lock");
+    try (FileChannel lock =
+        FileChannel.open(lockFile, StandardOpenOption.CREATE, StandardOpenOption.WRITE)) {
+      // Closing the channel releases the lock.
+      lock.lock();
+      if (!isFresh(archive, jar)) {
+        make(archive, jar);
+      }
     }
   }
 
