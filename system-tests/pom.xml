@@ -20,7 +20,7 @@
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
 
-    <!-- The public data sets; where they are absent the tests that need them are skipped. -->
+    <!-- The public data sets; optional, since the tests also generate data. -->
     <tally.data>${project.basedir}/../../shared/data</tally.data>
   </properties>
 
@@ -126,6 +126,8 @@
         <configuration>
           <!-- Much of their time they wait for processes, so that two at a time are a third faster. -->
           <forkCount>2</forkCount>
+          <!-- Runs the package sharedcluster consecutively. Any other class stops the shared cluster. -->
+          <runOrder>alphabetical</runOrder>
           <systemPropertyVariables>
             <tally.root>${project.basedir}/..</tally.root>
             <tally.jar>${project.basedir}/../cli/target/tallyring/tally.jar</tally.jar>

@@ -8,7 +8,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.Generators;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.LineFeed;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.TruthChecks;
@@ -20,13 +23,13 @@ import org.tallyring.systemtests.process.TallyProcess;
  */
 final class BackupIT {
 
-  private static final DataSet SET = DataSet.BMS_WEBVIEW_2;
+  private static final DataSet SET =
+      DataSelection.choose(Generators.activity(40_000), PublicDataSet.BMS_WEBVIEW_2);
 
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
   void whatWasSavedComesBackWholeHereAndElsewhere() {
-    DataSet.assumePresent();
     Path file = processes.directory().resolve("whole.tally");
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();
@@ -36,9 +39,19 @@ final class BackupIT {
       await()
           .atMost(Duration.ofSeconds(60))
           .until(() -> cluster.api().increments() >= SET.validRows() / 4);
+      TallyProcess snapshot =
+          tally.begin("snapshot", "create", "during", "--namespace", SET.namespace());
+      // Feeds lines for as long as the command runs, so that writes overlap with the snapshot.
+      await("the snapshot command to end")
+          .pollInterval(Duration.ofMillis(20))
+          .atMost(Duration.ofSeconds(60))
+          .until(
+              () -> {
+                feed.allow(SET.validRows() / 1_000);
+                return !snapshot.isAlive();
+              });
       feed.allowAll();
-      Tally.Outcome during =
-          tally.run("snapshot", "create", "during", "--namespace", SET.namespace());
+      Tally.Outcome during = tally.outcome(snapshot, Duration.ZERO);
       assertThat(during.exitCode()).as(during.stderr()).isZero();
       assertThat(tally.outcome(replay, Duration.ofSeconds(90)).exitCode()).isZero();
       Tally.Outcome whole =

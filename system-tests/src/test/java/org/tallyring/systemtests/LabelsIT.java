@@ -25,7 +25,10 @@ import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.Generators;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
 import org.tallyring.systemtests.driver.LineFeed;
 import org.tallyring.systemtests.driver.Tally;
@@ -38,7 +41,8 @@ import org.tallyring.systemtests.process.TallyProcess;
  */
 final class LabelsIT {
 
-  private static final DataSet SET = DataSet.DESKDROP;
+  private static final DataSet SET =
+      DataSelection.choose(Generators.interactions(), PublicDataSet.DESKDROP);
   private static final int THIRD = SET.validRows() / 3;
 
   @RegisterExtension static final Processes processes = new Processes();
@@ -69,7 +73,6 @@ final class LabelsIT {
 
   @Test
   void everyBreakdownIsThatOfTheFile() {
-    DataSet.assumePresent();
     List<Read> rows = rows();
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();

@@ -22,7 +22,7 @@ import org.tallyring.systemtests.chaos.SmallDisk;
 import org.tallyring.systemtests.chaos.Traffic;
 import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
-import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.process.Processes;
 
 /**
@@ -83,11 +83,11 @@ final class LongChaos {
     return switch (name) {
       case "generated" -> new GeneratedTraffic(seed);
       case "higgs" -> {
-        DataSet.assumePresent();
+        PublicDataSet.assumePresent();
         yield new ReplayedTraffic();
       }
       case "both" -> {
-        DataSet.assumePresent();
+        PublicDataSet.assumePresent();
         yield new MixedTraffic(new GeneratedTraffic(seed), ReplayedTraffic.upToNow());
       }
       default ->

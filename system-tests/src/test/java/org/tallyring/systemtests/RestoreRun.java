@@ -9,6 +9,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.LineFeed;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.TruthChecks;
@@ -21,7 +22,7 @@ import org.tallyring.systemtests.process.TallyProcess;
  */
 final class RestoreRun {
 
-  private static final DataSet SET = DataSet.BMS_WEBVIEW_2;
+  private static final DataSet SET = PublicDataSet.BMS_WEBVIEW_2;
 
   /** Fewer than the file comes from. */
   private static final int OTHER_RANGES = 4;
@@ -30,7 +31,7 @@ final class RestoreRun {
 
   @Test
   void aFileIsRestoredIntoAClusterOfFewerRanges() {
-    DataSet.assumePresent();
+    PublicDataSet.assumePresent();
     Path file = processes.directory().resolve("whole.tally");
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();

@@ -7,7 +7,10 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.Generators;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.LineFeed;
 import org.tallyring.systemtests.driver.ReplayTotals;
@@ -19,14 +22,16 @@ import org.tallyring.systemtests.process.TallyProcess;
 /** The whole cluster dies in the middle of a replay and comes back. */
 final class StandaloneCrashIT {
 
-  private static final DataSet SET = DataSet.HIGGS;
+  /** Large enough that batches of the second third are still in flight at the kill. */
+  private static final DataSet SET =
+      DataSelection.choose(Generators.activity(150_000), PublicDataSet.HIGGS);
+
   private static final int THIRD = SET.validRows() / 3;
 
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
   void aReplayOutlivesTheClusterAndCountsOnce() {
-    DataSet.assumePresent();
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();
       TallyProcess replay = tally.startReplayOfStdin(SET, SET.namespace());

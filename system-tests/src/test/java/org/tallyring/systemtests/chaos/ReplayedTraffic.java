@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 
 /**
- * The events of {@link DataSet#HIGGS} in their order and with their times, again and again: seven
- * days of 2012, of which one has most of them. From the second time on all of them are late.
+ * The events of {@link PublicDataSet#HIGGS} in their order and with their times, again and again:
+ * seven days of 2012, of which one has most of them. From the second time on all of them are late.
  */
 public final class ReplayedTraffic implements Traffic {
 
@@ -68,7 +68,7 @@ public final class ReplayedTraffic implements Traffic {
   private static List<String[]> rows() {
     try (BufferedReader lines =
         new BufferedReader(
-            new InputStreamReader(DataSet.HIGGS.open(), StandardCharsets.US_ASCII))) {
+            new InputStreamReader(PublicDataSet.HIGGS.open(), StandardCharsets.US_ASCII))) {
       return lines.lines().map(line -> line.split(" ", -1)).toList();
     } catch (IOException e) {
       throw new UncheckedIOException(e);

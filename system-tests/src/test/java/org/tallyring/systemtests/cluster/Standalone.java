@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Ports;
@@ -12,9 +13,6 @@ import org.tallyring.systemtests.process.TallyProcess;
 
 /** A whole cluster in one process, which can be killed and started again on the same data. */
 public final class Standalone implements AutoCloseable {
-
-  /** The order of the test classes that share one: together, and before all others. */
-  public static final int SHARED = 1;
 
   /** Into how many ranges its ring is cut, whatever machine it runs on. */
   public static final int RANGES = 8;
@@ -55,10 +53,10 @@ public final class Standalone implements AutoCloseable {
   }
 
   /**
-   * The one that several test classes use, one after the other, because a start costs more than
-   * most of their tests. Starts it if none runs, and waits until it is ready. Whoever uses it lets
-   * it run, and counts few keys, in namespaces of its own or under names of its own: a data set or
-   * two would fill its heap.
+   * Returns the cluster that the classes of the package {@code sharedcluster} share, because a
+   * start takes longer than most of their tests. Starts it if necessary, and waits until it is
+   * ready. Callers use their own namespaces or keys, and do not load the large public data sets,
+   * which would fill its heap.
    *
    * @param processes those of the class, for the commands of users
    */
@@ -67,6 +65,11 @@ public final class Standalone implements AutoCloseable {
       shared = start(Processes.shared());
     }
     return new Standalone(shared, processes);
+  }
+
+  /** Returns the shared cluster, or starts a separate one if the data sets have their full size. */
+  public static Standalone forDataSets(Processes processes) {
+    return DataSelection.isFullSize() ? start(processes) : shared(processes);
   }
 
   /** Starts it again on what the last one left behind, and waits until it is ready. */

@@ -1,4 +1,4 @@
-/** The public data sets and what is true of them. */
+/** Generated and public data sets, with their expected results. */
 @NullMarked
 package org.tallyring.systemtests.dataset;
 

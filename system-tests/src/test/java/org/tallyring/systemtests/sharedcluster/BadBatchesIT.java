@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -17,7 +17,6 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -42,7 +41,6 @@ import org.tallyring.topology.range.RangeTable;
  * Batches that no client library sends. Every one goes to the same shard, which owns the range of
  * some and forwards others: the answer must not depend on it.
  */
-@Order(Standalone.SHARED)
 final class BadBatchesIT {
 
   private static final int RANGES = Standalone.RANGES;

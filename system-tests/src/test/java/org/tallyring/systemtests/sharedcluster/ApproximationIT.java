@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
@@ -22,14 +22,12 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
-import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -48,7 +46,10 @@ import org.tallyring.proto.v1.SeriesPoint;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.Generators;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.dataset.TypeUsers;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.RelativeErrors;
@@ -56,8 +57,8 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * What the approximate strategies answer about real data is as near to the truth as the answers
- * say. Prints how near.
+ * Checks that the approximate strategies stay within the error bounds that their responses state,
+ * and prints the measured errors.
  */
 final class ApproximationIT {
 
@@ -76,15 +77,21 @@ final class ApproximationIT {
    */
   private static final double STANDARD_ERRORS = 5.5;
 
-  @RegisterExtension static final Processes processes = new Processes();
+  /** Each metric has more keys per range than the heavy-hitters map holds. */
+  private static final DataSet ACTIVITY =
+      DataSelection.choose(Generators.activity(60_000), PublicDataSet.HIGGS);
+
+  private static final DataSet INTERACTIONS =
+      DataSelection.choose(Generators.interactions(), PublicDataSet.DESKDROP);
+
+  @RegisterExtension static final Processes processes = Processes.besideShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
 
   @BeforeAll
   static void startCluster() {
-    DataSet.assumePresent();
-    cluster = Standalone.start(processes);
+    cluster = Standalone.forDataSets(processes);
   }
 
   @AfterAll
@@ -117,37 +124,42 @@ final class ApproximationIT {
 
   // --- different users ---
 
-  static Stream<Arguments> setsWithUsers() {
-    return Stream.of(
+  static List<Arguments> setsWithUsers() {
+    List<Arguments> sets = new ArrayList<>();
+    sets.add(
         arguments(
-            DataSet.HIGGS,
-            List.of("--no-header", "--delimiter", " ", "--key", "4", "--user", "1", "--time", "3")),
+            ACTIVITY,
+            List.of("--no-header", "--delimiter", " ", "--key", "4", "--user", "1", "--time", "3"),
+            List.of("--time-format", "epoch_s")));
+    sets.add(
         arguments(
-            DataSet.DESKDROP,
-            List.of("--key", "eventType", "--user", "personId", "--time", "timestamp")),
-        arguments(
-            DataSet.ALIBABA,
-            List.of("--key", "type", "--user", "user_id", "--time", "visit_datetime")),
-        arguments(
-            DataSet.WIKITICKER, List.of("--key", "isNew", "--user", "user", "--time", "time")));
-  }
-
-  private static List<String> formatOf(DataSet set) {
-    return switch (set) {
-      case ALIBABA -> List.of("--time-format", "M-d");
-      case WIKITICKER -> List.of("--format", "jsonl", "--time-format", "iso");
-      default -> List.of("--time-format", "epoch_s");
-    };
+            INTERACTIONS,
+            List.of("--key", "eventType", "--user", "personId", "--time", "timestamp"),
+            List.of("--time-format", "epoch_s")));
+    if (DataSelection.isFullSize()) {
+      sets.add(
+          arguments(
+              PublicDataSet.ALIBABA,
+              List.of("--key", "type", "--user", "user_id", "--time", "visit_datetime"),
+              List.of("--time-format", "M-d")));
+      sets.add(
+          arguments(
+              PublicDataSet.WIKITICKER,
+              List.of("--key", "isNew", "--user", "user", "--time", "time"),
+              List.of("--format", "jsonl", "--time-format", "iso")));
+    }
+    return sets;
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("setsWithUsers")
-  void theUsersOfEachTypeInEachWindowAreWithinTheStatedError(DataSet set, List<String> columns) {
+  void theUsersOfEachTypeInEachWindowAreWithinTheStatedError(
+      DataSet set, List<String> columns, List<String> format) {
     String namespace = set.namespace() + "-types";
     create(namespace, distinct(), Set.of("users"));
     List<String> options = new ArrayList<>(List.of("--metric", "users"));
     options.addAll(columns);
-    options.addAll(formatOf(set));
+    options.addAll(format);
     assertReplayed(
         set, cluster.tally().replay(set.file(), namespace, options.toArray(String[]::new)));
 
@@ -229,20 +241,19 @@ final class ApproximationIT {
 
   @Test
   void theReadersOfEachArticleAreWithinTheStatedError() throws IOException {
-    DataSet set = DataSet.DESKDROP;
+    DataSet set = INTERACTIONS;
+    String namespace = set.namespace() + "-articles";
     Map<String, Map<String, Set<String>>> users = usersByArticle();
-    create("deskdrop-articles", distinct(), users.keySet());
+    create(namespace, distinct(), users.keySet());
     List<String> options = new ArrayList<>(set.replayOptions());
     options.addAll(List.of("--user", "personId"));
     assertReplayed(
-        set,
-        cluster.tally().replay(set.file(), "deskdrop-articles", options.toArray(String[]::new)));
+        set, cluster.tally().replay(set.file(), namespace, options.toArray(String[]::new)));
 
     RelativeErrors errors = new RelativeErrors();
     users.forEach(
         (metric, byArticle) -> {
-          GetCountsResponse answer =
-              counts("deskdrop-articles", metric, List.copyOf(byArticle.keySet()));
+          GetCountsResponse answer = counts(namespace, metric, List.copyOf(byArticle.keySet()));
           double standardError = answer.getLabel().getStandardError();
           for (KeyCount count : answer.getCountsList()) {
             String article = count.getKey().toStringUtf8();
@@ -253,7 +264,7 @@ final class ApproximationIT {
             errors.add(count.getCount(), truth);
           }
         });
-    Figures.print("distinct users of deskdrop by article and type: %s", errors);
+    Figures.print("distinct users of %s by article and type: %s", set.namespace(), errors);
     assertThat(errors.size())
         .isEqualTo(users.values().stream().mapToInt(Map::size).sum())
         .isGreaterThan(6_000);
@@ -263,8 +274,7 @@ final class ApproximationIT {
   private static Map<String, Map<String, Set<String>>> usersByArticle() throws IOException {
     Map<String, Map<String, Set<String>>> users = new HashMap<>();
     try (BufferedReader lines =
-        new BufferedReader(
-            new InputStreamReader(DataSet.DESKDROP.open(), StandardCharsets.UTF_8))) {
+        new BufferedReader(new InputStreamReader(INTERACTIONS.open(), StandardCharsets.UTF_8))) {
       lines.readLine();
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         String[] fields = line.split(",", 5);
@@ -284,8 +294,14 @@ final class ApproximationIT {
 
   // --- counters and heavy hitters ---
 
+  static List<DataSet> skewedSets() {
+    return DataSelection.isFullSize()
+        ? List.of(ACTIVITY, PublicDataSet.KOSARAK)
+        : List.of(ACTIVITY);
+  }
+
   @ParameterizedTest
-  @EnumSource(names = {"HIGGS", "KOSARAK"})
+  @MethodSource("skewedSets")
   void morrisCountersHaveTheStatedStandardError(DataSet set) {
     String namespace = set.namespace() + "-morris";
     Map<String, Map<String, Long>> truth = set.truth().counts();
@@ -293,7 +309,7 @@ final class ApproximationIT {
         namespace,
         MetricDefinition.newBuilder().setMorris(Morris.getDefaultInstance()).build(),
         truth.keySet());
-    assertReplayed(set, cluster.tally().replay(set, namespace, REPLAY_LIMIT));
+    replayAndAwaitRankings(set, namespace, truth.keySet());
 
     truth.forEach(
         (metric, counts) -> {
@@ -326,7 +342,7 @@ final class ApproximationIT {
   }
 
   @ParameterizedTest
-  @EnumSource(names = {"HIGGS", "KOSARAK"})
+  @MethodSource("skewedSets")
   void heavyHittersAreNeverOffByMoreThanTheStatedMaximum(DataSet set) {
     String namespace = set.namespace() + "-hitters";
     Map<String, Map<String, Long>> truth = set.truth().counts();
@@ -337,7 +353,7 @@ final class ApproximationIT {
             .setHeavyHitters(HeavyHitters.newBuilder().setMaxMapSize(512))
             .build(),
         truth.keySet());
-    assertReplayed(set, cluster.tally().replay(set, namespace, REPLAY_LIMIT));
+    replayAndAwaitRankings(set, namespace, truth.keySet());
 
     truth.forEach(
         (metric, counts) -> {
@@ -368,13 +384,18 @@ final class ApproximationIT {
         });
   }
 
+  private static void replayAndAwaitRankings(DataSet set, String namespace, Set<String> metrics) {
+    assertReplayed(set, cluster.tally().replay(set, namespace, REPLAY_LIMIT));
+    // The aggregator collects all metrics together, so one wait covers them all.
+    cluster.api().awaitFreshRankings(namespace, metrics.iterator().next());
+  }
+
   private static long truthOf(Map<String, Long> counts, KeyCount count) {
     return counts.getOrDefault(count.getKey().toStringUtf8(), 0L);
   }
 
   /** How many of the first keys by the command line have a count of the true first keys. */
   private static int recall(String namespace, String metric, Map<String, Long> truth) {
-    cluster.api().awaitFreshRankings(namespace, metric);
     Tally.Outcome top =
         cluster
             .tally()

@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -26,19 +26,23 @@ import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.Generators;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * Spans and series of real data are what one counts in the file itself. One namespace keeps every
- * minute of it, another so few that spans must do with hours and days. The third counts in buckets
- * of 10 s.
+ * Spans and series are what one counts in the file itself. One namespace keeps every minute of it,
+ * another so few that spans must do with hours and days. The third counts in buckets of 10 s.
  */
 final class SpansIT {
 
+  private static final DataSet SET =
+      DataSelection.choose(Generators.activity(20_000), PublicDataSet.HIGGS);
   private static final Duration REPLAY_LIMIT = Duration.ofSeconds(120);
   private static final String METRIC = "rt";
   private static final String ARCHIVE = "archive";
@@ -48,7 +52,7 @@ final class SpansIT {
   private static final long HOUR = 60 * MINUTE;
   private static final long DAY = 24 * HOUR;
 
-  @RegisterExtension static final Processes processes = new Processes();
+  @RegisterExtension static final Processes processes = Processes.besideShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
@@ -60,9 +64,8 @@ final class SpansIT {
 
   @BeforeAll
   static void replay() throws IOException {
-    DataSet.assumePresent();
     try (BufferedReader lines =
-        new BufferedReader(new InputStreamReader(DataSet.HIGGS.open(), StandardCharsets.UTF_8))) {
+        new BufferedReader(new InputStreamReader(SET.open(), StandardCharsets.UTF_8))) {
       for (String line = lines.readLine(); line != null; line = lines.readLine()) {
         String[] fields = line.split(" ");
         if (fields[3].equals("RT")) {
@@ -70,7 +73,7 @@ final class SpansIT {
         }
       }
     }
-    cluster = Standalone.start(processes);
+    cluster = Standalone.forDataSets(processes);
     create(ARCHIVE, "minute=30d");
     replayInto(ARCHIVE);
     create(BRIEF, "minute=26h,hour=48h");
@@ -99,7 +102,7 @@ final class SpansIT {
   }
 
   private static void replayInto(String namespace) {
-    Tally.Outcome replay = cluster.tally().replay(DataSet.HIGGS, namespace, REPLAY_LIMIT);
+    Tally.Outcome replay = cluster.tally().replay(SET, namespace, REPLAY_LIMIT);
     assertThat(replay.exitCode()).as(replay.stderr()).isZero();
   }
 

@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assumptions.assumeThat;
@@ -28,7 +28,6 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -49,7 +48,6 @@ import org.tallyring.systemtests.process.TallyProcess;
  * What is exported is what was counted, although each export is killed in the middle and final
  * hours are corrected before it goes on and after. Other programs read it.
  */
-@Order(Standalone.SHARED)
 final class ExportIT {
 
   private static final Duration LIMIT = Duration.ofSeconds(30);

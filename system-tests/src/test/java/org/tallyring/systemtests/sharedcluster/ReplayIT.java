@@ -1,15 +1,18 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.time.Duration;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.Generators;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.TruthChecks;
@@ -20,15 +23,14 @@ final class ReplayIT {
 
   private static final Duration REPLAY_LIMIT = Duration.ofSeconds(60);
 
-  @RegisterExtension static final Processes processes = new Processes();
+  @RegisterExtension static final Processes processes = Processes.besideShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
 
   @BeforeAll
   static void startCluster() {
-    DataSet.assumePresent();
-    cluster = Standalone.start(processes);
+    cluster = Standalone.forDataSets(processes);
   }
 
   @AfterAll
@@ -38,8 +40,19 @@ final class ReplayIT {
     }
   }
 
+  static Stream<DataSet> sets() {
+    return Stream.concat(
+        Stream.of(
+            Generators.activity(20_000),
+            Generators.interactions(),
+            Generators.edits(),
+            Generators.accessLog(),
+            Generators.sessions()),
+        DataSelection.publicSets().stream());
+  }
+
   @ParameterizedTest
-  @EnumSource
+  @MethodSource("sets")
   void aReplayedFileIsCountedExactly(DataSet set) {
     Tally tally = cluster.tally();
     String namespace = set.namespace();

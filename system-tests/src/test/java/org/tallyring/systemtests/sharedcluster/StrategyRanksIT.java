@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,7 +13,6 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.error.Errors;
@@ -51,7 +50,6 @@ import org.tallyring.systemtests.process.Processes;
  * Whole rankings and ranks of metrics of every strategy are those of a sort of all their counts,
  * and labelled as these are, before and after a swap and a restart.
  */
-@Order(Standalone.SHARED)
 final class StrategyRanksIT {
 
   private static final String NAMESPACE = "strategies";

@@ -1,4 +1,4 @@
-package org.tallyring.systemtests;
+package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -9,7 +9,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.dataset.DataSet;
+import org.tallyring.systemtests.dataset.Generators;
+import org.tallyring.systemtests.dataset.PublicDataSet;
 import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.driver.ReplayTotals;
 import org.tallyring.systemtests.driver.Tally;
@@ -21,18 +24,20 @@ import org.tallyring.systemtests.proxy.CuttingProxy;
 /** Two clients are two; a client whose connections break is one. */
 final class TwoClientsIT {
 
-  private static final DataSet SET = DataSet.HIGGS;
+  /** Large enough for about twice the required number of cuts, which depends on the bytes sent. */
+  private static final DataSet SET =
+      DataSelection.choose(Generators.activity(150_000), PublicDataSet.HIGGS);
+
   private static final Duration REPLAY_LIMIT = Duration.ofSeconds(90);
 
-  @RegisterExtension static final Processes processes = new Processes();
+  @RegisterExtension static final Processes processes = Processes.besideShared();
 
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
 
   @BeforeAll
   static void startCluster() {
-    DataSet.assumePresent();
-    cluster = Standalone.start(processes);
+    cluster = Standalone.forDataSets(processes);
   }
 
   @AfterAll
