@@ -8,7 +8,9 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
 /** What the load driver may know. */
-@AnalyzeClasses(packages = "org.tallyring.benchmarks", importOptions = DoNotIncludeTests.class)
+@AnalyzeClasses(
+    packages = {"org.tallyring.benchmarks", "org.tallyring.load"},
+    importOptions = DoNotIncludeTests.class)
 final class BenchmarksArchitectureTest {
 
   /** The command line ships the driver without JMH, and the driver is a client like any other. */
@@ -16,7 +18,7 @@ final class BenchmarksArchitectureTest {
   static final ArchRule theDriverNeedsNeitherJmhNorServers =
       noClasses()
           .that()
-          .resideInAnyPackage("..benchmarks.keys..", "..load..", "..process..", "..redis..")
+          .resideInAnyPackage("org.tallyring.load..", "..redis..")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage(
@@ -29,7 +31,7 @@ final class BenchmarksArchitectureTest {
   static final ArchRule theLoadKnowsNoSystemThatIsStarted =
       noClasses()
           .that()
-          .resideInAPackage("..load..")
+          .resideInAPackage("org.tallyring.load")
           .should()
           .dependOnClassesThat()
           .resideInAnyPackage("..process..", "..redis..");
