@@ -42,7 +42,9 @@ final class EnsembleIT {
     ensemble.awaitReady(3);
   }
 
+  /** Either side may connect first, and a server that has found a quorum connects no more. */
   private static boolean isRefusal(String line) {
-    return line.contains("Cannot open channel to 3") && line.contains("SSLHandshakeException");
+    return (line.contains("Cannot open channel to 3") && line.contains("SSLHandshakeException"))
+        || line.contains("Exception reading or writing challenge");
   }
 }
