@@ -1,5 +1,9 @@
 package org.tallyring.shardserver.engine.counts;
 
+import java.lang.ref.WeakReference;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +18,14 @@ final class OpenPage {
   private final OpenWindows windows;
   private final int index;
   final int[] data;
-  final @Nullable PagedCounts[] owners = new @Nullable PagedCounts[COLUMNS];
+
+  /**
+   * Weak, because a page that is not written again never changes its owners. It would keep all
+   * their other pages on the heap after their bucket was sealed, flushed or dropped.
+   */
+  private final List<@Nullable WeakReference<PagedCounts>> owners =
+      new ArrayList<>(Collections.nCopies(COLUMNS, null));
+
   private boolean shared;
 
   /** A page of zeros that belong to nobody. */
@@ -51,7 +62,7 @@ final class OpenPage {
     }
     OpenPage renewed = new OpenPage(windows, index, data.clone());
     for (int column = 0; column < COLUMNS; column++) {
-      renewed.owners[column] = current[column];
+      renewed.owners.set(column, owners.get(column));
       current[column].setPage(index, new ColumnPage(renewed, column));
     }
     return renewed;
@@ -68,9 +79,14 @@ final class OpenPage {
   }
 
   private boolean has(int column, PagedCounts[] current) {
-    return owners[column] == current[column]
+    return isOwner(column, current[column])
         && current[column].page(index) instanceof ColumnPage page
         && page.isOf(this);
+  }
+
+  private boolean isOwner(int column, PagedCounts counts) {
+    WeakReference<PagedCounts> owner = owners.get(column);
+    return owner != null && owner.refersTo(counts);
   }
 
   /** Sees to it that no column is written in place until the page is put together again. */
@@ -89,18 +105,18 @@ final class OpenPage {
       before.forEach(
           0, Long.MIN_VALUE, (place, count) -> data[place * COLUMNS + column] = (int) count);
     }
-    owners[column] = counts;
+    owners.set(column, new WeakReference<>(counts));
     counts.setPage(index, new ColumnPage(this, column));
   }
 
   /** Lets a column's owner keep its counts for itself and empties the column. */
   private void takeBack(int column) {
-    PagedCounts owner = owners[column];
-    if (owner == null) {
+    WeakReference<PagedCounts> reference = owners.set(column, null);
+    if (reference == null) {
       return;
     }
-    owners[column] = null;
-    if (owner.page(index) instanceof ColumnPage page && page.isOf(this)) {
+    PagedCounts owner = reference.get();
+    if (owner != null && owner.page(index) instanceof ColumnPage page && page.isOf(this)) {
       owner.setPage(index, page.copy());
     }
     // What is shared stays as it is.
@@ -112,7 +128,7 @@ final class OpenPage {
   /** Lets the owners of all columns but those given keep their counts for themselves. */
   void leaveTo(PagedCounts[] current) {
     for (int column = 0; column < COLUMNS; column++) {
-      if (owners[column] != current[column]) {
+      if (!isOwner(column, current[column])) {
         takeBack(column);
       }
     }

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.counts;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.lang.ref.WeakReference;
 import java.util.HashMap;
 import java.util.IdentityHashMap;
 import java.util.Map;
@@ -112,6 +113,25 @@ class OpenWindowsTest {
           view.forEachRising((slot, count) -> actual[slot] = count);
           assertThat(actual).isEqualTo(counts);
         });
+  }
+
+  @Test
+  void aPageThatIsNotWrittenAgainDoesNotKeepAnOldBucketOnTheHeap() {
+    Random random = new Random(1);
+    for (int i = 0; i < 20; i++) {
+      add(random, Batches.NOON, SLOTS);
+    }
+    Interval minute = Interval.window(WindowLevel.MINUTE, Batches.NOON);
+    WeakReference<SlotCounts> pages = new WeakReference<>(bucket(minute).counts());
+    assertThat(pages.get()).isInstanceOf(PagedCounts.class);
+    for (int i = 0; i < 6; i++) {
+      add(random, Batches.NOON + MINUTE, 1_000);
+    }
+    buckets.remove(minute);
+
+    System.gc();
+
+    assertThat(pages.get()).isNull();
   }
 
   @Test
