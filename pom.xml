@@ -97,6 +97,8 @@
     <kafka.version>4.4.0</kafka.version>
     <!-- Reads log lines by the server's own format line. -->
     <httpdlog-parser.version>5.11.0</httpdlog-parser.version>
+    <!-- Compresses the counts in history files, so its output is part of the storage format. -->
+    <javafastpfor.version>0.1.12</javafastpfor.version>
     <jspecify.version>1.0.1</jspecify.version>
     <logback.version>1.6.6</logback.version>
     <metrics-core.version>4.2.30</metrics-core.version>
@@ -677,6 +679,11 @@
         <groupId>org.jspecify</groupId>
         <artifactId>jspecify</artifactId>
         <version>${jspecify.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>me.lemire.integercompression</groupId>
+        <artifactId>JavaFastPFOR</artifactId>
+        <version>${javafastpfor.version}</version>
       </dependency>
       <dependency>
         <groupId>com.dynatrace.hash4j</groupId>

@@ -68,6 +68,7 @@ x-shard: &shard
   TALLY_TLS_STORAGE: "true"
   TALLY_ZOOKEEPER_LOGIN: /etc/tallyring/security/zookeeper.login
   TALLY_AUDIT_FILE: /var/lib/tallyring/audit.log
+  TALLY_HISTORY_CACHE_DIR: /var/lib/tallyring/cache
   TALLY_CONTROLLER_EXPECTED_MEMBERS: 3
   TALLY_ZOOKEEPER_CONNECT: *zookeepers
 

@@ -316,3 +316,19 @@ tests:
             exp_annotations:
               summary: "Events of n/m come later than the finest buckets are kept."
               runbook: docs/operations.md#tallyringeventscometoolate
+
+  - name: TallyringHistoryIsFailing
+    interval: 15s
+    input_series:
+      - series: 'tallyring_history_cache_failures_total{instance="a"}'
+        values: '0+1x200'
+      - series: 'tallyring_history_read_failures_total{instance="b"}'
+        values: '0 1x200'
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: TallyringHistoryIsFailing
+        exp_alerts:
+          - exp_labels: {instance: "a", severity: "warning"}
+            exp_annotations:
+              summary: "a cannot read or cache history files."
+              runbook: docs/operations.md#tallyringhistoryisfailing

@@ -149,3 +149,11 @@ groups:
         annotations:
           summary: "Events of {{ $labels.namespace }}/{{ $labels.metric }} come later than the finest buckets are kept."
           runbook: docs/operations.md#tallyringeventscometoolate
+
+      - alert: TallyringHistoryIsFailing
+        expr: increase(tallyring_history_read_failures_total[10m]) > 0 or increase(tallyring_history_cache_failures_total[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot read or cache history files."
+          runbook: docs/operations.md#tallyringhistoryisfailing

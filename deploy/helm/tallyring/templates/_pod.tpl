@@ -78,7 +78,8 @@ spec:
       resources:
         {{- toYaml .values.resources | nindent 8 }}
       volumeMounts:
-        # Libraries unpack their native parts here.
+        # Libraries unpack their native parts here, and a shard caches history files: up to
+        # history.cache-bytes in shard.settings.
         - name: tmp
           mountPath: /tmp
         {{- if .data }}

@@ -61,4 +61,35 @@ final class LauncherTest {
     }
     assertThat(process.waitFor()).isZero();
   }
+
+  @Test
+  void tallyHeapKeepsTheOtherFlagsAndAServerAlwaysExitsOnOutOfMemory() throws Exception {
+    assertThat(launchShard("TALLY_HEAP", "4g"))
+        .containsSubsequence(
+            "-XX:Tier4InvocationThreshold", "-Xmx4g", "-XX:+ExitOnOutOfMemoryError")
+        .doesNotContainPattern("-Xmx4g.*-Xmx");
+    assertThat(launchShard("TALLY_JAVA_OPTS", "-Xmx2g"))
+        .startsWith("-Xmx2g -XX:+ExitOnOutOfMemoryError");
+    assertThat(launchShard("TALLY_HEAP", "4"))
+        .isEqualTo("tally: TALLY_HEAP: 4 (expected: a size such as 512m or 4g)\n");
+  }
+
+  /** The output of the launcher, with a JVM that prints its arguments. */
+  private String launchShard(String variable, String value) throws Exception {
+    assertThat(write("java/bin/java", "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true))
+        .isTrue();
+    write("java/release", "JAVA_VERSION=\"17.0.1\"\n");
+    write("tally.jar", "");
+    write("lib/any.jar", "");
+    String script = Files.readString(Path.of("../deploy/bin/tally"));
+    ProcessBuilder shard =
+        new ProcessBuilder("sh", write("bin/tally", script).toString(), "shard-server");
+    shard.environment().keySet().removeIf(name -> name.startsWith("TALLY_"));
+    // No class-data archive is made in a container.
+    shard.environment().put("TALLY_CONTAINER", "1");
+    shard.environment().put("JAVA_HOME", folder.resolve("java").toString());
+    shard.environment().put(variable, value);
+    Process process = shard.redirectErrorStream(true).start();
+    return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+  }
 }

@@ -25,6 +25,7 @@ import org.tallyring.shardserver.controller.ControllerSettings;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.coordination.CoordinationSettings;
 import org.tallyring.shardserver.coordination.CuratorCoordination;
+import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
@@ -133,6 +134,9 @@ public final class StandaloneCluster implements AutoCloseable {
         BookKeeperJournals.connect(
             JournalSettings.defaults(CLUSTER, connect)
                 .withSingleMachine(true)
+                .withHistoryCache(
+                    new HistoryCacheSettings(
+                        settings.data(), HistoryCacheSettings.DEFAULT.maxBytes()))
                 .withRetention(settings.journalRetention())
                 .withZooKeeperSessionTimeout(Duration.ofMillis(SESSION_TIMEOUT_MILLIS)),
             coordinations.get(0).join().ranges(),

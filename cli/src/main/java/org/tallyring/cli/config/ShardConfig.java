@@ -1,10 +1,14 @@
 package org.tallyring.cli.config;
 
+import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.console.connection.HostPort;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -51,6 +55,8 @@ public record ShardConfig(
     long journalRollBytes,
     long journalSnapshotBytes,
     Duration journalRetention,
+    long historyHeadBytes,
+    HistoryCacheSettings historyCache,
     int engineLoops,
     long inFlightBytes,
     int expectedMembers,
@@ -88,6 +94,11 @@ public record ShardConfig(
       Setting.bytes("journal.snapshot-bytes", 64 * MIB, LEAST_JOURNAL_BYTES);
   private static final Setting<Duration> RETENTION =
       Setting.duration("journal.retention", Duration.ZERO, Duration.ZERO);
+
+  private static final Setting<Long> HEAD_BYTES = Setting.bytes("history.head-bytes", 0, 0);
+  private static final Setting<String> CACHE_DIR = Setting.text("history.cache-dir", "");
+  private static final Setting<Long> CACHE_BYTES =
+      Setting.bytes("history.cache-bytes", HistoryCacheSettings.DEFAULT.maxBytes(), 0);
   private static final Setting<Integer> ENGINE_LOOPS = Setting.integer("engine.loops", 0, 0, 1_024);
   private static final Setting<Long> IN_FLIGHT_BYTES =
       Setting.bytes("limits.in-flight-bytes", 64 * MIB, MIB);
@@ -118,6 +129,9 @@ public record ShardConfig(
               ROLL_BYTES,
               SNAPSHOT_BYTES,
               RETENTION,
+              HEAD_BYTES,
+              CACHE_DIR,
+              CACHE_BYTES,
               ENGINE_LOOPS,
               IN_FLIGHT_BYTES,
               EXPECTED_MEMBERS,
@@ -153,6 +167,8 @@ public record ShardConfig(
         given.get(ROLL_BYTES),
         given.get(SNAPSHOT_BYTES),
         given.get(RETENTION),
+        given.get(HEAD_BYTES),
+        historyCache(given),
         given.get(ENGINE_LOOPS),
         given.get(IN_FLIGHT_BYTES),
         given.get(EXPECTED_MEMBERS),
@@ -165,5 +181,16 @@ public record ShardConfig(
         LimitsConfig.of(given),
         LoginFile.of(given),
         StorageTls.ofShard(given));
+  }
+
+  private static HistoryCacheSettings historyCache(Configuration given) {
+    String directory = given.get(CACHE_DIR);
+    try {
+      return directory.isEmpty()
+          ? HistoryCacheSettings.inDefaultDirectory(given.get(CACHE_BYTES))
+          : new HistoryCacheSettings(Path.of(directory), given.get(CACHE_BYTES));
+    } catch (InvalidPathException e) {
+      throw CliException.usage("history.cache-dir", directory, "a directory: " + e.getReason());
+    }
   }
 }

@@ -178,7 +178,7 @@ public final class NamespaceCommand {
     @Option(
         names = "--event-id-horizon",
         paramLabel = "SPAN",
-        description = "For how long an event id is known, 1m to 48h. Default: 24h.")
+        description = "For how long an event id is known, 1m to 30d. Default: 24h.")
     private @Nullable String eventIdHorizon;
 
     Create(Console console) {

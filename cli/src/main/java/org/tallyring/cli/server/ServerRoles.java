@@ -261,7 +261,8 @@ public final class ServerRoles implements Roles {
               JournalSettings.defaults(config.clusterName(), connectString(config.zookeeper()))
                   .withZooKeeperSessionTimeout(config.sessionTimeout())
                   .withRollBytes(config.journalRollBytes())
-                  .withRetention(config.journalRetention()),
+                  .withRetention(config.journalRetention())
+                  .withHistoryCache(config.historyCache()),
               coordination.ranges());
       started.push(journals);
       PrometheusMeterRegistry metrics = ProcessMetrics.registry();
@@ -279,7 +280,8 @@ public final class ServerRoles implements Roles {
                   new RangeSettings(
                       config.journalSnapshotBytes(),
                       RangeSettings.DEFAULT.snapshotEntries(),
-                      config.inFlightBytes()),
+                      config.inFlightBytes(),
+                      config.historyHeadBytes()),
                   config.expectedMembers(),
                   config.rejoinGrace(),
                   config.movesAtOnce(),

@@ -6,7 +6,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
 /**
@@ -22,8 +22,8 @@ final class ClockEntries {
   static @Nullable JournalEntry entry(Collection<NamespaceCounts> namespaces, long nowMillis) {
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
     for (NamespaceCounts namespace : namespaces) {
-      EventIdTable ids = namespace.eventIds();
-      if (ids != null && ids.size() > 0) {
+      EventIds ids = namespace.eventIds();
+      if (ids != null && !ids.isEmpty()) {
         batches.addBatches(
             AcceptedBatch.newBuilder()
                 .setNamespaceUid(namespace.uid())

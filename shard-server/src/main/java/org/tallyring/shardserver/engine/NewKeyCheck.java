@@ -24,13 +24,16 @@ final class NewKeyCheck {
    * @param counts what is held of the namespace; null if nothing is
    * @param definition what the batch will be counted by
    * @param withLabels whether known keys with new sets of labels are meant too
+   * @param keylessIds whether an event id can be remembered without its key
    */
   static int[] rows(
       @Nullable NamespaceCounts counts,
       NamespaceDefinition definition,
       BatchColumns columns,
-      boolean withLabels) {
-    Set<String> bounded = EventIdColumn.isIn(columns) ? Set.of() : heavyHitters(definition);
+      boolean withLabels,
+      boolean keylessIds) {
+    Set<String> bounded =
+        EventIdColumn.isIn(columns) && !keylessIds ? Set.of() : heavyHitters(definition);
     IntStream.Builder rows = IntStream.builder();
     for (int row = 0; row < columns.rows(); row++) {
       boolean known =

@@ -81,7 +81,8 @@ final class OverflowCheck {
     boolean repeat =
         counted.contains(event)
             || (namespace != null
-                && namespace.verdict(key.toByteArray(), id, payload, accepted.getAcceptedAtMillis())
+                && namespace.verdict(
+                        key.toByteArray(), id, payload, accepted.getAcceptedAtMillis(), null)
                     == EventIdTable.Verdict.REPEAT);
     if (repeat) {
       return;
@@ -158,10 +159,11 @@ final class OverflowCheck {
       return 0;
     }
     byte[] key = cell.key.toByteArray();
-    int slot =
-        labelled == null
-            ? state.namespace(window.namespaceUid()).keys().slotOf(key)
-            : labelled.sets().slotOf(key);
+    KeyTable keys = state.namespace(window.namespaceUid()).keys();
+    if (labelled != null) {
+      return labelled.count(bucket, keys, key);
+    }
+    int slot = keys.slotOf(key);
     return slot == KeyTable.NO_SLOT ? 0 : bucket.get(slot);
   }
 }

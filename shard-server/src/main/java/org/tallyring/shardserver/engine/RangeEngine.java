@@ -27,6 +27,7 @@ import org.tallyring.shardserver.engine.counts.CountSum;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.StateSize;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.EventPage;
@@ -47,6 +48,7 @@ import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
+import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
@@ -73,6 +75,7 @@ public final class RangeEngine {
   private static final int[] NO_ROWS = {};
 
   private final EngineState state;
+  private final EngineHistory history;
   private final RankingPublisher publisher = new RankingPublisher();
   private final BatchColumns columns = new BatchColumns();
   private final RowBlock rows = new RowBlock();
@@ -90,12 +93,18 @@ public final class RangeEngine {
   private long nextSealMillis = Long.MIN_VALUE;
 
   /** The state before the first entry. */
+  public RangeEngine(int rangeId, HistoryFiles files) {
+    this(new EngineState(rangeId, files));
+  }
+
+  /** The state before the first entry, of a range that is never flushed. */
   public RangeEngine(int rangeId) {
-    this(new EngineState(rangeId));
+    this(rangeId, HistoryFiles.NONE);
   }
 
   private RangeEngine(EngineState state) {
     this.state = state;
+    this.history = new EngineHistory(state);
     state.events.journalTime(state.journalTimeMillis);
   }
 
@@ -105,8 +114,18 @@ public final class RangeEngine {
    * @param chunks what {@link #snapshot} returned
    * @throws IllegalArgumentException if they cannot be read, or are of another range or layout
    */
+  public static RangeEngine restore(int rangeId, List<byte[]> chunks, HistoryFiles files) {
+    return new RangeEngine(SnapshotReader.read(rangeId, chunks, files));
+  }
+
+  /** The state that a snapshot without history files holds. */
   public static RangeEngine restore(int rangeId, List<byte[]> chunks) {
-    return new RangeEngine(SnapshotReader.read(rangeId, chunks));
+    return restore(rangeId, chunks, HistoryFiles.NONE);
+  }
+
+  /** Flushes, and queries that do not wait for history files. */
+  public EngineHistory history() {
+    return history;
   }
 
   /**
@@ -117,6 +136,7 @@ public final class RangeEngine {
    */
   public void apply(JournalEntry entry) {
     duplicateRows.clear();
+    history.useFormat(entry.getStorageFormat());
     switch (entry.getContentCase()) {
       case HEADER -> {}
       case BATCHES -> entry.getBatches().getBatchesList().forEach(this::apply);
@@ -129,7 +149,9 @@ public final class RangeEngine {
       case NAMESPACE_DEFINED -> define(entry.getNamespaceDefined().getDefinition());
       case NAMESPACE_RESTORED -> {
         if (!state.namespaces.containsKey(entry.getNamespaceRestored().getNamespaceUid())) {
-          long added = state.restores.apply(entry.getNamespaceRestored(), NamespaceMerge::merge);
+          long added =
+              state.restores.apply(
+                  entry.getNamespaceRestored(), state.history, NamespaceMerge::merge);
           state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
         }
       }
@@ -144,7 +166,7 @@ public final class RangeEngine {
       beginToServe(state.restores.finish(definition), definition);
       NamespaceCounts namespace =
           state.namespaces.computeIfAbsent(
-              uid, absent -> new NamespaceCounts(absent, definition.getName()));
+              uid, absent -> new NamespaceCounts(absent, definition.getName(), state.history));
       if (namespace.define(definition, state.events)) {
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
         nextSealMillis = Long.MIN_VALUE;
@@ -168,6 +190,7 @@ public final class RangeEngine {
   }
 
   private void apply(AcceptedBatch accepted) {
+    EventIdLookup lookup = history.takeLookup(accepted);
     read(accepted);
     state.journalTimeMillis = Math.max(state.journalTimeMillis, accepted.getAcceptedAtMillis());
     state.events.journalTime(state.journalTimeMillis);
@@ -185,7 +208,7 @@ public final class RangeEngine {
             uid,
             absent -> {
               nextSealMillis = Long.MIN_VALUE;
-              return new NamespaceCounts(absent, columns.namespace());
+              return new NamespaceCounts(absent, columns.namespace(), state.history);
             });
     logSealed();
     batches++;
@@ -199,7 +222,8 @@ public final class RangeEngine {
             state.journalTimeMillis,
             rows,
             duplicates,
-            state.events);
+            state.events,
+            lookup);
     duplicateRows.add(duplicates.isEmpty() ? NO_ROWS : duplicates.stream().toArray());
     state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
     state
@@ -231,10 +255,12 @@ public final class RangeEngine {
    * Whether the event id of a row that is accepted at a time is known with another payload. It
    * speaks of this state: what is on its way into the journal must be looked at apart.
    */
-  public boolean contradicts(long namespaceUid, IdentifiedRow row, long acceptedAtMillis) {
+  public boolean contradicts(
+      long namespaceUid, IdentifiedRow row, long acceptedAtMillis, @Nullable EventIdLookup lookup) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
     return namespace != null
-        && namespace.verdict(row.key().toByteArray(), row.id(), row.payload(), acceptedAtMillis)
+        && namespace.verdict(
+                row.key().toByteArray(), row.id(), row.payload(), acceptedAtMillis, lookup)
             == EventIdTable.Verdict.CONTRADICTION;
   }
 
@@ -250,7 +276,8 @@ public final class RangeEngine {
   }
 
   /**
-   * The whole state, to be written down on another thread while this engine goes on.
+   * The whole state with the contents of its history files, to be written down on another thread
+   * while this engine goes on.
    *
    * @param maxChunkBytes how large a chunk may be; at least {@value SnapshotWriter#MIN_CHUNK_BYTES}
    */
@@ -279,9 +306,10 @@ public final class RangeEngine {
    * @throws IllegalArgumentException if the snapshot differs and cannot be read
    */
   public StateDifferences differencesOf(List<byte[]> stored, int maxChunkBytes, int most) {
-    return SnapshotReader.isSame(stored, snapshot(maxChunkBytes))
+    return SnapshotReader.isSame(stored, history.view(maxChunkBytes).cut().write())
         ? StateDifferences.NONE
-        : StateComparison.compare(SnapshotReader.read(state.rangeId, stored), state, most);
+        : StateComparison.compare(
+            SnapshotReader.read(state.rangeId, stored, state.history.files()), state, most);
   }
 
   /**
@@ -445,13 +473,15 @@ public final class RangeEngine {
     NamespaceCounts namespace = state.held(namespaceUid);
     MetricCounts counts = namespace == null ? null : namespace.metric(metric);
     return namespace == null || counts == null
-        ? new MetricStats(0, 0, 0, 0, 0)
+        ? new MetricStats(0, 0, 0, 0, 0, 0)
         : stats(namespace, counts);
   }
 
   private static MetricStats stats(NamespaceCounts namespace, MetricCounts metric) {
     LabelledCounts labelled = namespace.labelled(metric.name());
-    return labelled == null ? metric.stats() : metric.stats().plusBytes(labelled.size().bytes());
+    return labelled == null
+        ? metric.stats()
+        : metric.stats().plusBytes(labelled.size().bytes(), labelled.counts().diskBytes());
   }
 
   /** Every metric that was ever counted here, and what it holds. Slow, as {@link #stats}. */
@@ -614,7 +644,12 @@ public final class RangeEngine {
    * @param columns of the batch
    */
   public int[] rowsOfNewKeys(NamespaceDefinition namespace, BatchColumns columns) {
-    return NewKeyCheck.rows(state.namespaces.get(namespace.getUid()), namespace, columns, false);
+    return NewKeyCheck.rows(
+        state.namespaces.get(namespace.getUid()),
+        namespace,
+        columns,
+        false,
+        state.history.isEnabled());
   }
 
   /**
@@ -622,7 +657,12 @@ public final class RangeEngine {
    * without more memory.
    */
   public int[] rowsOfNewCounters(NamespaceDefinition namespace, BatchColumns columns) {
-    return NewKeyCheck.rows(state.namespaces.get(namespace.getUid()), namespace, columns, true);
+    return NewKeyCheck.rows(
+        state.namespaces.get(namespace.getUid()),
+        namespace,
+        columns,
+        true,
+        state.history.isEnabled());
   }
 
   /**

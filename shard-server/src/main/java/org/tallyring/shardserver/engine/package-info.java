@@ -1,7 +1,8 @@
 /**
  * The state of a range, as a deterministic fold over its journal. Start at {@link RangeEngine}.
  *
- * <p>The engine and its subpackages are pure: no clock, randomness, threads or I/O. Each subpackage
+ * <p>The engine and its subpackages are pure: no clock, randomness, threads or I/O, except for
+ * history files, which they reach through the interfaces of {@code history}. Each subpackage
  * depends only on those after it in this list:
  *
  * <ol>
@@ -9,7 +10,8 @@
  *   <li>{@code state} holds namespaces, metrics, labels and threshold rules.
  *   <li>{@code counts} holds buckets, and {@code event} the event log.
  *   <li>{@code batch} decodes and validates batches.
- *   <li>{@code key}, {@code deduplication} and {@code strategy} are self-contained data structures.
+ *   <li>{@code layer}, {@code key}, {@code deduplication} and {@code strategy} are self-contained
+ *       data structures.
  * </ol>
  */
 @NullMarked

@@ -16,6 +16,7 @@ import java.time.Duration;
  * @param replayChunkBytes how much a replay reads at once; it holds two such chunks
  * @param retention for how long at least a segment is kept after it ended, though snapshots have
  *     made it unnecessary; it goes with the first snapshot after that
+ * @param historyCache the local cache of history files
  */
 public record JournalSettings(
     String cluster,
@@ -26,7 +27,8 @@ public record JournalSettings(
     long rollBytes,
     int maxEntryBytes,
     int replayChunkBytes,
-    Duration retention) {
+    Duration retention,
+    HistoryCacheSettings historyCache) {
 
   private static final int LARGEST_ENTRY_BYTES = 4 << 20;
 
@@ -67,7 +69,8 @@ public record JournalSettings(
         64L << 20,
         1 << 20,
         4 << 20,
-        Duration.ZERO);
+        Duration.ZERO,
+        HistoryCacheSettings.DEFAULT);
   }
 
   /** These, with another {@link #singleMachine}. */
@@ -81,7 +84,8 @@ public record JournalSettings(
         rollBytes,
         maxEntryBytes,
         replayChunkBytes,
-        retention);
+        retention,
+        historyCache);
   }
 
   /** These, with another {@link #rollBytes}. */
@@ -95,7 +99,8 @@ public record JournalSettings(
         bytes,
         maxEntryBytes,
         replayChunkBytes,
-        retention);
+        retention,
+        historyCache);
   }
 
   /** These, with another {@link #zooKeeperSessionTimeout}. */
@@ -109,7 +114,8 @@ public record JournalSettings(
         rollBytes,
         maxEntryBytes,
         replayChunkBytes,
-        retention);
+        retention,
+        historyCache);
   }
 
   /** These, with another {@link #retention}. */
@@ -123,7 +129,23 @@ public record JournalSettings(
         rollBytes,
         maxEntryBytes,
         replayChunkBytes,
-        kept);
+        kept,
+        historyCache);
+  }
+
+  /** With another cache of history files. */
+  public JournalSettings withHistoryCache(HistoryCacheSettings cache) {
+    return new JournalSettings(
+        cluster,
+        zooKeeper,
+        zooKeeperSessionTimeout,
+        appendTimeout,
+        singleMachine,
+        rollBytes,
+        maxEntryBytes,
+        replayChunkBytes,
+        retention,
+        cache);
   }
 
   private static void require(boolean condition, String message) {

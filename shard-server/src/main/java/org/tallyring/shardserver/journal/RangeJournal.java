@@ -1,7 +1,10 @@
 package org.tallyring.shardserver.journal;
 
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFileWriter;
 
 /**
  * The journal of one range, open for one owner at one epoch. Appends come from one thread; the
@@ -51,7 +54,37 @@ public interface RangeJournal {
    * @param upTo the last entry whose effect is in the state
    * @param chunks the state in pieces of at most {@link #maxEntryBytes}
    */
-  CompletableFuture<Void> snapshot(Position upTo, List<byte[]> chunks);
+  CompletableFuture<Void> snapshot(Position upTo, List<byte[]> chunks, SnapshotFootprint footprint);
+
+  /** Stores a state that has no history files. */
+  default CompletableFuture<Void> snapshot(Position upTo, List<byte[]> chunks) {
+    return snapshot(upTo, chunks, SnapshotFootprint.NONE);
+  }
+
+  /** Whether every live shard can read the storage format that has history files. */
+  default boolean allowsHistory() {
+    return false;
+  }
+
+  /** Reads history files. */
+  default HistoryStore history() {
+    return HistoryStore.NONE;
+  }
+
+  /** The history files that the stored snapshots name. No others are safe from deletion. */
+  default Set<Long> historyFiles() {
+    return Set.of();
+  }
+
+  /**
+   * Creates a history file. Blocks, and must not overlap with {@link #snapshot}, which deletes
+   * every file that no stored snapshot names.
+   *
+   * @throws HistoryException if it cannot be created
+   */
+  default HistoryFileWriter createHistoryFile() {
+    throw new HistoryException("this journal stores no history files");
+  }
 
   /** Bytes appended or replayed after the newest snapshot. */
   long bytesSinceSnapshot();

@@ -46,6 +46,14 @@ public interface RangeJournals extends AutoCloseable {
    */
   default void shareLedgers(boolean understoodByAll) {}
 
+  /** Says whether every live shard can read the storage format that has history files. */
+  default void allowHistory(boolean readableByAll) {}
+
+  /** Reads the history files of all ranges. */
+  default HistoryStore history() {
+    return HistoryStore.NONE;
+  }
+
   /** Who keeps these journals. */
   default RegisteredBookies bookies() {
     return RegisteredBookies.NONE;

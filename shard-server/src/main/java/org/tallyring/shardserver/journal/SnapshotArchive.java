@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.journal;
 
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 
 /**
@@ -10,20 +10,27 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
  */
 public interface SnapshotArchive {
 
-  /**
-   * Stores a part, as durably as the journal's entries.
-   *
-   * @param rangeId the range it is of
-   * @param epoch the owner's epoch
-   * @param upTo the last journal entry whose effect is in it
-   * @param chunks its content
-   * @return what finds it again
-   */
-  CompletableFuture<SnapshotReference> store(
-      int rangeId, long epoch, Position upTo, List<byte[]> chunks);
+  /** A part that is being written. Its methods block. */
+  interface PartWriter {
 
-  /** Reads a part; fails if it is not what was stored. */
-  CompletableFuture<List<byte[]>> read(SnapshotReference reference);
+    /** Appends a chunk, which the caller must not change afterwards. */
+    void append(byte[] chunk);
+
+    /** Makes the part durable. */
+    SnapshotReference finish(Position upTo);
+
+    /** Deletes what was written. */
+    void abandon();
+  }
+
+  /** Starts a part. Blocks. A part can be far larger than the heap, so it is streamed. */
+  PartWriter create(int rangeId, long epoch);
+
+  /**
+   * Passes the chunks of a part to a consumer. Blocks. A part that is not what was written fails at
+   * its end at the latest, so the caller must not commit anything before.
+   */
+  void read(SnapshotReference reference, Consumer<byte[]> chunks);
 
   /** Deletes a part; one that is gone already is fine. */
   CompletableFuture<Void> delete(SnapshotReference reference);

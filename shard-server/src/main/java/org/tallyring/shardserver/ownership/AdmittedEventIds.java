@@ -4,8 +4,10 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -13,6 +15,7 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.IdentifiedRow;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.engine.deduplication.EventId;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 
 /**
  * The event ids of batches that are admitted and not yet applied, so that a contradiction is found
@@ -25,7 +28,26 @@ import org.tallyring.shardserver.engine.deduplication.EventId;
  */
 final class AdmittedEventIds {
 
-  private record Event(long namespaceUid, ByteString key, EventId id) {}
+  private record Event(long namespaceUid, ByteString key, EventId id, int hash) {
+
+    Event(long namespaceUid, IdentifiedRow row) {
+      this(namespaceUid, row.key(), row.id(), 31 * row.id().hashCode() + row.key().hashCode());
+    }
+
+    // Computed once: by the time a batch is released, its keys have left the CPU's caches.
+    @Override
+    public int hashCode() {
+      return hash;
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+      return other instanceof Event event
+          && namespaceUid == event.namespaceUid
+          && id.equals(event.id)
+          && key.equals(event.key);
+    }
+  }
 
   /** What is on its way of one event. */
   private static final class Admission {
@@ -38,6 +60,7 @@ final class AdmittedEventIds {
   }
 
   private final Map<Event, Admission> admissions = new HashMap<>();
+  private final IdentityHashMap<AcceptedBatch, List<Event>> batches = new IdentityHashMap<>();
   private final BatchColumns columns = new BatchColumns();
 
   /**
@@ -45,7 +68,8 @@ final class AdmittedEventIds {
    *
    * @return the rows that contradict what the engine knows, what is on its way, or an earlier row
    */
-  List<RowViolation> admit(RangeEngine engine, AcceptedBatch accepted) {
+  List<RowViolation> admit(
+      RangeEngine engine, AcceptedBatch accepted, @Nullable EventIdLookup lookup) {
     List<IdentifiedRow> rows = rows(accepted);
     if (rows.isEmpty()) {
       return List.of();
@@ -54,11 +78,11 @@ final class AdmittedEventIds {
     List<RowViolation> conflicts = new ArrayList<>();
     List<Event> admitted = new ArrayList<>(rows.size());
     for (IdentifiedRow row : rows) {
-      Event event = new Event(uid, row.key(), row.id());
+      Event event = new Event(uid, row);
       Admission admission = admissions.get(event);
       boolean contradicts =
           admission == null
-              ? engine.contradicts(uid, row, accepted.getAcceptedAtMillis())
+              ? engine.contradicts(uid, row, accepted.getAcceptedAtMillis(), lookup)
               : admission.payload != row.payload();
       if (contradicts) {
         conflicts.add(conflict(row.row()));
@@ -67,7 +91,9 @@ final class AdmittedEventIds {
         admitted.add(event);
       }
     }
-    if (!conflicts.isEmpty()) {
+    if (conflicts.isEmpty()) {
+      batches.put(accepted, admitted);
+    } else {
       admitted.forEach(this::release);
     }
     return conflicts;
@@ -75,8 +101,9 @@ final class AdmittedEventIds {
 
   /** A batch that was admitted is on its way no more. */
   void release(AcceptedBatch accepted) {
-    for (IdentifiedRow row : rows(accepted)) {
-      release(new Event(accepted.getNamespaceUid(), row.key(), row.id()));
+    List<Event> admitted = batches.remove(accepted);
+    if (admitted != null) {
+      admitted.forEach(this::release);
     }
   }
 
@@ -92,6 +119,7 @@ final class AdmittedEventIds {
   /** Nothing is on its way any more. */
   void clear() {
     admissions.clear();
+    batches.clear();
   }
 
   private void release(Event event) {

@@ -94,6 +94,19 @@ public final class BatchResponses {
             OVERLOAD_DELAY));
   }
 
+  static RecordStreamResponse.Builder flushing(int rangeId) {
+    return refused(
+        Errors.retryable(
+            Code.RESOURCE_EXHAUSTED,
+            ErrorReason.ERROR_REASON_OVERLOADED,
+            "range " + rangeId + " waits for a flush to the bookies. Retry later",
+            OVERLOAD_DELAY));
+  }
+
+  static RecordStreamResponse.Builder historyUnavailable(Throwable cause) {
+    return refused(HistoryQueries.unavailable("event ids were not checked: " + cause.getMessage()));
+  }
+
   /**
    * Refused, since a namespace asks for more at a time than it may.
    *

@@ -9,6 +9,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.shardserver.engine.EngineHistory;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.Position;
@@ -114,7 +115,7 @@ final class GroupAppend {
       List<PendingWrite> group = queue.nextGroup();
       JournalEntry entry = PendingQueue.entryOf(group);
       if (entry != null) {
-        append(new Appended(entry, group));
+        append(new Appended(withFormat(entry), group));
       } else if (inFlight.isEmpty()) {
         // Only repeats whose originals are applied already: nothing to append.
         answering.accept(group);
@@ -123,6 +124,13 @@ final class GroupAppend {
         inFlight.getLast().group.addAll(group);
       }
     }
+  }
+
+  /** The first entry after every live shard can read history files switches the range to them. */
+  private JournalEntry withFormat(JournalEntry entry) {
+    return engine.history().isEnabled() || !journal.allowsHistory()
+        ? entry
+        : entry.toBuilder().setStorageFormat(EngineHistory.FORMAT).build();
   }
 
   private void append(Appended appended) {

@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.MultiGauge.Row;
 import io.micrometer.core.instrument.Tags;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -56,7 +57,11 @@ final class MetricMeters {
           new Figure<>(
               "tallyring.metric.bytes",
               "What counts and hits take in memory, about, without the keys",
-              account -> account.stats().bytes()));
+              account -> account.stats().bytes()),
+          new Figure<>(
+              "tallyring.metric.disk.bytes",
+              "What counts take in history files, per replica",
+              account -> account.stats().diskBytes()));
 
   private record Named(String namespace, String metric) {
     static Named of(MetricAccount account) {
@@ -73,6 +78,7 @@ final class MetricMeters {
   private final Map<Named, List<Counter>> counted = new ConcurrentHashMap<>();
   private final Map<Figure<MetricAccount>, MultiGauge> held = new LinkedHashMap<>();
   private final MultiGauge strategies;
+  private final MultiGauge eventIds;
   private volatile long keys;
 
   MetricMeters(MeterRegistry registry, Tags shard) {
@@ -83,6 +89,9 @@ final class MetricMeters {
     }
     strategies =
         multiGauge("tallyring.metric.strategy", "1 for the strategy that a metric counts by");
+    eventIds =
+        multiGauge(
+            "tallyring.event.ids.disk.bytes", "What event ids take in history files, per replica");
     Gauge.builder("tallyring.keys", () -> keys)
         .description("Distinct keys of all namespaces")
         .tags(shard)
@@ -142,6 +151,18 @@ final class MetricMeters {
                   .toList(),
               true);
         });
+    Map<String, Long> idBytes = new HashMap<>();
+    balances.forEach(
+        balance ->
+            balance
+                .eventIdDiskBytes()
+                .forEach((name, bytes) -> idBytes.merge(name, bytes, Long::sum)));
+    idBytes.keySet().retainAll(namespaces);
+    eventIds.register(
+        idBytes.entrySet().stream()
+            .<Row<?>>map(sum -> Row.of(Tags.of("namespace", sum.getKey()), sum.getValue()))
+            .toList(),
+        true);
     strategies.register(
         accounts.stream()
             .map(account -> Named.of(account).tags().and("strategy", account.strategy()))

@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.journal.Position;
 
 /**
@@ -12,7 +12,7 @@ import org.tallyring.shardserver.journal.Position;
  * @param revision that of the definition in effect, or {@code RangeEngine.UNDEFINED} where the
  *     namespace was never counted
  * @param keys distinct keys
- * @param chunks what it holds, once it is written down
+ * @param state null if the range holds nothing of the namespace
  */
 public record NamespaceCut(
-    Position upTo, long epoch, long revision, long keys, CompletableFuture<List<byte[]>> chunks) {}
+    Position upTo, long epoch, long revision, long keys, @Nullable SnapshotCut state) {}

@@ -41,7 +41,6 @@ public final class OwnedRange implements EventSource {
   private final int rangeId;
   private final String shardId;
   private final Executor loop;
-  private final SnapshotThrottle snapshotTurns;
   private final InFlightBudget budget;
   private final StateMemory memory;
   private final Quotas quotas;
@@ -69,7 +68,6 @@ public final class OwnedRange implements EventSource {
     this.rangeId = rangeId;
     this.shardId = shardId;
     this.loop = loop;
-    this.snapshotTurns = snapshotTurns;
     this.budget = budget;
     this.memory = memory;
     this.quotas = quotas;
@@ -164,6 +162,8 @@ public final class OwnedRange implements EventSource {
           ServedRange open = tenure.serving();
           if (open == null) {
             counted.answer(BatchResponses.recovering(rangeId));
+          } else if (tenure.holdsWritesBack(open)) {
+            counted.answer(BatchResponses.flushing(rangeId));
           } else {
             open.intake().submit(counted);
           }
@@ -229,7 +229,7 @@ public final class OwnedRange implements EventSource {
 
   /**
    * Cuts a namespace at the present place of the journal, first making a definition of it take
-   * effect if the range holds an older one. The cut is written down beside the loop.
+   * effect if the range holds an older one.
    *
    * @param maxChunkBytes how large a chunk may be
    * @return null when the range does not serve
@@ -250,12 +250,15 @@ public final class OwnedRange implements EventSource {
                                 NamespaceDefined.newBuilder().setDefinition(namespace))
                             .build(),
                         engine -> engine.definitionRevision(uid)))
-        .thenCompose(revision -> askServed(open -> open.cut(uid, maxChunkBytes, snapshotTurns)));
+        .thenCompose(revision -> askServed(open -> open.cut(uid, maxChunkBytes)));
   }
 
-  /** Reads from the engine; null when the range answers nothing. */
+  /**
+   * Runs a query, which may be repeated and must have no side effects; null when the range answers
+   * nothing.
+   */
   public <T> CompletableFuture<@Nullable T> read(Function<RangeEngine, T> question) {
-    return questions.ask(open -> CompletableFuture.completedFuture(open.ask(question)));
+    return questions.ask(open -> open.ask(question));
   }
 
   /**

@@ -88,6 +88,7 @@ final class OwnershipTerm {
             clock,
             loop,
             snapshotTurns,
+            memory,
             meters,
             () -> state == RangeState.SERVING);
     this.opening = new RangeOpening(rangeId, shardId, clock, replayer, held, snapshots);
@@ -248,6 +249,17 @@ final class OwnershipTerm {
                 lost(defect);
                 throw defect;
               }
+              if (!opened.journal().historyFiles().containsAll(opened.engine().history().files())) {
+                // The next attempt starts from the newest snapshot.
+                IllegalStateException outdated =
+                    new IllegalStateException(
+                        "range "
+                            + rangeId
+                            + ": its owner deleted history files while it was followed");
+                closeJournal(opened.journal());
+                lost(outdated);
+                throw outdated;
+              }
               serve(opened);
               return CompletableFuture.<Void>completedFuture(null);
             },
@@ -278,6 +290,7 @@ final class OwnershipTerm {
             journal.epoch(),
             clock,
             loop,
+            journal.history().queries(),
             memory.publishedBytes() / Math.max(1, table.rangeCount())));
     held.look(engine, clock.millis());
     state = state.to(RangeState.SERVING);
@@ -297,7 +310,12 @@ final class OwnershipTerm {
     }
     eventListeners.wake(engine.eventsSoFar());
     news.tell();
-    snapshots.applied(engine, open.journal(), position);
+    snapshots.applied(open, entry.getSerializedSize());
+  }
+
+  /** Whether writes must wait for a flush. On the loop. */
+  boolean holdsWritesBack(ServedRange open) {
+    return snapshots.holdsWritesBack(open);
   }
 
   /**

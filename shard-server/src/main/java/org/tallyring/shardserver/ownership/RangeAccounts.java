@@ -25,7 +25,7 @@ final class RangeAccounts {
    * @param metrics all that were ever counted in it
    * @param keys distinct keys, over all namespaces
    */
-  record Balance(List<MetricAccount> metrics, long keys) {}
+  record Balance(List<MetricAccount> metrics, long keys, Map<String, Long> eventIdDiskBytes) {}
 
   private record Counted(long namespaceUid, String metric) {
     static Counted of(MetricTally tally) {
@@ -57,6 +57,6 @@ final class RangeAccounts {
   /** Raises them, and reads what the range holds. Slow, see {@link RangeEngine#accounts}. */
   Balance balance() {
     raiseCounters();
-    return new Balance(engine.accounts(), engine.keys());
+    return new Balance(engine.accounts(), engine.keys(), engine.history().eventIdDiskBytes());
   }
 }

@@ -108,7 +108,9 @@ public final class RangeAudit {
       OwnedRange range, StoredJournal stored, @Nullable RangeCut cut) {
     return cut == null
         ? CompletableFuture.completedFuture(null)
-        : new RangeReplay(range.rangeId(), stored, cut, executor).run().thenApply(done -> done);
+        : new RangeReplay(range.rangeId(), stored, cut, journals.history(), executor)
+            .run()
+            .thenApply(done -> done);
   }
 
   /**

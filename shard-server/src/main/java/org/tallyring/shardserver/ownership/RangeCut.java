@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
+import java.util.Set;
 import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredJournal;
@@ -14,7 +15,13 @@ import org.tallyring.shardserver.journal.StoredJournal;
  * @param maxChunkBytes how large the chunks of its snapshots may be
  * @param state the state
  */
-record RangeCut(long epoch, Position applied, long keys, int maxChunkBytes, SnapshotCut state) {
+record RangeCut(
+    long epoch,
+    Position applied,
+    long keys,
+    int maxChunkBytes,
+    SnapshotCut state,
+    Set<Long> historyFiles) {
 
   /** Up to where the journal is in a state. */
   static Position reached(Position applied, StoredJournal stored) {

@@ -12,6 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
@@ -25,6 +27,7 @@ import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.batch.RowViolation;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -43,6 +46,9 @@ import org.tallyring.topology.window.Elapsed;
  * answered after it, by standing behind it in the queue. Only when a 64-bit overflow is possible at
  * all (the sum of all absolute deltas ever nears 2^63) does a batch wait until nothing is in flight
  * and is then checked row by row; later ones wait behind it.
+ *
+ * <p><b>Event ids in history files</b> are looked up on another thread before a batch is admitted,
+ * and later batches wait so that the order stays.
  *
  * <p><b>Definitions go through the journal.</b> Before the first batch that is admitted under a
  * newer definition of its namespace stands an entry with the definition, so that a change takes
@@ -66,6 +72,7 @@ final class RangeIntake {
   private final RangeJournal journal;
   private final BatchValidator validator;
   private final InstantSource clock;
+  private final Executor loop;
   private final StateMemory memory;
   private final Consumer<Throwable> onLost;
 
@@ -87,6 +94,9 @@ final class RangeIntake {
   /** Whether something is under way that may bring keys which the engine does not know yet. */
   private boolean newKeysUnderWay;
 
+  /** The batch whose event ids are being looked up; later ones wait behind it. */
+  private @Nullable Submission lookingUp;
+
   private long timePassedAtMillis;
   private final long begunAtMillis;
 
@@ -107,6 +117,7 @@ final class RangeIntake {
     this.journal = journal;
     this.validator = validator;
     this.clock = clock;
+    this.loop = loop;
     this.memory = memory;
     this.onLost = onLost;
     this.begunAtMillis = clock.millis();
@@ -128,10 +139,10 @@ final class RangeIntake {
   void submit(Submission submission) {
     if (groupAppend.isOver()) {
       submission.answer(BatchResponses.recovering(rangeId));
-    } else if (!waitingForQuiet.isEmpty()) {
+    } else if (lookingUp != null || !waitingForQuiet.isEmpty()) {
       waitingForQuiet.add(submission);
     } else {
-      admit(submission);
+      admit(submission, null);
       flush();
     }
   }
@@ -216,7 +227,7 @@ final class RangeIntake {
     return drained;
   }
 
-  private void admit(Submission submission) {
+  private void admit(Submission submission, @Nullable EventIdLookup lookup) {
     ReceivedBatch batch = submission.batch();
     ByteString session = submission.sessionId();
     BatchViolation malformed = BatchValidator.validateSession(session, batch.sequence());
@@ -249,12 +260,44 @@ final class RangeIntake {
       submission.answer(BatchResponses.invalid(violation));
       return;
     }
+    EventIdLookup needed =
+        lookup == null ? engine.history().lookup(namespace.getUid(), columns) : null;
+    if (needed != null) {
+      lookUp(submission, needed);
+      return;
+    }
     if (memory.takesNewKeys()) {
       newKeysUnderWay = true;
     } else if (!isOfKnownKeys(submission)) {
       return;
     }
-    accept(submission, now);
+    accept(submission, now, lookup);
+  }
+
+  /** Reads history files on another thread, then admits the batch from the start. */
+  private void lookUp(Submission submission, EventIdLookup lookup) {
+    lookingUp = submission;
+    var unused =
+        CompletableFuture.runAsync(lookup::run, journal.history().lookups())
+            .whenCompleteAsync((done, failure) -> lookedUp(lookup, failure), loop);
+  }
+
+  private void lookedUp(EventIdLookup lookup, @Nullable Throwable failure) {
+    Submission submission = lookingUp;
+    if (submission == null) {
+      // The range was lost meanwhile.
+      return;
+    }
+    lookingUp = null;
+    List<Submission> waiting = List.copyOf(waitingForQuiet);
+    waitingForQuiet.clear();
+    if (failure == null) {
+      admit(submission, lookup);
+    } else {
+      submission.answer(BatchResponses.historyUnavailable(Errors.unwrap(failure)));
+    }
+    waiting.forEach(this::submit);
+    flush();
   }
 
   /** Whether the sequence alone decides: a repeat, a gap or a forgotten session. */
@@ -311,7 +354,7 @@ final class RangeIntake {
     return false;
   }
 
-  private void accept(Submission submission, long now) {
+  private void accept(Submission submission, long now, @Nullable EventIdLookup lookup) {
     NamespaceDefinition namespace = definitions.present(submission.namespace());
     define(namespace);
     AcceptedBatch accepted =
@@ -336,7 +379,9 @@ final class RangeIntake {
       }
     }
     List<RowViolation> conflicts =
-        submission.batch().hasEventIds() ? admittedEventIds.admit(engine, accepted) : List.of();
+        submission.batch().hasEventIds()
+            ? admittedEventIds.admit(engine, accepted, lookup)
+            : List.of();
     if (!conflicts.isEmpty()) {
       submission.answer(BatchResponses.invalid(BatchViolation.of(conflicts)));
       return;
@@ -351,6 +396,9 @@ final class RangeIntake {
       return;
     }
     limits.take(inEffect, submission.batch().increments());
+    if (lookup != null) {
+      engine.history().expect(accepted, lookup);
+    }
     if (!submission.sessionId().isEmpty()) {
       admitted.put(submission.sessionId(), submission.batch().sequence());
     }
@@ -418,6 +466,10 @@ final class RangeIntake {
     groupAppend.abandon(
         pending -> abandon(pending, true, message),
         pending -> abandon(pending, pending.batch() == null, message));
+    if (lookingUp != null) {
+      waitingForQuiet.addFirst(lookingUp);
+      lookingUp = null;
+    }
     waitingForQuiet.forEach(submission -> submission.answer(BatchResponses.recovering(rangeId)));
     waitingForQuiet.clear();
     admitted.clear();
@@ -439,7 +491,8 @@ final class RangeIntake {
   }
 
   private void completeDrains() {
-    if (groupAppend.isOver() || (groupAppend.isQuiet() && waitingForQuiet.isEmpty())) {
+    if (groupAppend.isOver()
+        || (groupAppend.isQuiet() && lookingUp == null && waitingForQuiet.isEmpty())) {
       List<CompletableFuture<Void>> done = List.copyOf(drains);
       drains.clear();
       done.forEach(drain -> drain.complete(null));

@@ -23,6 +23,7 @@ public final class RangeLoops implements AutoCloseable {
   private final List<ExecutorService> loops = new ArrayList<>();
   private final ExecutorService replayer;
   private final ExecutorService snapshotWriter;
+  private final ExecutorService scanner;
   private final SnapshotThrottle snapshotTurns;
 
   /**
@@ -42,6 +43,7 @@ public final class RangeLoops implements AutoCloseable {
             threads, task -> new Thread(task, name + "-replay-" + replayers.getAndIncrement()));
     snapshotWriter =
         Executors.newSingleThreadExecutor(task -> new Thread(task, name + "-snapshots"));
+    scanner = Executors.newSingleThreadExecutor(task -> new Thread(task, name + "-scans"));
     snapshotTurns = new SnapshotThrottle(snapshotWriter, System::nanoTime);
   }
 
@@ -55,9 +57,9 @@ public final class RangeLoops implements AutoCloseable {
     return replayer;
   }
 
-  /** What writes down snapshots and verifies ranges. */
-  ExecutorService snapshotWriter() {
-    return snapshotWriter;
+  /** Runs verifications and named snapshots, which read all history and must not delay a flush. */
+  ExecutorService scanner() {
+    return scanner;
   }
 
   /** When snapshots are written. */
@@ -70,6 +72,7 @@ public final class RangeLoops implements AutoCloseable {
   public void close() {
     replayer.shutdownNow();
     snapshotWriter.shutdownNow();
+    scanner.shutdownNow();
     loops.forEach(ExecutorService::shutdown);
     for (ExecutorService loop : loops) {
       try {

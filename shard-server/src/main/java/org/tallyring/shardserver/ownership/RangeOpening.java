@@ -9,6 +9,7 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
@@ -64,12 +65,14 @@ final class RangeOpening {
 
   /** Takes the journal, whoever has it. */
   CompletableFuture<Opened> open(RangeJournals journals) {
-    return opened(rankedBeforehand(journals.open(rangeId, shardId, new Rebuild(), replayer)));
+    return opened(
+        rankedBeforehand(
+            journals.open(rangeId, shardId, new Rebuild(journals.history()), replayer)));
   }
 
   /** Begins to read the journal while its owner still writes it; in place of {@link #open}. */
   void follow(RangeJournals journals) {
-    follower = journals.follow(rangeId, shardId, new Rebuild(), replayer);
+    follower = journals.follow(rangeId, shardId, new Rebuild(journals.history()), replayer);
   }
 
   /** Replays what the owner has appended since; completes with how many entries that were. */
@@ -116,9 +119,17 @@ final class RangeOpening {
   }
 
   private final class Rebuild implements JournalReplay {
+
+    private final HistoryFiles files;
+
+    Rebuild(HistoryFiles files) {
+      this.files = files;
+      engine = new RangeEngine(rangeId, files);
+    }
+
     @Override
     public void restore(List<byte[]> chunks) {
-      engine = RangeEngine.restore(rangeId, chunks);
+      engine = RangeEngine.restore(rangeId, chunks, files);
       snapshots.restored(chunks);
       held.look(engine, clock.millis());
     }

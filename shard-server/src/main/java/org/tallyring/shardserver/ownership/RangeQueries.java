@@ -34,6 +34,7 @@ final class RangeQueries {
   private final long epoch;
   private final InstantSource clock;
   private final RankedViews views;
+  private final HistoryQueries queries;
   private final long publishedBytes;
 
   private @Nullable PublishedRankings latest;
@@ -46,12 +47,18 @@ final class RangeQueries {
    * @param publishedBytes how much the published rankings may take
    */
   RangeQueries(
-      RangeEngine engine, long epoch, InstantSource clock, Executor loop, long publishedBytes) {
+      RangeEngine engine,
+      long epoch,
+      InstantSource clock,
+      Executor loop,
+      Executor historyReader,
+      long publishedBytes) {
     this.engine = engine;
     this.epoch = epoch;
     this.clock = clock;
     this.publishedBytes = publishedBytes;
-    this.views = new RankedViews(engine, clock, loop, () -> !ended);
+    this.queries = new HistoryQueries(engine, loop, historyReader, () -> !ended);
+    this.views = new RankedViews(engine, clock, loop, () -> !ended, queries::run);
   }
 
   /**
@@ -67,9 +74,9 @@ final class RangeQueries {
     return epoch;
   }
 
-  /** Answers from the state as it is. */
-  <T> T ask(Function<RangeEngine, T> question) {
-    return question.apply(engine);
+  /** Runs a query, which may be repeated; null if this ends first. */
+  <T> CompletableFuture<@Nullable T> ask(Function<RangeEngine, T> question) {
+    return queries.run(() -> question.apply(engine));
   }
 
   /** Answers from a sorted view, or null if this ends before there is one. */
@@ -77,7 +84,11 @@ final class RangeQueries {
       RankedInterval interval, BiFunction<RangeEngine, NumberedView, T> question) {
     return views
         .read(interval)
-        .thenApply(view -> view == null ? null : question.apply(engine, view));
+        .thenCompose(
+            view ->
+                view == null
+                    ? CompletableFuture.completedFuture(null)
+                    : queries.run(() -> question.apply(engine, view)));
   }
 
   /** The sorted view of a number, null if it is kept no more. */

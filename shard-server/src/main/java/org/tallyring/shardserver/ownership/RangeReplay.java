@@ -11,6 +11,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.StateDifference;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
+import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.journal.StoredJournal;
@@ -18,7 +19,8 @@ import org.tallyring.shardserver.ownership.RangeVerification.Mismatch;
 
 /**
  * Replays a range's journal into a second engine, and compares that with what is stored and held on
- * the way: with each snapshot at its place, with the live state at the end.
+ * the way: with each snapshot at its place, with the live state at the end. It also reads every
+ * history file from the bookies.
  *
  * <p>It begins as far back as the journal allows, at its first entry or else after the oldest
  * snapshot. The newest snapshot is what the next owner would believe, so a replay that began there
@@ -46,6 +48,7 @@ final class RangeReplay {
   private final int rangeId;
   private final StoredJournal stored;
   private final RangeCut cut;
+  private final HistoryStore history;
   private final Executor executor;
   private final List<Mismatch> mismatches = new ArrayList<>();
   private RangeEngine engine;
@@ -54,12 +57,14 @@ final class RangeReplay {
   private int snapshots;
   private long mismatchCount;
 
-  RangeReplay(int rangeId, StoredJournal stored, RangeCut cut, Executor executor) {
+  RangeReplay(
+      int rangeId, StoredJournal stored, RangeCut cut, HistoryStore history, Executor executor) {
+    this.history = history;
     this.rangeId = rangeId;
     this.stored = stored;
     this.cut = cut;
     this.executor = executor;
-    this.engine = new RangeEngine(rangeId);
+    this.engine = new RangeEngine(rangeId, history);
   }
 
   /** Replays and compares. */
@@ -67,7 +72,10 @@ final class RangeReplay {
     Position upTo = RangeCut.reached(cut.applied(), stored);
     List<Position> oldestFirst = new ArrayList<>(stored.snapshots());
     Collections.reverse(oldestFirst);
-    boolean whole = stored.beginning().equals(Position.START);
+    // A replay flushes nothing, so it would hold on the heap all that is in history files.
+    boolean whole =
+        stored.beginning().equals(Position.START)
+            && (cut.historyFiles().isEmpty() || oldestFirst.isEmpty());
     if (!whole && oldestFirst.isEmpty()) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
@@ -84,6 +92,7 @@ final class RangeReplay {
                     .thenCompose(compared -> advance(upTo))
                     .thenApplyAsync(
                         arrived -> {
+                          cut.historyFiles().forEach(history::check);
                           note(Optional.empty(), live);
                           return result(from, upTo);
                         },
@@ -99,7 +108,7 @@ final class RangeReplay {
         .thenAcceptAsync(
             chunks -> {
               try {
-                engine = RangeEngine.restore(rangeId, chunks);
+                engine = RangeEngine.restore(rangeId, chunks, history);
               } catch (IllegalArgumentException e) {
                 throw unreadable(from, e);
               }

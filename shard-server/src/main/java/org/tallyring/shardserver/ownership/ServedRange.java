@@ -1,8 +1,6 @@
 package org.tallyring.shardserver.ownership;
 
 import java.time.InstantSource;
-import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
@@ -94,19 +92,22 @@ final class ServedRange {
   RangeCut cut() {
     int maxChunkBytes = journal.maxEntryBytes();
     return new RangeCut(
-        journal.epoch(), applied, engine.keys(), maxChunkBytes, engine.cut(maxChunkBytes));
+        journal.epoch(),
+        applied,
+        engine.keys(),
+        maxChunkBytes,
+        engine.history().view(maxChunkBytes).cut(),
+        engine.history().files());
   }
 
-  /** A namespace as it is now, to be written down when it is that range's turn. */
-  NamespaceCut cut(long namespaceUid, int maxChunkBytes, SnapshotThrottle turns) {
+  /** A namespace as it is now, to be written on another thread. */
+  NamespaceCut cut(long namespaceUid, int maxChunkBytes) {
     SnapshotCut cut = engine.cutNamespace(namespaceUid, maxChunkBytes);
     return new NamespaceCut(
         applied,
         journal.epoch(),
         engine.definitionRevision(namespaceUid),
         engine.keys(namespaceUid),
-        cut == null
-            ? CompletableFuture.completedFuture(List.of())
-            : CompletableFuture.supplyAsync(cut::write, turns.writer()));
+        cut);
   }
 }

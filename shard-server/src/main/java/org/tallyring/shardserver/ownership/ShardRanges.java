@@ -8,6 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.NamespaceStore;
@@ -47,9 +49,6 @@ public final class ShardRanges {
    * for which its producers wait.
    */
   private static final int HAND_OFFS_AT_ONCE = 1;
-
-  /** How many bytes a state takes for each of its snapshot, at least. */
-  private static final int STATE_BYTES = 2;
 
   /** How long after a range found no memory it is tried again. */
   private static final long ROOM_DELAY_MILLIS = 5_000;
@@ -144,7 +143,7 @@ public final class ShardRanges {
     this.budget = new InFlightBudget(settings.inFlightBytes(), memory);
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
     this.namespaceEndings = new NamespaceCleaner(namespaces, this::all);
-    this.audit = new RangeAudit(journals, loops.snapshotWriter(), scheduler, meters);
+    this.audit = new RangeAudit(journals, loops.scanner(), scheduler, meters);
     meters.ranges(this::countIn);
   }
 
@@ -264,7 +263,11 @@ public final class ShardRanges {
    * goes on, and it is tried again later.
    */
   private boolean hasRoom(OwnedRange range, RangeRecord record) {
-    if (range.tenure().reserve(STATE_BYTES * record.getSnapshot().getByteSize())) {
+    // Snapshots of storage formats 1 and 2 do not say. Their states take 0.7 times their bytes
+    // when old, and more when young, which the check after the restore finds.
+    SnapshotReference snapshot = record.getSnapshot();
+    long needed = snapshot.getHeapBytes() > 0 ? snapshot.getHeapBytes() : snapshot.getByteSize();
+    if (range.tenure().reserve(needed)) {
       return true;
     }
     if (!roomAwaited) {
@@ -277,6 +280,11 @@ public final class ShardRanges {
   private synchronized void fetchWhatFits() {
     roomAwaited = false;
     fetchNext();
+  }
+
+  /** The thread for work that reads a whole range. */
+  public Executor scanner() {
+    return loops.scanner();
   }
 
   private OwnedRange newRange(int rangeId) {

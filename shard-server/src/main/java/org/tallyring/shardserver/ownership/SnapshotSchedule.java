@@ -9,8 +9,11 @@ import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.SnapshotFootprint;
+import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.topology.window.Elapsed;
 
 /**
@@ -23,6 +26,8 @@ import org.tallyring.topology.window.Elapsed;
  * of snapshots than of the journal, while a start reads at most twice the state. And the second not
  * again and again where entries are many and producers and readers need the cores: then a start has
  * the entries of a quarter of a minute more to go through, or the bytes that are a reason alone.
+ *
+ * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one.
  */
 final class SnapshotSchedule {
 
@@ -41,6 +46,11 @@ final class SnapshotSchedule {
   private final SnapshotThrottle turns;
   private final ShardMeters meters;
   private final BooleanSupplier serving;
+  private final HeadGauge head;
+
+  /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
+  private boolean unflushed;
+
   private boolean underWay;
   private long failedAtMillis = Elapsed.LONG_AGO;
   private long begunAtMillis = Elapsed.LONG_AGO;
@@ -62,6 +72,7 @@ final class SnapshotSchedule {
       InstantSource clock,
       Executor loop,
       SnapshotThrottle turns,
+      StateMemory memory,
       ShardMeters meters,
       BooleanSupplier serving) {
     this.rangeId = rangeId;
@@ -69,6 +80,7 @@ final class SnapshotSchedule {
     this.clock = clock;
     this.loop = loop;
     this.turns = turns;
+    this.head = new HeadGauge(settings.headBytes(), memory);
     this.meters = meters;
     this.serving = serving;
   }
@@ -90,19 +102,72 @@ final class SnapshotSchedule {
   }
 
   /** An entry was applied; takes a snapshot if one is due. */
-  void applied(RangeEngine engine, RangeJournal journal, Position position) {
-    count(position);
-    if (!underWay && isDue(journal.bytesSinceSnapshot()) && turns.take()) {
-      underWay = true;
-      store(journal, position, turns.write(() -> engine.cut(journal.maxEntryBytes())));
+  void applied(ServedRange range, int entryBytes) {
+    count(range.applied());
+    head.update(range.engine(), entryBytes, snapshotBytes, clock.millis());
+    takeIfDue(range);
+  }
+
+  /** Whether writes must wait for a flush. No entry is applied then, so this starts the flush. */
+  boolean holdsWritesBack(ServedRange range) {
+    if (head.isFull()) {
+      takeIfDue(range);
     }
+    return head.isFull();
+  }
+
+  private void takeIfDue(ServedRange range) {
+    if (underWay) {
+      // The queue may wait for memory that another shard of this process has freed since.
+      turns.advance();
+      return;
+    }
+    if (!Elapsed.atLeast(RETRY_MILLIS, failedAtMillis, clock.millis())) {
+      return;
+    }
+    if (unflushed || head.needsFlush()) {
+      underWay = true;
+      turns.queue(() -> loop.execute(() -> flush(range)));
+    } else if (isDue(range.journal().bytesSinceSnapshot()) && turns.take()) {
+      underWay = true;
+      take(range);
+    }
+  }
+
+  private void flush(ServedRange range) {
+    if (serving.getAsBoolean()) {
+      take(range);
+    } else {
+      underWay = false;
+      turns.pass();
+    }
+  }
+
+  /** Takes a snapshot in the range's turn. */
+  private void take(ServedRange range) {
+    CompletableFuture<Checkpoint> cut = new CompletableFuture<>();
+    CompletableFuture<List<byte[]>> written =
+        turns.write(
+            () -> {
+              cut.complete(checkpoint(range.engine(), range.journal()));
+              return cut.join().cut();
+            });
+    store(range, cut.join(), written);
+  }
+
+  private Checkpoint checkpoint(RangeEngine engine, RangeJournal journal) {
+    // While flushes fail, the head must fill up, or frozen ones would pile up without a bound.
+    if (!unflushed && head.isWorthFlushing()) {
+      engine.history().freeze();
+      head.frozen();
+      unflushed = true;
+    }
+    return engine.history().checkpoint(journal.maxEntryBytes(), journal::createHistoryFile);
   }
 
   private boolean isDue(long journalBytes) {
     long now = clock.millis();
-    if (!Elapsed.atLeast(RETRY_MILLIS, failedAtMillis, now)) {
-      return false;
-    }
+
     return journalBytes >= snapshotBytes
         && (journalBytes >= settings.snapshotBytes()
             || (Elapsed.atLeast(BY_NUMBER_EVERY_MILLIS, begunAtMillis, now)
@@ -111,16 +176,23 @@ final class SnapshotSchedule {
 
   /** Stores what is written beside the loop, which goes on with the next entries meanwhile. */
   private void store(
-      RangeJournal journal, Position position, CompletableFuture<List<byte[]>> written) {
+      ServedRange range, Checkpoint checkpoint, CompletableFuture<List<byte[]>> written) {
+    Position position = range.applied();
     entries = 0;
     begunAtMillis = clock.millis();
     Timer.Sample begun = meters.begin();
     written
         .thenComposeAsync(
-            chunks ->
-                turns
-                    .store(chunks, all -> journal.snapshot(position, all))
-                    .thenApply(stored -> bytes(chunks)),
+            chunks -> {
+              // The files are durable, and only a later snapshot of this range can delete them.
+              checkpoint.install();
+              unflushed = false;
+              SnapshotFootprint footprint =
+                  new SnapshotFootprint(checkpoint.files(), range.engine().size().bytes());
+              return turns
+                  .store(chunks, all -> range.journal().snapshot(position, all, footprint))
+                  .thenApply(stored -> bytes(chunks));
+            },
             loop)
         .whenCompleteAsync(
             (bytes, failure) -> {
@@ -128,6 +200,9 @@ final class SnapshotSchedule {
               meters.snapshotted(begun, failure == null);
               if (failure == null) {
                 snapshotBytes = bytes;
+                if (head.needsFlush()) {
+                  takeIfDue(range);
+                }
               }
               // One that a release or a loss overtakes is not missed.
               if (failure != null && serving.getAsBoolean()) {

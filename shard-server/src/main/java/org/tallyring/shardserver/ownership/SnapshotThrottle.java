@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.ownership;
 
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -20,8 +22,11 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
  * wait. With the rest all of that is spread over some ten seconds, and a range is cut only when it
  * is written. The rest is bounded, so that ranges with large states do not fall behind: of twenty
  * that are due together the last has its turn after twenty seconds and what writing the others
- * takes. While much of what was written waits to be stored, there are no turns. There is no queue:
- * a free turn goes to the range that is due and applies an entry first.
+ * takes. While much of what was written waits to be stored, there are no turns. A free turn goes to
+ * the range that is due and applies an entry first.
+ *
+ * <p>Flushes queue instead, go first and skip the rest. They free heap, and a range whose head is
+ * full applies no entries, so it would lose every race for a turn.
  */
 final class SnapshotThrottle {
 
@@ -33,6 +38,7 @@ final class SnapshotThrottle {
   private final Executor writer;
   private final LongSupplier nanoTime;
   private final StateMemory memory;
+  private final Queue<Runnable> flushes = new ArrayDeque<>();
   private boolean taken;
   private long freeAtNanos;
 
@@ -54,18 +60,48 @@ final class SnapshotThrottle {
     freeAtNanos = nanoTime.getAsLong();
   }
 
-  /** What writes, for snapshots that somebody waits for: they have no turns. */
-  Executor writer() {
-    return writer;
-  }
-
-  /** Takes the turn, which {@link #write} ends; false if it is somebody's, or there is a rest. */
+  /** Takes the turn, which {@link #write} ends; false if it is taken, or during a rest. */
   synchronized boolean take() {
-    if (taken || !memory.takesSnapshots() || nanoTime.getAsLong() - freeAtNanos < 0) {
+    if (!isFree() || !flushes.isEmpty() || nanoTime.getAsLong() - freeAtNanos < 0) {
       return false;
     }
     taken = true;
     return true;
+  }
+
+  /**
+   * Queues a flush.
+   *
+   * @param onTurn runs on any thread with the turn taken, and must lead to {@link #write} or {@link
+   *     #pass}
+   */
+  void queue(Runnable onTurn) {
+    synchronized (this) {
+      flushes.add(onTurn);
+    }
+    advance();
+  }
+
+  /** Gives a free turn to the flush that has waited longest. */
+  void advance() {
+    Runnable next;
+    synchronized (this) {
+      if (!isFree() || flushes.isEmpty()) {
+        return;
+      }
+      taken = true;
+      next = flushes.remove();
+    }
+    next.run();
+  }
+
+  /** Ends the turn without writing. */
+  void pass() {
+    end(nanoTime.getAsLong(), 0);
+  }
+
+  private boolean isFree() {
+    return !taken && memory.takesSnapshots();
   }
 
   /**
@@ -78,7 +114,7 @@ final class SnapshotThrottle {
     try {
       cut = cutting.get();
     } catch (RuntimeException | Error defect) {
-      end(nanoTime.getAsLong(), 0);
+      pass();
       throw defect;
     }
     return CompletableFuture.supplyAsync(() -> written(cut), writer);
@@ -91,7 +127,11 @@ final class SnapshotThrottle {
     memory.holdSnapshot(bytes);
     return CompletableFuture.completedFuture(chunks)
         .thenCompose(storing)
-        .whenComplete((stored, failure) -> memory.holdSnapshot(-bytes));
+        .whenComplete(
+            (stored, failure) -> {
+              memory.holdSnapshot(-bytes);
+              advance();
+            });
   }
 
   private List<byte[]> written(SnapshotCut cut) {
@@ -104,8 +144,11 @@ final class SnapshotThrottle {
     }
   }
 
-  private synchronized void end(long endedNanos, long writingNanos) {
-    taken = false;
-    freeAtNanos = endedNanos + Math.min(LONGEST_REST_NANOS, REST * writingNanos);
+  private void end(long endedNanos, long writingNanos) {
+    synchronized (this) {
+      taken = false;
+      freeAtNanos = endedNanos + Math.min(LONGEST_REST_NANOS, REST * writingNanos);
+    }
+    advance();
   }
 }

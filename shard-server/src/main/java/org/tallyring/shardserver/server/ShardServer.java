@@ -239,6 +239,7 @@ public final class ShardServer implements AutoCloseable {
                         .setZone(settings.zone())
                         .setIncarnation(new SecureRandom().nextLong())
                         .setReadsSharedLedgers(true)
+                        .setReadsHistoryFiles(true)
                         .setReadsCompactBatches(true)
                         .setWarning(settings.security().warning(settings.host()).orElse(""))
                         .build()),
@@ -300,6 +301,10 @@ public final class ShardServer implements AutoCloseable {
 
   private void changed(ClusterView view) {
     journals.shareLedgers(view.members().values().stream().allMatch(Member::getReadsSharedLedgers));
+    // A view without members says nothing about those that are about to register again.
+    journals.allowHistory(
+        !view.members().isEmpty()
+            && view.members().values().stream().allMatch(Member::getReadsHistoryFiles));
     ranges.reconcile(view);
     endpoint.healthy(servesItsShare(view));
     alerts.follow(view);

@@ -130,7 +130,8 @@ class EventIdsInRangeTest {
     return engine.contradicts(
         Batches.UID,
         IdentifiedRow.of(Batches.columns(accepted)).get(0),
-        accepted.getAcceptedAtMillis());
+        accepted.getAcceptedAtMillis(),
+        null);
   }
 
   @Test

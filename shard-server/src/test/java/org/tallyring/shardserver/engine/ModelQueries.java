@@ -107,7 +107,12 @@ final class ModelQueries {
     for (String name : METRICS) {
       askCounters(uid, name);
       MetricStats stats = engine.stats(uid, name);
-      assertThat(stats.entries()).isEqualTo(model.entries(uid, name)[1]);
+      if (engine.history().isEnabled()) {
+        // Like the bytes, this describes storage: a count in several layers is held several times.
+        assertThat(stats.entries()).isGreaterThanOrEqualTo(model.entries(uid, name)[1]);
+      } else {
+        assertThat(stats.entries()).isEqualTo(model.entries(uid, name)[1]);
+      }
       assertThat(stats.pruned()).isZero();
     }
     askCounters(uid, SLIDING);
@@ -329,7 +334,7 @@ final class ModelQueries {
             .filter(
                 row ->
                     engine.contradicts(
-                        candidate.getNamespaceUid(), row, candidate.getAcceptedAtMillis()))
+                        candidate.getNamespaceUid(), row, candidate.getAcceptedAtMillis(), null))
             .map(IdentifiedRow::row)
             .toList();
     assertThat(contradictions).isEqualTo(model.contradictions(candidate));

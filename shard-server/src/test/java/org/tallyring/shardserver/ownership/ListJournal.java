@@ -10,6 +10,7 @@ import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
 /** A journal that is a list, and acknowledges at once unless told to hold back. */
@@ -64,7 +65,8 @@ final class ListJournal implements RangeJournal {
   }
 
   @Override
-  public CompletableFuture<Void> snapshot(Position upTo, List<byte[]> chunks) {
+  public CompletableFuture<Void> snapshot(
+      Position upTo, List<byte[]> chunks, SnapshotFootprint footprint) {
     return CompletableFuture.completedFuture(null);
   }
 

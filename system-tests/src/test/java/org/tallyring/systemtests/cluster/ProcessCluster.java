@@ -7,6 +7,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +50,9 @@ public final class ProcessCluster implements AutoCloseable {
 
   /** How many bookies it has. */
   public static final int BOOKIES = 3;
+
+  /** The name of the directory in which the shards cache history files. */
+  public static final String CACHES = "caches";
 
   /**
    * Nine or eleven young JVMs on a few cores would mostly compile: with the quick compiler alone,
@@ -226,6 +231,10 @@ public final class ProcessCluster implements AutoCloseable {
     if (links != null) {
       // A range gets some kilobytes a second: faults shall meet snapshots and new segments.
       settings.put("journal.snapshot-bytes", 32 << 10);
+      // Flushes and merges happen all the time, and the cache is too small to hide the bookies.
+      settings.put("history.head-bytes", 16 << 10);
+      settings.put("history.cache-bytes", 1 << 20);
+      settings.put("history.cache-dir", dataOf(CACHES));
       settings.put("journal.roll-bytes", 48 << 10);
     }
     settings.putAll(
@@ -296,6 +305,9 @@ public final class ProcessCluster implements AutoCloseable {
   public void upgrade(String name) {
     stop(name);
     earlier.remove(name);
+    if (name.startsWith("shard")) {
+      flushConstantly(name);
+    }
     startAll();
     if (name.startsWith("shard")) {
       int number = Integer.parseInt(name.substring("shard-".length()));
@@ -305,6 +317,18 @@ public final class ProcessCluster implements AutoCloseable {
           .atMost(START)
           .ignoreExceptionsInstanceOf(UncheckedIOException.class)
           .until(() -> Scrape.status(metrics, "/readyz") == 200);
+    }
+  }
+
+  /** The earlier release rejects this setting, so it is added only with the upgrade. */
+  private void flushConstantly(String shard) {
+    try {
+      Files.writeString(
+          Objects.requireNonNull(roles.get(shard)).config(),
+          "history.head-bytes = 16384\n",
+          StandardOpenOption.APPEND);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

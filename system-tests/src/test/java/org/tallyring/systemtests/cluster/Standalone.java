@@ -25,6 +25,7 @@ public final class Standalone implements AutoCloseable {
   private final Processes processes;
   private final Path data;
   private final int port;
+  private final String heap;
   private final ClusterApi api;
   private TallyProcess process;
 
@@ -32,11 +33,13 @@ public final class Standalone implements AutoCloseable {
     this.processes = processes;
     data = running.data;
     port = running.port;
+    heap = running.heap;
     process = running.process;
     api = new ClusterApi(address());
   }
 
-  private Standalone(Processes processes) {
+  private Standalone(Processes processes, String heap) {
+    this.heap = heap;
     this.processes = processes;
     data = processes.directory().resolve("data");
     // The aggregator, three shards, and the embedded ZooKeeper at 20.
@@ -47,7 +50,12 @@ public final class Standalone implements AutoCloseable {
 
   /** Starts one in an empty directory and waits until it is ready. */
   public static Standalone start(Processes processes) {
-    Standalone standalone = new Standalone(processes);
+    return withHeap(processes, "512m");
+  }
+
+  /** As {@link #start}, with a maximum heap such as {@code 128m}. */
+  public static Standalone withHeap(Processes processes, String heap) {
+    Standalone standalone = new Standalone(processes, heap);
     standalone.awaitReady();
     return standalone;
   }
@@ -82,7 +90,7 @@ public final class Standalone implements AutoCloseable {
     return processes.start(
         "standalone",
         // A test is over before the slow compiler has paid.
-        List.of("-Xmx512m", "-XX:TieredStopAtLevel=1"),
+        List.of("-Xmx" + heap, "-XX:TieredStopAtLevel=1"),
         List.of(
             "standalone",
             "--data",

@@ -3,11 +3,19 @@ package org.tallyring.shardserver.engine.counts;
 import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
 
 import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.layer.LayerFlush;
+import org.tallyring.shardserver.engine.layer.LayerSum;
+import org.tallyring.shardserver.engine.layer.RunningTotal;
 import org.tallyring.shardserver.engine.strategy.Coins;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.MorrisScale;
@@ -21,8 +29,9 @@ import org.tallyring.topology.window.WindowLevel;
  *
  * <p>Counts begin as a small table and turn into pages when these take less memory, or when it gets
  * too large to be copied at once: in a busy window most slots have a count, in a quiet one few. In
- * the end they are sealed, until somebody adds again. The form never shows: it depends on the order
- * of arrival, and a restored bucket may have another one.
+ * the end they are sealed, until somebody adds again. A flush moves exact counts into immutable
+ * layers, and later additions go into a new head. The form never shows: it depends on the order of
+ * arrival, and a restored bucket may have another one.
  */
 public final class BucketCounts {
 
@@ -46,8 +55,14 @@ public final class BucketCounts {
   private long revision;
   private long lastBatch;
 
-  /** The sum of exact counts, as {@link RunningTotal} has it. */
+  /** The sum of the head's exact counts, as {@link RunningTotal} has it. */
   private long total;
+
+  /** Exact counts that add to {@link #counts}, the head. Only an exact head has layers. */
+  private List<Layer> layers = List.of();
+
+  /** Set with the first layer. */
+  private @Nullable History history;
 
   /**
    * An empty bucket.
@@ -148,6 +163,9 @@ public final class BucketCounts {
 
   /** The sum of all counts but frequent keys'; empty if it does not fit in 64 bits. */
   public OptionalLong total() {
+    if (!layers.isEmpty()) {
+      return layeredTotal();
+    }
     if (counts instanceof ExactCounts && total != RunningTotal.UNKNOWN) {
       return OptionalLong.of(total);
     }
@@ -181,11 +199,13 @@ public final class BucketCounts {
         taken.merge(other.frequent);
         inherited = other.inherited;
       }
-      other.counts.forEachRising(
-          (slot, count) -> {
-            taken.add(ByteString.copyFrom(keys.key(slot)), count);
-            noteLost(count);
-          });
+      other
+          .counts()
+          .forEachRising(
+              (slot, count) -> {
+                taken.add(ByteString.copyFrom(keys.key(slot)), count);
+                noteLost(count);
+              });
       return;
     }
     if (other.frequent != null) {
@@ -194,7 +214,7 @@ public final class BucketCounts {
         addOne(keys.slotOfAdded(key, 0, key.length), entry.count());
       }
     }
-    other.counts.forEachRising(this::addOne);
+    other.counts().forEachRising(this::addOne);
   }
 
   /** Adds another bucket's counts, sums by slot, to these. */
@@ -203,6 +223,9 @@ public final class BucketCounts {
     revision += other.revision;
     lastBatch = Math.max(lastBatch, other.lastBatch);
     other.counts.forEachRising(this::addOne);
+    if (other.history != null) {
+      other.layers.forEach(layer -> addLayer(layer, Objects.requireNonNull(other.history)));
+    }
   }
 
   /** Adds to one slot. */
@@ -212,7 +235,9 @@ public final class BucketCounts {
 
   /** The counts, to read at once: the next addition may give the bucket others. */
   public SlotCounts counts() {
-    return counts;
+    return history == null || layers.isEmpty()
+        ? counts
+        : new LayeredCounts(List.of(counts), new LayerSum(layers, List.of()), history.reads());
   }
 
   /** The counts to add to, if they are pages. */
@@ -221,9 +246,80 @@ public final class BucketCounts {
     return counts instanceof PagedCounts pages ? pages : null;
   }
 
-  /** A frozen view of the counts, which must be exact. */
-  public ExactCounts frozenCounts() {
+  /**
+   * A frozen view of the head, which must be exact.
+   *
+   * @param sets what its slots stand for; null for the slots of keys
+   */
+  public Layer frozenHead(@Nullable LabelSetStore sets) {
+    return new FrozenLayer(frozenCounts(), counts.bytes(), total, sets);
+  }
+
+  ExactCounts frozenCounts() {
     return ((ExactCounts) counts).frozen();
+  }
+
+  /** The immutable part of the counts. */
+  public List<Layer> layers() {
+    return layers;
+  }
+
+  /** The heap that {@link #freeze} would move into a layer. */
+  long freezableBytes() {
+    return isFreezable() ? counts.bytes() : 0;
+  }
+
+  private boolean isFreezable() {
+    return counts instanceof ExactCounts && counts != CompressedCounts.EMPTY && frequent == null;
+  }
+
+  /** Turns an exact head into a layer. No cursor may point to this bucket afterwards. */
+  void freeze(History owner, @Nullable LabelSetStore sets) {
+    if (isFreezable()) {
+      addLayer(frozenHead(sets), owner);
+      counts = CompressedCounts.EMPTY;
+      sealing = null;
+      total = 0;
+    }
+  }
+
+  /** Replaces layers with what a flush has made of them. */
+  void install(LayerFlush flush) {
+    layers = flush.apply(layers);
+  }
+
+  /**
+   * Adds a layer that a snapshot names.
+   *
+   * @throws IllegalArgumentException if the counts are not exact
+   */
+  public void restoreLayer(Layer layer, History owner) {
+    if (!(counts instanceof ExactCounts) || frequent != null) {
+      throw new IllegalArgumentException("the snapshot has layers of counts that are not exact");
+    }
+    if (counts instanceof SparseCounts && counts.size() == 0) {
+      counts = CompressedCounts.EMPTY;
+    }
+    addLayer(layer, owner);
+  }
+
+  private void addLayer(Layer layer, History owner) {
+    history = owner;
+    layers = Stream.concat(layers.stream(), Stream.of(layer)).toList();
+  }
+
+  /** Never cached: a scan inside a deferred query sees placeholders. */
+  private OptionalLong layeredTotal() {
+    long known = total;
+    for (Layer layer : layers) {
+      known = RunningTotal.add(known, layer.total());
+    }
+    if (known != RunningTotal.UNKNOWN) {
+      return OptionalLong.of(known);
+    }
+    TotalCount sum = new TotalCount();
+    counts().forEach(Long.MIN_VALUE, sum);
+    return sum.sum();
   }
 
   /** The keys with the highest counts, or null unless they are what is counted. */
@@ -282,7 +378,7 @@ public final class BucketCounts {
    */
   public void mergeMorris(Strategy strategy, MorrisScale scale, int[] slots, char[] exponents) {
     boolean same = counts instanceof MorrisCounts here && here.scale().base() == scale.base();
-    boolean empty = !(counts instanceof MorrisCounts) && counts.size() == 0;
+    boolean empty = !(counts instanceof MorrisCounts) && counts.size() == 0 && layers.isEmpty();
     if (same || empty) {
       MorrisCounts counters = restoreMorris(scale.base());
       for (int i = 0; i < slots.length; i++) {
@@ -310,17 +406,25 @@ public final class BucketCounts {
 
   /** The count of a slot, 0 if it has none. */
   public long get(int slot) {
-    return counts.get(slot);
+    return counts().get(slot);
   }
 
-  /** How many counts there are. */
-  public int size() {
-    return counts.size() + (frequent == null ? 0 : frequent.size());
+  /** How many counts are held. A slot that is in several layers counts in each. */
+  public long size() {
+    long size = counts.size() + (frequent == null ? 0L : frequent.size());
+    for (Layer layer : layers) {
+      size += layer.cells();
+    }
+    return size;
   }
 
   /** What the structures take, about. */
   public long bytes() {
-    return OBJECT_BYTES + counts.bytes() + (frequent == null ? 0 : frequent.bytes());
+    long bytes = OBJECT_BYTES + counts.bytes() + (frequent == null ? 0 : frequent.bytes());
+    for (Layer layer : layers) {
+      bytes += layer.heapBytes();
+    }
+    return bytes;
   }
 
   /** How good the counts are. */
@@ -356,9 +460,9 @@ public final class BucketCounts {
     if (frequent != null) {
       return Ranking.of(frequent.best(k), revision);
     }
-    return counts instanceof PagedCounts pages
+    return layers.isEmpty() && counts instanceof PagedCounts pages
         ? pages.best(keys, k, floor, revision)
-        : RankingHeap.rank(keys, counts, revision, k, likelyFloor, floor);
+        : RankingHeap.rank(keys, counts(), revision, k, likelyFloor, floor);
   }
 
   /** Whether the counts are compressed, so that the next addition must decode them. */
@@ -416,12 +520,14 @@ public final class BucketCounts {
     sealing = null;
     inherited = quality();
     MorrisCounts converted = new MorrisCounts(new MorrisScale(morris.base()));
-    counts.forEachRising(
-        (slot, count) -> {
-          converted.addAtOnce(slot, count, Coins.flip(increment, CONVERSION_SALT + slot));
-          noteLost(count);
-        });
+    counts()
+        .forEachRising(
+            (slot, count) -> {
+              converted.addAtOnce(slot, count, Coins.flip(increment, CONVERSION_SALT + slot));
+              noteLost(count);
+            });
     counts = converted;
+    layers = List.of();
     return converted;
   }
 
@@ -433,6 +539,9 @@ public final class BucketCounts {
   }
 
   private static ExactCounts larger(ExactCounts full) {
+    if (full == CompressedCounts.EMPTY) {
+      return new SparseCounts(SparseCounts.MIN_CAPACITY);
+    }
     if (full instanceof CompressedCounts sealed) {
       return copy(sealed, sealed.highestSlot(), SparseCounts.capacityFor(sealed.size()));
     }

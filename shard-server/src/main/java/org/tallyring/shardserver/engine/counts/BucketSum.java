@@ -95,7 +95,11 @@ public final class BucketSum {
   private void addAll(Collection<BucketCounts> some, boolean negated) {
     for (BucketCounts bucket : some) {
       exact &= bucket.quality().equals(CountQuality.EXACT);
-      parts.add(negated ? new NegatedCounts(bucket.counts()) : bucket.counts());
+      parts.add(negated ? negate(bucket.counts()) : bucket.counts());
     }
+  }
+
+  private static SlotCounts negate(SlotCounts counts) {
+    return counts instanceof LayeredCounts layered ? layered.negated() : new NegatedCounts(counts);
   }
 }

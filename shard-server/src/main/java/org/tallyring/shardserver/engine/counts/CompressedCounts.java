@@ -22,6 +22,9 @@ public final class CompressedCounts implements ExactCounts {
 
   private static final int BLOCK = 64;
 
+  /** No counts. */
+  static final CompressedCounts EMPTY = new CompressedCounts(new Encoder());
+
   private static final int MAX_ENTRY_BYTES = 5 + 10;
 
   private final byte[] bytes;

@@ -5,7 +5,14 @@ import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.ToLongFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.LayerFlush;
+import org.tallyring.shardserver.engine.layer.StoredLayer;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -198,6 +205,54 @@ public final class MetricBuckets {
       newest += level == WindowLevel.ALL ? 0 : last;
     }
     return new StateSize(bytes, newest);
+  }
+
+  /**
+   * The heap that {@link #freeze} would move into layers.
+   *
+   * @param cutoffs for each level, the latest end of a bucket that may be frozen
+   */
+  public long freezableBytes(ToLongFunction<WindowLevel> cutoffs) {
+    long[] bytes = {0};
+    forEachUpTo(cutoffs, bucket -> bytes[0] += bucket.freezableBytes());
+    return bytes[0];
+  }
+
+  /**
+   * Turns the exact heads of buckets into layers. The caller must drop its cursor.
+   *
+   * @param sets what the slots stand for; null for the slots of keys
+   */
+  public void freeze(
+      ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
+    forEachUpTo(cutoffs, bucket -> bucket.freeze(history, sets));
+  }
+
+  private void forEachUpTo(ToLongFunction<WindowLevel> cutoffs, Consumer<BucketCounts> action) {
+    for (WindowLevel level : WindowLevel.values()) {
+      long cutoff = cutoffs.applyAsLong(level);
+      for (BucketCounts bucket : of(level).headMap(cutoff).values()) {
+        if (bucket.endMillis() <= cutoff) {
+          action.accept(bucket);
+        }
+      }
+    }
+  }
+
+  /** Replaces layers with what a flush has made of them. */
+  public void install(LayerFlush flush) {
+    byLevel.forEach(ofLevel -> ofLevel.values().forEach(bucket -> bucket.install(flush)));
+  }
+
+  /** Where the layers in files are. */
+  public Stream<LayerReference> storedLayers() {
+    return sorted().stream()
+        .flatMap(bucket -> bucket.layers().stream())
+        .flatMap(
+            layer ->
+                layer instanceof StoredLayer stored
+                    ? Stream.of(stored.reference())
+                    : Stream.empty());
   }
 
   /** All buckets, by level and start. */

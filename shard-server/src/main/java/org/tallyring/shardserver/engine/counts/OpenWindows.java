@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 import java.util.Arrays;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 
@@ -68,8 +69,8 @@ public final class OpenWindows implements RowBlock.Sink {
     if (!same) {
       for (int i = 0; i < COLUMNS; i++) {
         BucketCounts bucket = buckets[i];
-        if (bucket != null && bucket.counts() instanceof PagedCounts counts) {
-          current[i] = counts;
+        if (bucket != null) {
+          current[i] = Objects.requireNonNull(bucket.pagesForWriting());
           starts[i] = bucket.startMillis();
         }
       }

@@ -19,7 +19,7 @@ import org.tallyring.topology.window.WindowLevel;
 public final class UncompressedBuckets {
 
   /** How far the watermark must have gone since the end of a bucket, or since it was unsealed. */
-  static final long SEAL_AFTER_MILLIS = 600_000;
+  public static final long SEAL_AFTER_MILLIS = 600_000;
 
   /** About how many counts a batch seals at most. */
   private static final int COUNTS_AT_ONCE = 1 << 15;
@@ -44,7 +44,10 @@ public final class UncompressedBuckets {
 
   /** Takes a bucket that is about to be unsealed. */
   void addAgain(BucketCounts bucket) {
-    buckets.add(new Unsealed(bucket, watermarkMillis));
+    // A flush also leaves open buckets sealed. They rest from their end on, as new ones do.
+    if (bucket.level() != WindowLevel.ALL) {
+      buckets.add(new Unsealed(bucket, Math.max(watermarkMillis, bucket.endMillis())));
+    }
   }
 
   /**
@@ -84,5 +87,10 @@ public final class UncompressedBuckets {
   /** Forgets the buckets before the edges. */
   public void retire(RetentionCutoffs edges) {
     buckets.removeIf(unsealed -> unsealed.bucket.endMillis() <= edges.of(unsealed.bucket.level()));
+  }
+
+  /** Forgets the buckets that a flush has sealed. */
+  public void removeSealed() {
+    buckets.removeIf(unsealed -> unsealed.bucket.isSealed());
   }
 }

@@ -51,8 +51,29 @@ final class EventIdSegment {
     return HASH.hashLongLongLongToLong(id.high(), id.low(), identity(id, slot));
   }
 
-  private static long identity(EventId id, int slot) {
+  static long identity(EventId id, int slot) {
     return ((slot + 1L) << (LENGTH_BITS + TICK_BITS)) | (id.length() - 1);
+  }
+
+  /** The same hash, from the numbers of an entry. */
+  static long hash(long high, long low, long meta) {
+    return HASH.hashLongLongLongToLong(high, low, identityOf(meta));
+  }
+
+  static long identityOf(long meta) {
+    return meta & IDENTITY_MASK;
+  }
+
+  static int tickOf(long meta) {
+    return (int) ((meta >>> LENGTH_BITS) & TICK_MASK);
+  }
+
+  static int slotOf(long meta) {
+    return (int) (meta >>> (LENGTH_BITS + TICK_BITS)) - 1;
+  }
+
+  static int lengthOf(long meta) {
+    return (int) (meta & LENGTH_MASK) + 1;
   }
 
   /** How many entries there are, forgotten ones included. */
@@ -90,20 +111,16 @@ final class EventIdSegment {
   }
 
   int tick(int at) {
-    return (int) ((entries[at + META] >>> LENGTH_BITS) & TICK_MASK);
+    return tickOf(entries[at + META]);
   }
 
   long payload(int at) {
     return entries[at + PAYLOAD];
   }
 
-  EventId id(int at) {
-    int length = (int) (entries[at + META] & LENGTH_MASK) + 1;
-    return new EventId(entries[at], entries[at + LOW], length);
-  }
-
-  int slot(int at) {
-    return (int) (entries[at + META] >>> (LENGTH_BITS + TICK_BITS)) - 1;
+  /** Puts an entry into a cursor. */
+  void copyTo(int at, EventIdCursor cursor) {
+    cursor.set(entries[at], entries[at + LOW], entries[at + META], entries[at + PAYLOAD]);
   }
 
   /** A view of the entries as they are, which stays the same, also on another thread. */
@@ -263,7 +280,6 @@ final class EventIdSegment {
   }
 
   private long hashAt(int at) {
-    return HASH.hashLongLongLongToLong(
-        entries[at], entries[at + LOW], entries[at + META] & IDENTITY_MASK);
+    return hash(entries[at], entries[at + LOW], entries[at + META]);
   }
 }

@@ -3,8 +3,8 @@ package org.tallyring.shardserver.engine.deduplication;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The event ids that a namespace has seen lately in one range, each with its key's slot, a hash of
- * its payload and when it was accepted.
+ * The head of {@link EventIds}: the event ids since the last flush, each with its key's slot, a
+ * hash of its payload and when it was accepted.
  *
  * <p><b>Exact.</b> Ids are kept whole, so two different ones are never taken for one. Only the
  * payload, which decides nothing but whether a repeat is a contradiction, is a 64-bit hash.
@@ -94,24 +94,6 @@ public final class EventIdTable {
   }
 
   /**
-   * What is known of an id.
-   *
-   * @param forgottenThen at which moment, see {@link #forgottenBefore(long, long)}
-   */
-  public Verdict verdict(EventId id, int slot, long payload, int forgottenThen) {
-    long hash = EventIdSegment.hash(id, slot);
-    EventIdSegment segment = segments[segmentOf(hash)];
-    if (segment == null) {
-      return Verdict.NEW;
-    }
-    int at = segment.find(hash, id, slot);
-    if (at == EventIdSegment.ABSENT || segment.tick(at) < forgottenThen) {
-      return Verdict.NEW;
-    }
-    return segment.payload(at) == payload ? Verdict.REPEAT : Verdict.CONTRADICTION;
-  }
-
-  /**
    * Notes an id, unless it is known with this payload.
    *
    * <p>A known id with another payload is replaced: the owner that let it into the journal must
@@ -166,16 +148,37 @@ public final class EventIdTable {
     return frozen;
   }
 
-  /** Shows all ids that are known, in an order that depends on them alone. */
-  public void forEach(Visitor visitor) {
-    for (EventIdSegment segment : segments) {
-      if (segment == null) {
-        continue;
+  /** The entry of an id, expired or not. */
+  @Nullable KnownId find(long hash, EventId id, int slot) {
+    EventIdSegment segment = segments[segmentOf(hash)];
+    int at = segment == null ? EventIdSegment.ABSENT : segment.find(hash, id, slot);
+    return segment == null || at == EventIdSegment.ABSENT
+        ? null
+        : new KnownId(segment.payload(at), segment.tick(at));
+  }
+
+  /** The ids that have not expired. The table must not change meanwhile. */
+  EventIdCursor cursor() {
+    return new EventIdCursor() {
+      private int nextSegment;
+      private @Nullable EventIdSegment segment;
+      private int[] known = {};
+      private int next;
+
+      @Override
+      boolean next() {
+        while (segment == null || next == known.length) {
+          if (nextSegment == SEGMENTS) {
+            return false;
+          }
+          segment = segments[nextSegment++];
+          known = segment == null ? new int[0] : segment.known(forgottenBefore);
+          next = 0;
+        }
+        segment.copyTo(known[next++], this);
+        return true;
       }
-      for (int at : segment.known(forgottenBefore)) {
-        visitor.visit(segment.id(at), segment.slot(at), segment.payload(at), segment.tick(at));
-      }
-    }
+    };
   }
 
   /** Sets what a snapshot says. */

@@ -58,6 +58,11 @@ public final class KeyTable {
     return find((int) hash.hash(key), key, 0, key.length);
   }
 
+  /** The slot of the key in a part of an array, or {@link #NO_SLOT}. */
+  public int slotOf(byte[] bytes, int offset, int length) {
+    return find((int) hash.hash(bytes, offset, length), bytes, offset, length);
+  }
+
   /** The slot of a key, which is added if it is new. */
   public int slotOfAdded(byte[] bytes, int offset, int length) {
     return findOrAdd((int) hash.hash(bytes, offset, length), bytes, offset, length);

@@ -133,7 +133,8 @@ public final class RankingReads {
    */
   public RankedViewBuilder view(long namespaceUid, String metric, Interval interval) {
     NamespaceCounts namespace = state.held(namespaceUid);
-    NamespaceCounts known = namespace == null ? new NamespaceCounts(namespaceUid, "") : namespace;
+    NamespaceCounts known =
+        namespace == null ? new NamespaceCounts(namespaceUid, "", state.history) : namespace;
     return new RankedViewBuilder(
         known.keys(), IntervalCounts.of(known, metric, interval).ofEveryKey());
   }

@@ -4,19 +4,19 @@ import com.google.protobuf.CodedOutputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.util.ArrayList;
-import java.util.List;
+import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 
 /** Puts pieces of a snapshot into chunks, none straddling two. */
 final class ChunkWriter {
 
   private final int maxChunkBytes;
-  private final List<byte[]> chunks = new ArrayList<>();
+  private final Consumer<byte[]> chunks;
   private final ByteArrayOutputStream chunk = new ByteArrayOutputStream();
 
   /** No chunk yet. */
-  ChunkWriter(int maxChunkBytes) {
+  ChunkWriter(int maxChunkBytes, Consumer<byte[]> chunks) {
+    this.chunks = chunks;
     this.maxChunkBytes = maxChunkBytes;
   }
 
@@ -42,15 +42,14 @@ final class ChunkWriter {
     }
   }
 
-  /** All chunks. */
-  List<byte[]> end() {
+  /** Passes the last chunk on. */
+  void end() {
     endChunk();
-    return chunks;
   }
 
   private void endChunk() {
     if (chunk.size() > 0) {
-      chunks.add(chunk.toByteArray());
+      chunks.accept(chunk.toByteArray());
       chunk.reset();
     }
   }

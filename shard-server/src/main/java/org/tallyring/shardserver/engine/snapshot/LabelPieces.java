@@ -2,15 +2,26 @@ package org.tallyring.shardserver.engine.snapshot;
 
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Ints;
 import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
+import org.tallyring.proto.internal.v1.SnapshotLabelDictionary;
+import org.tallyring.proto.internal.v1.SnapshotLabelDictionary.DayValues;
 import org.tallyring.proto.internal.v1.SnapshotLabelSets;
+import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.state.DailyLabelLimits;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -21,6 +32,9 @@ final class LabelPieces {
 
   /** What a set's length takes at most. */
   private static final int LENGTH_BYTES = 3;
+
+  /** What the number of a value takes at most. */
+  private static final int VALUE_BYTES = 5;
 
   private LabelPieces() {}
 
@@ -77,9 +91,6 @@ final class LabelPieces {
     int count = piece.getSlotsCount();
     require(piece.getCountsCount() == count, "the snapshot's counts are incomplete");
     LabelledCounts labelled = labelled(namespace, piece.getMetricIndex());
-    MetricBuckets buckets = labelled.counts().buckets();
-    WindowLevel level = SnapshotFormat.levelOf(piece.getWindow());
-    long start = NamespaceMerge.checkedStart(labelled.counts(), level, piece.getStartMillis());
     int[] slots = new int[count];
     long[] counts = new long[count];
     long absoluteSum = 0;
@@ -91,21 +102,137 @@ final class LabelPieces {
           slots[i] >= 0 && slots[i] < labelled.sets().size(),
           "the snapshot has counts of an unknown set of labels");
     }
-    // The metric's own pieces come before these.
-    buckets.restoreFinestFrom(
-        namespace.metrics().get(piece.getMetricIndex()).buckets().finestFromMillis());
-    if (buckets.find(level, start) == null) {
-      // As for the counts of keys: what was sealed must not need many times its memory here.
-      namespace.seal();
-    }
-    BucketCounts bucket = buckets.forWriting(level, start);
+    BucketCounts bucket =
+        bucket(namespace, piece.getMetricIndex(), piece.getWindow(), piece.getStartMillis());
     if (bucket != null) {
       bucket.add(slots, counts, 0, count);
     }
     return absoluteSum;
   }
 
-  private static LabelledCounts labelled(NamespaceCounts namespace, int metricIndex) {
+  /**
+   * Adds counts by key and combination.
+   *
+   * @return the sum of their absolute values, or the largest number
+   */
+  static long readCells(NamespaceCounts namespace, SnapshotLabelledCells piece) {
+    checkCells(piece);
+    require(namespace.history().isEnabled(), "the snapshot needs storage format 3");
+    LabelSets sets = labelled(namespace, piece.getMetricIndex()).sets();
+    int[] combinations =
+        piece.getCombinationsList().stream()
+            .mapToInt(values -> sets.restoreCombination(values.toByteArray()))
+            .toArray();
+    BucketCounts bucket =
+        bucket(namespace, piece.getMetricIndex(), piece.getWindow(), piece.getStartMillis());
+    if (bucket == null) {
+      return 0;
+    }
+    int[] slots = new int[piece.getSlotsCount()];
+    long[] counts = new long[slots.length];
+    long absoluteSum = 0;
+    for (int i = 0; i < slots.length; i++) {
+      int keySlot = piece.getSlots(i);
+      require(
+          keySlot >= 0 && keySlot < namespace.keys().size(),
+          "the snapshot has counts of an unknown key");
+      slots[i] = sets.add(keySlot, combinations[piece.getCombinationIndexes(i)]);
+      counts[i] = piece.getCounts(i);
+      absoluteSum = AbsoluteSum.add(absoluteSum, AbsoluteSum.of(counts[i]));
+    }
+    bucket.add(slots, counts, 0, slots.length);
+    return absoluteSum;
+  }
+
+  /** Rejects a piece whose columns do not fit each other. */
+  static void checkCells(SnapshotLabelledCells piece) {
+    int count = piece.getSlotsCount();
+    require(
+        piece.getCountsCount() == count && piece.getCombinationIndexesCount() == count,
+        "the snapshot's counts are incomplete");
+    for (int i = 0; i < count; i++) {
+      int index = piece.getCombinationIndexes(i);
+      require(
+          index >= 0 && index < piece.getCombinationsCount(),
+          "the snapshot has counts of unknown label values");
+    }
+  }
+
+  /** The bucket to add to; null if it is not retained. */
+  private static @Nullable BucketCounts bucket(
+      NamespaceCounts namespace, int metricIndex, int window, long startMillis) {
+    LabelledCounts labelled = labelled(namespace, metricIndex);
+    MetricBuckets buckets = labelled.counts().buckets();
+    WindowLevel level = SnapshotFormat.levelOf(window);
+    long start = NamespaceMerge.checkedStart(labelled.counts(), level, startMillis);
+    // The metric's own pieces come before these.
+    buckets.restoreFinestFrom(namespace.metrics().get(metricIndex).buckets().finestFromMillis());
+    if (buckets.find(level, start) == null) {
+      // As for the counts of keys: what was sealed must not need many times its memory here.
+      namespace.seal();
+    }
+    return buckets.forWriting(level, start);
+  }
+
+  /** Freezes the numbering of a metric's combinations and its daily limits, to be written. */
+  static Consumer<Consumer<SnapshotPiece>> dictionary(
+      int metricIndex, LabelSets.Frozen sets, DailyLabelLimits limits, int maxContentBytes) {
+    List<Supplier<List<DayValues>>> days = new ArrayList<>();
+    limits.forEach(
+        (start, label, values) ->
+            days.add(() -> dayValues(start, label, values, maxContentBytes / VALUE_BYTES)));
+    return pieces -> {
+      SnapshotLabelDictionary.Builder piece =
+          SnapshotLabelDictionary.newBuilder().setMetricIndex(metricIndex);
+      int[] contentBytes = {0};
+      IntConsumer reserve =
+          needed -> {
+            if (contentBytes[0] > 0 && contentBytes[0] + needed > maxContentBytes) {
+              pieces.accept(SnapshotPiece.newBuilder().setLabelDictionary(piece).build());
+              piece.clearCombinations().clearDays();
+              contentBytes[0] = 0;
+            }
+            contentBytes[0] += needed;
+          };
+      for (int number = 0; number < sets.combinationCount(); number++) {
+        byte[] values = sets.combinations().get(number);
+        reserve.accept(values.length + LENGTH_BYTES);
+        piece.addCombinations(ByteString.copyFrom(values));
+      }
+      for (Supplier<List<DayValues>> day : days) {
+        for (DayValues values : day.get()) {
+          reserve.accept(values.getSerializedSize() + LENGTH_BYTES + 1);
+          piece.addDays(values);
+        }
+      }
+      pieces.accept(SnapshotPiece.newBuilder().setLabelDictionary(piece).build());
+    };
+  }
+
+  private static List<DayValues> dayValues(long start, int label, int[] values, int perMessage) {
+    return Lists.partition(Ints.asList(values), perMessage).stream()
+        .map(
+            some ->
+                DayValues.newBuilder()
+                    .setStartMillis(start)
+                    .setLabel(label)
+                    .addAllValues(some)
+                    .build())
+        .toList();
+  }
+
+  /** Restores the numbering of a metric's combinations and its daily limits. */
+  static void readDictionary(NamespaceCounts namespace, SnapshotLabelDictionary piece) {
+    LabelledCounts labelled = labelled(namespace, piece.getMetricIndex());
+    piece
+        .getCombinationsList()
+        .forEach(values -> labelled.sets().restoreCombination(values.toByteArray()));
+    for (DayValues day : piece.getDaysList()) {
+      labelled.limits().restore(day.getStartMillis(), day.getLabel(), day.getValuesList());
+    }
+  }
+
+  static LabelledCounts labelled(NamespaceCounts namespace, int metricIndex) {
     require(
         metricIndex >= 0 && metricIndex < namespace.metrics().size(),
         "the snapshot has counts of an unknown metric");

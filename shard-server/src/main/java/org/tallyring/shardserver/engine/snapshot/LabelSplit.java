@@ -5,8 +5,11 @@ import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 import com.google.protobuf.ByteString;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotLabelSets;
+import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.topology.hash.KeyHash;
@@ -28,15 +31,61 @@ final class LabelSplit {
   /** By metric, where the sets of the present part go. */
   private final Map<Integer, SlotTargets> targets = new HashMap<>();
 
+  private SlotTargets keyTargets = new SlotTargets();
+  private boolean sawCells;
+
+  /** Set for parts after one with cells, which give sets slots that cannot be predicted here. */
+  private @Nullable LabelSetConversion conversion;
+
   LabelSplit(RangeTable table, KeyHash hash, NamespaceSplit.Sink sink) {
     this.table = table;
     this.hash = hash;
     this.sink = sink;
   }
 
-  /** Begins the next part. */
-  void begin() {
+  /**
+   * Begins the next part.
+   *
+   * @param targetsOfKeys where the part's keys go
+   */
+  void begin(SlotTargets targetsOfKeys) {
     targets.clear();
+    keyTargets = targetsOfKeys;
+    conversion = sawCells ? new LabelSetConversion() : null;
+  }
+
+  /** Notes the next key of the part. */
+  void addKey(byte[] bytes, int start, int length) {
+    if (conversion != null) {
+      conversion.addKey(bytes, start, length);
+    }
+  }
+
+  /** Deals out counts by key and combination. */
+  void addCells(SnapshotLabelledCells piece, int metric) {
+    LabelPieces.checkCells(piece);
+    sawCells = true;
+    SnapshotBucket bucket =
+        SnapshotBucket.newBuilder()
+            .setMetricIndex(metric)
+            .setWindow(piece.getWindow())
+            .setStartMillis(piece.getStartMillis())
+            .build();
+    Map<Integer, LabelledCellsWriter> writers = new TreeMap<>();
+    for (int i = 0; i < piece.getSlotsCount(); i++) {
+      int slot = piece.getSlots(i);
+      writers
+          .computeIfAbsent(
+              keyTargets.range(slot),
+              range ->
+                  new LabelledCellsWriter(
+                      bucket,
+                      index -> piece.getCombinations(index).toByteArray(),
+                      SnapshotWriter.MAX_PIECE_BYTES,
+                      cells -> sink.accept(range, cells)))
+          .add(keyTargets.slot(slot), piece.getCombinationIndexes(i), piece.getCounts(i));
+    }
+    writers.values().forEach(LabelledCellsWriter::end);
   }
 
   /**
@@ -45,6 +94,10 @@ final class LabelSplit {
    * @param metric the metric's index in every range
    */
   void addSets(SnapshotLabelSets piece, int metric) {
+    if (conversion != null) {
+      conversion.addSets(piece);
+      return;
+    }
     int[] counts = setCounts.computeIfAbsent(metric, none -> new int[table.rangeCount()]);
     SlotTargets slots = targets.computeIfAbsent(metric, none -> new SlotTargets());
     ByRange<SnapshotLabelSets.Builder> sets =
@@ -75,6 +128,10 @@ final class LabelSplit {
   void addBucket(SnapshotBucket piece, int metric) {
     int count = piece.getSlotsCount();
     require(piece.getCountsCount() == count, "the snapshot's counts are incomplete");
+    if (conversion != null) {
+      conversion.convert(piece, cells -> addCells(cells, metric));
+      return;
+    }
     SlotTargets slots = targets.computeIfAbsent(metric, none -> new SlotTargets());
     ByRange<SnapshotBucket.Builder> buckets =
         new ByRange<>(

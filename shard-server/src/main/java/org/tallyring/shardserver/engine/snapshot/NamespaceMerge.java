@@ -15,6 +15,7 @@ import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.topology.window.BucketWidth;
@@ -79,7 +80,11 @@ public final class NamespaceMerge {
           absoluteSum =
               AbsoluteSum.add(
                   absoluteSum, LabelPieces.readBucket(namespace, piece.getLabelledBucket()));
-      case HEAD, SESSIONS, EVENTS, CONTENT_NOT_SET ->
+      case LABELLED_CELLS ->
+          absoluteSum =
+              AbsoluteSum.add(
+                  absoluteSum, LabelPieces.readCells(namespace, piece.getLabelledCells()));
+      case HEAD, SESSIONS, EVENTS, LAYERS, EVENT_ID_RUN, LABEL_DICTIONARY, CONTENT_NOT_SET ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());
     }
@@ -114,7 +119,7 @@ public final class NamespaceMerge {
             && piece.getForgottenBefore() >= 0
             && piece.getForgottenBefore() <= EventIdTable.MAX_TICK,
         "the snapshot's event ids are incomplete");
-    EventIdTable table = namespace.eventIdsForWriting();
+    EventIds table = namespace.eventIdsForWriting();
     table.restoreForgottenBefore(
         Math.max(table.forgottenBefore(), Math.toIntExact(piece.getForgottenBefore())));
     ByteBuffer ids = piece.getIds().asReadOnlyByteBuffer();
@@ -126,10 +131,15 @@ public final class NamespaceMerge {
           length >= 1 && length <= Math.min(EventId.MAX_LENGTH, ids.limit() - start),
           "the snapshot's event ids are cut off");
       require(tick >= 0 && tick <= EventIdTable.MAX_TICK, "the snapshot has an id of no time");
-      int slot = checkedSlot(piece.getSlots(i));
+      int slot = piece.getSlots(i);
+      require(
+          SnapshotReader.isSlotOfEventId(namespace, slot),
+          "the snapshot has counts of an unknown key");
       if (tick >= table.forgottenBefore()) {
+        // An earlier restore has copied ids without a key to every part.
         require(
-            table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick),
+            table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick)
+                || slot == EventIds.KEYLESS,
             "the snapshot has an event id twice");
       }
       start += length;

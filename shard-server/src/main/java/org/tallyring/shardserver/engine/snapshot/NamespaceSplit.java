@@ -14,6 +14,7 @@ import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -101,7 +102,7 @@ public final class NamespaceSplit {
     home = part % table.rangeCount();
     targets = new SlotTargets();
     lastBucket = null;
-    labels.begin();
+    labels.begin(targets);
   }
 
   /**
@@ -137,7 +138,10 @@ public final class NamespaceSplit {
       case LABELLED_BUCKET ->
           labels.addBucket(
               piece.getLabelledBucket(), metricIndex(piece.getLabelledBucket().getMetricIndex()));
-      case HEAD, SESSIONS, EVENTS, CONTENT_NOT_SET ->
+      case LABELLED_CELLS ->
+          labels.addCells(
+              piece.getLabelledCells(), metricIndex(piece.getLabelledCells().getMetricIndex()));
+      case HEAD, SESSIONS, EVENTS, LAYERS, EVENT_ID_RUN, LABEL_DICTIONARY, CONTENT_NOT_SET ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());
     }
@@ -193,6 +197,7 @@ public final class NamespaceSplit {
       require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are cut off");
       int range = table.rangeOf(hash.hash(bytes, start, length));
       targets.add(range, keyCounts[range]++);
+      labels.addKey(bytes, start, length);
       keys.of(range).addKeyLengths(length);
       texts.of(range).write(bytes, start, length);
       start += length;
@@ -224,13 +229,19 @@ public final class NamespaceSplit {
     for (int i = 0; i < count; i++) {
       int length = piece.getIdLengths(i);
       require(length >= 0 && length <= bytes.length - start, "the snapshot's ids are cut off");
-      int range = targets.range(piece.getSlots(i));
-      ids.of(range)
-          .addIdLengths(length)
-          .addSlots(targets.slot(piece.getSlots(i)))
-          .addPayloads(piece.getPayloads(i))
-          .addAcceptedAt(piece.getAcceptedAt(i));
-      texts.of(range).write(bytes, start, length);
+      int slot = piece.getSlots(i);
+      // Without its key, an id could belong to any range.
+      boolean keyless = slot == EventIds.KEYLESS;
+      int first = keyless ? 0 : targets.range(slot);
+      int last = keyless ? table.rangeCount() - 1 : first;
+      for (int range = first; range <= last; range++) {
+        ids.of(range)
+            .addIdLengths(length)
+            .addSlots(keyless ? slot : targets.slot(slot))
+            .addPayloads(piece.getPayloads(i))
+            .addAcceptedAt(piece.getAcceptedAt(i));
+        texts.of(range).write(bytes, start, length);
+      }
       start += length;
     }
     require(start == bytes.length, "the snapshot's ids are cut off");

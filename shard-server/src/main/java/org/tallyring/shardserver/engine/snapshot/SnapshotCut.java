@@ -43,8 +43,19 @@ public final class SnapshotCut {
    * @throws IllegalArgumentException if a piece that cannot be divided is larger than a chunk
    */
   public List<byte[]> write() {
-    ChunkWriter chunks = new ChunkWriter(maxChunkBytes);
-    parts.writers.forEach(writer -> writer.accept(chunks::write));
-    return chunks.end();
+    List<byte[]> chunks = new ArrayList<>();
+    write(chunks::add);
+    return chunks;
+  }
+
+  /** As {@link #write()}, with only one chunk in memory at a time. */
+  public void write(Consumer<byte[]> consumer) {
+    ChunkWriter chunks = new ChunkWriter(maxChunkBytes, consumer);
+    forEachPiece(chunks::write);
+    chunks.end();
+  }
+
+  void forEachPiece(Consumer<SnapshotPiece> pieces) {
+    parts.writers.forEach(writer -> writer.accept(pieces));
   }
 }

@@ -5,17 +5,16 @@ import static org.tallyring.shardserver.engine.state.SnapshotChecks.requireEqual
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.Iterator;
 import java.util.List;
-import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotHead;
 import org.tallyring.proto.internal.v1.SnapshotKeys;
+import org.tallyring.proto.internal.v1.SnapshotLayers;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotSessions;
@@ -27,10 +26,13 @@ import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.layer.StoredLayer;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
+import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -43,8 +45,8 @@ public final class SnapshotReader {
   private boolean headRead;
   private @Nullable NamespaceCounts namespace;
 
-  private SnapshotReader(int rangeId) {
-    state = new EngineState(rangeId);
+  private SnapshotReader(int rangeId, HistoryFiles files) {
+    state = new EngineState(rangeId, files);
   }
 
   /**
@@ -52,8 +54,8 @@ public final class SnapshotReader {
    *
    * @throws IllegalArgumentException if it cannot be read, or is of another range or layout
    */
-  public static EngineState read(int rangeId, List<byte[]> chunks) {
-    SnapshotReader reader = new SnapshotReader(rangeId);
+  public static EngineState read(int rangeId, List<byte[]> chunks, HistoryFiles files) {
+    SnapshotReader reader = new SnapshotReader(rangeId, files);
     forEachPiece(chunks, reader::read);
     require(reader.headRead, "the snapshot has no head");
     return reader.state;
@@ -70,26 +72,6 @@ public final class SnapshotReader {
       }
     }
     return true;
-  }
-
-  /** The kind of the first piece that two snapshots differ in, for example {@code events}. */
-  static String firstDifference(List<byte[]> one, List<byte[]> other) {
-    Iterator<SnapshotPiece> others = pieces(other).iterator();
-    for (SnapshotPiece piece : pieces(one)) {
-      SnapshotPiece beside = others.hasNext() ? others.next() : SnapshotPiece.getDefaultInstance();
-      if (!piece.equals(beside)) {
-        return piece.getContentCase().name().toLowerCase(Locale.ROOT);
-      }
-    }
-    return others.hasNext()
-        ? others.next().getContentCase().name().toLowerCase(Locale.ROOT)
-        : "snapshot";
-  }
-
-  private static List<SnapshotPiece> pieces(List<byte[]> chunks) {
-    List<SnapshotPiece> pieces = new ArrayList<>();
-    forEachPiece(chunks, pieces::add);
-    return pieces;
   }
 
   private static void forEachPiece(List<byte[]> chunks, Consumer<SnapshotPiece> consumer) {
@@ -110,6 +92,11 @@ public final class SnapshotReader {
       case STRATEGY -> readStrategy(begun(), piece.getStrategy());
       case LABEL_SETS -> LabelPieces.readSets(begun(), piece.getLabelSets());
       case LABELLED_BUCKET -> LabelPieces.readBucket(begun(), piece.getLabelledBucket());
+      case LABELLED_CELLS -> LabelPieces.readCells(begun(), piece.getLabelledCells());
+      case LABEL_DICTIONARY -> LabelPieces.readDictionary(begun(), piece.getLabelDictionary());
+      case LAYERS -> readLayers(begun(), piece.getLayers());
+      case EVENT_ID_RUN ->
+          begun().eventIdsForWriting().restore(state.history.files(), piece.getEventIdRun());
       case EVENTS -> EventPieces.read(state, piece.getEvents());
       case CONTENT_NOT_SET ->
           throw new IllegalArgumentException("the snapshot has a piece of a kind not known here");
@@ -117,7 +104,11 @@ public final class SnapshotReader {
   }
 
   private void readHead(SnapshotHead head) {
-    requireEqual("format", head.getFormat(), SnapshotFormat.NUMBER);
+    if (head.getFormat() == SnapshotFormat.WITH_HISTORY) {
+      state.history.enable();
+    } else {
+      requireEqual("format", head.getFormat(), SnapshotFormat.NUMBER);
+    }
     requireEqual("rangeId", head.getRangeId(), state.rangeId);
     headRead = true;
     state.journalTimeMillis = head.getJournalTimeMillis();
@@ -146,7 +137,7 @@ public final class SnapshotReader {
     requireEqual("lateIncrements", begin.getLateIncrementsCount(), metrics);
     requireEqual("beyondRetention", begin.getBeyondRetentionCount(), metrics);
     requireEqual("keptFromMillis", begin.getKeptFromMillisCount(), RetentionCutoffs.LEVELS.length);
-    NamespaceCounts restored = new NamespaceCounts(begin.getUid(), begin.getName());
+    NamespaceCounts restored = new NamespaceCounts(begin.getUid(), begin.getName(), state.history);
     restored.restore(
         begin.hasDefinition() ? begin.getDefinition() : null, begin.getWatermarkMillis());
     for (int i = 0; i < RetentionCutoffs.LEVELS.length; i++) {
@@ -192,7 +183,7 @@ public final class SnapshotReader {
     require(
         forgottenBefore >= 0 && forgottenBefore <= EventIdTable.MAX_TICK,
         "the snapshot has a moment of forgetting that cannot be");
-    EventIdTable table = namespace.eventIdsForWriting();
+    EventIds table = namespace.eventIdsForWriting();
     table.restoreForgottenBefore(forgottenBefore);
     ByteBuffer ids = piece.getIds().asReadOnlyByteBuffer();
     int start = 0;
@@ -203,9 +194,7 @@ public final class SnapshotReader {
       require(
           length >= 1 && length <= Math.min(EventId.MAX_LENGTH, ids.limit() - start),
           "the snapshot's event ids are cut off");
-      require(
-          slot >= 0 && slot < namespace.keys().size(),
-          "the snapshot has event ids of an unknown key");
+      require(isSlotOfEventId(namespace, slot), "the snapshot has event ids of an unknown key");
       require(
           tick >= forgottenBefore && tick <= EventIdTable.MAX_TICK,
           "the snapshot has an event id that is forgotten");
@@ -228,7 +217,10 @@ public final class SnapshotReader {
     if (buckets.find(level, start) == null) {
       // A new bucket begins, so the one before is complete and may be sealed: a state that was
       // mostly sealed must not need many times its memory on the way back.
-      namespace.seal();
+      boolean sealing = true;
+      while (sealing) {
+        sealing = namespace.seal();
+      }
     }
     BucketCounts bucket = buckets.forWriting(level, start);
     if (bucket == null) {
@@ -245,6 +237,28 @@ public final class SnapshotReader {
           "the snapshot has counts of an unknown key");
     }
     bucket.add(slots, counts, 0, count);
+  }
+
+  private void readLayers(NamespaceCounts namespace, SnapshotLayers piece) {
+    MetricCounts metric =
+        piece.getLabelled()
+            ? LabelPieces.labelled(namespace, piece.getMetricIndex()).counts()
+            : metric(namespace, piece.getMetricIndex());
+    BucketCounts bucket =
+        metric.buckets().find(SnapshotFormat.levelOf(piece.getWindow()), piece.getStartMillis());
+    if (bucket == null) {
+      throw new IllegalArgumentException("the snapshot has layers of an unknown bucket");
+    }
+    for (LayerReference layer : piece.getLayersList()) {
+      bucket.restoreLayer(new StoredLayer(state.history.files(), layer), state.history);
+    }
+  }
+
+  /** Whether an event id can be stored under a slot. */
+  static boolean isSlotOfEventId(NamespaceCounts namespace, int slot) {
+    return slot == EventIds.KEYLESS
+        ? namespace.history().isEnabled()
+        : slot >= 0 && slot < namespace.keys().size();
   }
 
   private static void readStrategy(NamespaceCounts namespace, SnapshotStrategy piece) {

@@ -2,10 +2,9 @@ package org.tallyring.shardserver.engine.snapshot;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
-import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.internal.v1.SnapshotBucket;
+import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
 import org.tallyring.proto.internal.v1.SnapshotHead;
@@ -18,11 +17,11 @@ import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
 import org.tallyring.proto.internal.v1.SnapshotSources;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.ExactCounts;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
-import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.state.EngineState;
@@ -45,19 +44,32 @@ public final class SnapshotWriter {
   /** The smallest chunk that every piece that can be divided fits in. */
   public static final int MIN_CHUNK_BYTES = 4096;
 
-  private static final int MAX_PIECE_BYTES = 1 << 16;
+  static final int MAX_PIECE_BYTES = 1 << 16;
 
   // Bounds of what protobuf makes of one element, and of a piece without its elements.
   private static final int PIECE_OVERHEAD_BYTES = 128;
   private static final int SESSION_BYTES = BatchValidator.SESSION_ID_BYTES + 10 + 10;
   private static final int KEY_LENGTH_BYTES = 3;
-  private static final int COUNT_BYTES = 5 + 10;
+
   private static final int EVENT_ID_BYTES = EventId.MAX_LENGTH + 1 + 5 + 8 + 5;
 
   private final int maxContentBytes;
-  private final SnapshotCut.Parts parts = new SnapshotCut.Parts();
+  private final SnapshotCut.Parts parts;
 
-  private SnapshotWriter(int maxChunkBytes) {
+  /** Null if the contents of history files go into the snapshot. */
+  private final @Nullable Checkpoint checkpoint;
+
+  /** Whether this is a snapshot of the whole range, and not a portable one of a namespace. */
+  private final boolean ofRange;
+
+  private SnapshotWriter(
+      int maxChunkBytes,
+      SnapshotCut.Parts parts,
+      @Nullable Checkpoint checkpoint,
+      boolean ofRange) {
+    this.parts = parts;
+    this.checkpoint = checkpoint;
+    this.ofRange = ofRange;
     if (maxChunkBytes < MIN_CHUNK_BYTES) {
       throw new IllegalArgumentException(
           "maxChunkBytes: " + maxChunkBytes + " (expected: at least " + MIN_CHUNK_BYTES + ")");
@@ -65,9 +77,20 @@ public final class SnapshotWriter {
     this.maxContentBytes = Math.min(maxChunkBytes, MAX_PIECE_BYTES) - PIECE_OVERHEAD_BYTES;
   }
 
-  /** Cuts a state, to be written in chunks of at most {@code maxChunkBytes}. */
+  /**
+   * Cuts a state with the contents of its history files, to be written in chunks of at most {@code
+   * maxChunkBytes}. The bytes do not depend on when the state was flushed.
+   */
   public static SnapshotCut cut(EngineState state, int maxChunkBytes) {
-    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes);
+    return cut(state, maxChunkBytes, new SnapshotCut.Parts(), null);
+  }
+
+  static SnapshotCut cut(
+      EngineState state,
+      int maxChunkBytes,
+      SnapshotCut.Parts parts,
+      @Nullable Checkpoint checkpoint) {
+    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, parts, checkpoint, true);
     writer.writeHead(state);
     SessionTable sessions = state.sessions.frozen();
     writer.parts.later(pieces -> writer.writeSessions(sessions, pieces));
@@ -86,7 +109,7 @@ public final class SnapshotWriter {
 
   /** Cuts what belongs to one namespace alone; without a head, which is the range's. */
   public static SnapshotCut cut(NamespaceCounts namespace, int maxChunkBytes) {
-    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes);
+    SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, new SnapshotCut.Parts(), null, false);
     writer.writeNamespace(namespace, null);
     return new SnapshotCut(writer.parts, maxChunkBytes);
   }
@@ -96,7 +119,10 @@ public final class SnapshotWriter {
         SnapshotPiece.newBuilder()
             .setHead(
                 SnapshotHead.newBuilder()
-                    .setFormat(SnapshotFormat.NUMBER)
+                    .setFormat(
+                        state.history.isEnabled()
+                            ? SnapshotFormat.WITH_HISTORY
+                            : SnapshotFormat.NUMBER)
                     .setRangeId(state.rangeId)
                     .setJournalTimeMillis(state.journalTimeMillis)
                     .setSessionsSweptAtMillis(state.sessions.sweptAtMillis())
@@ -157,9 +183,12 @@ public final class SnapshotWriter {
     KeyStore keys = namespace.keys().frozenKeys();
     int keyCount = namespace.keys().size();
     parts.later(pieces -> writeKeys(keys, keyCount, pieces));
-    EventIdTable eventIds = namespace.eventIds();
+    EventIds eventIds = namespace.eventIds();
     if (eventIds != null) {
-      EventIdTable frozenIds = eventIds.frozen();
+      FrozenEventIds frozenIds = eventIds.frozen();
+      if (checkpoint != null) {
+        checkpoint.add(frozenIds);
+      }
       parts.later(pieces -> writeEventIds(frozenIds, pieces));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
@@ -168,23 +197,37 @@ public final class SnapshotWriter {
       strategy.writeMetric(metric);
       for (BucketCounts bucket : metric.buckets().sorted()) {
         if (strategy.writeBucket(bucket)) {
-          parts.later(countsOf(i, bucket, SnapshotPiece.Builder::setBucket));
+          BucketPieces counts = new BucketPieces(i, bucket, null, checkpoint, maxContentBytes);
+          parts.later(pieces -> counts.writeBySlot(SnapshotPiece.Builder::setBucket, pieces));
         }
       }
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       LabelledCounts labelled = namespace.labelled(namespace.metrics().get(i).name());
       if (labelled != null) {
-        writeLabelled(i, labelled);
+        writeLabelled(i, labelled, namespace.history().isEnabled(), restore != null);
       }
     }
   }
 
-  private void writeLabelled(int metricIndex, LabelledCounts labelled) {
+  private void writeLabelled(
+      int metricIndex, LabelledCounts labelled, boolean withHistory, boolean restoring) {
     LabelSets.Frozen sets = labelled.sets().frozen();
-    parts.later(pieces -> LabelPieces.writeSets(metricIndex, sets, maxContentBytes, pieces));
+    if (withHistory && ofRange) {
+      parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
+    }
+    boolean bySet = !withHistory || (restoring && labelled.sets().isPositional());
+    if (bySet) {
+      parts.later(pieces -> LabelPieces.writeSets(metricIndex, sets, maxContentBytes, pieces));
+    }
     for (BucketCounts bucket : labelled.counts().buckets().sorted()) {
-      parts.later(countsOf(metricIndex, bucket, SnapshotPiece.Builder::setLabelledBucket));
+      BucketPieces counts =
+          new BucketPieces(
+              metricIndex, bucket, bySet ? null : sets.store(), checkpoint, maxContentBytes);
+      parts.later(
+          bySet
+              ? pieces -> counts.writeBySlot(SnapshotPiece.Builder::setLabelledBucket, pieces)
+              : pieces -> counts.writeCells(sets.combinations(), pieces));
     }
   }
 
@@ -235,10 +278,17 @@ public final class SnapshotWriter {
   }
 
   /** Writes at least one piece, since what is forgotten is part of the state. */
-  private void writeEventIds(EventIdTable table, Consumer<SnapshotPiece> pieces) {
+  private void writeEventIds(FrozenEventIds table, Consumer<SnapshotPiece> pieces) {
+    if (checkpoint != null) {
+      for (EventIdRunReference run : table.references()) {
+        checkpoint.name(run.getFile());
+        pieces.accept(SnapshotPiece.newBuilder().setEventIdRun(run).build());
+      }
+    }
     ByteString.Output ids = ByteString.newOutput();
     SnapshotEventIds.Builder piece = SnapshotEventIds.newBuilder();
     table.forEach(
+        checkpoint == null,
         (id, slot, payload, tick) -> {
           if ((piece.getSlotsCount() + 1) * EVENT_ID_BYTES > maxContentBytes) {
             writeEventIds(table, piece, ids, pieces);
@@ -251,7 +301,7 @@ public final class SnapshotWriter {
   }
 
   private void writeEventIds(
-      EventIdTable table,
+      FrozenEventIds table,
       SnapshotEventIds.Builder piece,
       ByteString.Output ids,
       Consumer<SnapshotPiece> pieces) {
@@ -259,47 +309,5 @@ public final class SnapshotWriter {
     pieces.accept(SnapshotPiece.newBuilder().setEventIds(piece).build());
     piece.clear();
     ids.reset();
-  }
-
-  /**
-   * Freezes the counts of a bucket, to be written.
-   *
-   * @param as makes a piece of some of them
-   */
-  private Consumer<Consumer<SnapshotPiece>> countsOf(
-      int metricIndex,
-      BucketCounts bucket,
-      BiConsumer<SnapshotPiece.Builder, SnapshotBucket.Builder> as) {
-    SnapshotBucket.Builder piece =
-        SnapshotBucket.newBuilder()
-            .setMetricIndex(metricIndex)
-            .setWindow(SnapshotFormat.numberOf(bucket.level()))
-            .setStartMillis(bucket.startMillis())
-            .setRevision(bucket.revision());
-    ExactCounts counts = bucket.frozenCounts();
-    return pieces ->
-        writeCounts(
-            piece,
-            counts,
-            written -> {
-              SnapshotPiece.Builder whole = SnapshotPiece.newBuilder();
-              as.accept(whole, written);
-              pieces.accept(whole.build());
-            });
-  }
-
-  /** Writes at least one piece, since an empty bucket can have a revision. */
-  private void writeCounts(
-      SnapshotBucket.Builder piece, ExactCounts counts, Consumer<SnapshotBucket.Builder> pieces) {
-    int perPiece = maxContentBytes / COUNT_BYTES;
-    counts.forEachRising(
-        (slot, count) -> {
-          if (piece.getSlotsCount() == perPiece) {
-            pieces.accept(piece);
-            piece.clearSlots().clearCounts();
-          }
-          piece.addSlots(slot).addCounts(count);
-        });
-    pieces.accept(piece);
   }
 }

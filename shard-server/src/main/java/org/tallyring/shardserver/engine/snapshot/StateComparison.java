@@ -1,19 +1,22 @@
 package org.tallyring.shardserver.engine.snapshot;
 
+import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
-import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
@@ -23,14 +26,16 @@ import org.tallyring.topology.window.WindowLevel;
 /**
  * Says how a state differs from another one of the same range, which a replay gave.
  *
- * <p>Equal states write equal snapshots, so bytes are compared first. Only when they differ the
- * states are gone through, name by name, since a key may have another slot in the other one. What
- * is not gone through (events, event ids, the registers of sketches) is still seen in the bytes, so
- * no difference goes without one that is reported.
+ * <p>Equal states write equal snapshots, whenever they were flushed, so digests of those are
+ * compared first. Only when they differ the states are gone through, name by name, since a key may
+ * have another slot in the other one. What is not gone through (events, event ids, the registers of
+ * sketches) is still seen in the bytes, so no difference goes without one that is reported.
  */
 public final class StateComparison {
 
   private static final int CHUNK_BYTES = 1 << 20;
+
+  private record Digest(SnapshotPiece.ContentCase kind, long hash) {}
 
   private final EngineState stored;
   private final EngineState replayed;
@@ -46,19 +51,40 @@ public final class StateComparison {
 
   /** How the first differs from the second; at most so many are named. */
   public static StateDifferences compare(EngineState stored, EngineState replayed, int most) {
-    List<byte[]> storedBytes = SnapshotWriter.cut(stored, CHUNK_BYTES).write();
-    List<byte[]> replayedBytes = SnapshotWriter.cut(replayed, CHUNK_BYTES).write();
-    if (SnapshotReader.isSame(storedBytes, replayedBytes)) {
+    List<Digest> storedPieces = digests(stored);
+    List<Digest> replayedPieces = digests(replayed);
+    if (storedPieces.equals(replayedPieces)) {
       return StateDifferences.NONE;
     }
     StateComparison comparison = new StateComparison(stored, replayed, most);
     comparison.compareRange();
     comparison.compareNamespaces();
     if (comparison.count == 0) {
-      comparison.differ(
-          SnapshotReader.firstDifference(storedBytes, replayedBytes), "", "", ByteString.EMPTY);
+      comparison.differ(firstDifference(storedPieces, replayedPieces), "", "", ByteString.EMPTY);
     }
     return new StateDifferences(comparison.count, List.copyOf(comparison.first));
+  }
+
+  /** Reads all history files, and holds one piece of them at a time. */
+  private static List<Digest> digests(EngineState state) {
+    List<Digest> digests = new ArrayList<>();
+    SnapshotWriter.cut(state, CHUNK_BYTES)
+        .forEachPiece(
+            piece ->
+                digests.add(
+                    new Digest(
+                        piece.getContentCase(),
+                        Hashing.xxh3_64().hashBytesToLong(piece.toByteArray()))));
+    return digests;
+  }
+
+  /** The kind of the first piece that differs, for example {@code events}. */
+  private static String firstDifference(List<Digest> one, List<Digest> other) {
+    int index = 0;
+    while (index < Math.min(one.size(), other.size()) && one.get(index).equals(other.get(index))) {
+      index++;
+    }
+    return (index < one.size() ? one : other).get(index).kind().name().toLowerCase(Locale.ROOT);
   }
 
   private void compareRange() {
@@ -134,10 +160,10 @@ public final class StateComparison {
 
   /** Those that are known; what is forgotten and not swept yet belongs to no state. */
   private static long eventIds(NamespaceCounts namespace) {
-    EventIdTable table = namespace.eventIds();
+    EventIds table = namespace.eventIds();
     long[] known = new long[1];
     if (table != null) {
-      table.forEach((id, slot, payload, tick) -> known[0]++);
+      table.frozen().forEach(true, (id, slot, payload, tick) -> known[0]++);
     }
     return known[0];
   }

@@ -1,13 +1,20 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.counts.MetricBuckets;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.event.EventLog;
+import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.history.HistoryFiles;
 
 /** Everything that a snapshot of a range holds. */
 public final class EngineState {
@@ -16,6 +23,7 @@ public final class EngineState {
   public final SessionTable sessions = new SessionTable();
 
   public final EventLog events;
+  public final History history;
 
   /** By uid, in the order of their first entries. */
   public final Map<Long, NamespaceCounts> namespaces = new LinkedHashMap<>();
@@ -36,9 +44,45 @@ public final class EngineState {
   public long absoluteSum;
 
   /** The state before the first entry. */
-  public EngineState(int rangeId) {
+  public EngineState(int rangeId, HistoryFiles files) {
+    this.history = new History(files);
     this.rangeId = rangeId;
     this.events = new EventLog(rangeId);
+  }
+
+  /** The namespaces that are served, then those that are being restored. */
+  public List<NamespaceCounts> all() {
+    List<NamespaceCounts> all = new ArrayList<>(namespaces.values());
+    restores.all().forEach(restore -> all.add(restore.counts()));
+    return all;
+  }
+
+  /** The buckets of all metrics, and of their labels. */
+  public List<MetricBuckets> buckets() {
+    List<MetricBuckets> buckets = new ArrayList<>();
+    for (NamespaceCounts namespace : all()) {
+      for (MetricCounts metric : namespace.metrics()) {
+        buckets.add(metric.buckets());
+        LabelledCounts labelled = namespace.labelled(metric.name());
+        if (labelled != null) {
+          buckets.add(labelled.counts().buckets());
+        }
+      }
+    }
+    return buckets;
+  }
+
+  /** The history files that the state needs. */
+  public Set<Long> historyFiles() {
+    Set<Long> files = new TreeSet<>();
+    buckets().forEach(each -> each.storedLayers().forEach(layer -> files.add(layer.getFile())));
+    for (NamespaceCounts namespace : all()) {
+      EventIds ids = namespace.eventIds();
+      if (ids != null) {
+        ids.files().forEach(files::add);
+      }
+    }
+    return files;
   }
 
   /**

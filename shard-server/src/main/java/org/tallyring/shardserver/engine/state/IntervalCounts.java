@@ -13,6 +13,7 @@ import org.tallyring.shardserver.engine.counts.DistinctCounts;
 import org.tallyring.shardserver.engine.counts.DistinctUnion;
 import org.tallyring.shardserver.engine.counts.FrequentCounts;
 import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
+import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.topology.window.Interval;
 
@@ -97,7 +98,10 @@ public final class IntervalCounts {
       parts.addAll(next.parts);
       sum =
           new IntervalCounts(
-              parts, sum.revision + next.revision, sum.quality.plus(next.quality), sum.state);
+              LayeredCounts.combine(parts),
+              sum.revision + next.revision,
+              sum.quality.plus(next.quality),
+              sum.state);
     }
     return sum;
   }
@@ -134,6 +138,7 @@ public final class IntervalCounts {
 
   private static boolean isQuick(SlotCounts part) {
     return !(part instanceof CompressedCounts
+        || part instanceof LayeredCounts
         || part instanceof DistinctCounts
         || part instanceof DistinctUnion);
   }

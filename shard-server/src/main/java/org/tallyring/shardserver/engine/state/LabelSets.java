@@ -17,6 +17,8 @@ import org.tallyring.topology.name.LabelRules;
  * The sets of labels' values that the keys of one metric were counted with. Each has a slot, as
  * keys have, and counts by slot.
  *
+ * <p>A flush clears the sets. The combinations stay, because layers refer to their numbers.
+ *
  * <p>A set is the slot of a key and the number of a combination of values, of which there are few:
  * that of a row is found by comparing two numbers. In a snapshot, and wherever else it leaves the
  * range, it is the key, then for each label {@link #SEPARATOR} and the value, nothing for none.
@@ -30,7 +32,7 @@ public final class LabelSets {
   public static final int MAX_LENGTH =
       KeyRules.MAX_LENGTH + LabelRules.MAX_LABELS * (1 + LabelRules.MAX_LENGTH);
 
-  /** How many sets a key has at most: 200 countries and 5 devices. */
+  /** How many sets a key has at most before storage format 3. */
   static final int MAX_OF_KEY = 1_000;
 
   private final KeyTable keys;
@@ -39,9 +41,12 @@ public final class LabelSets {
   private final KeyTable combinations = new KeyTable("");
 
   private final List<LabelValues> labels;
-  private final LabelSetStore store = new LabelSetStore();
-  private final LabelSetIndex index = new LabelSetIndex(store);
+  private LabelSetStore store = new LabelSetStore();
+  private LabelSetIndex index = new LabelSetIndex(store);
   private int size;
+
+  /** Whether sets came from pieces of a snapshot that refer to them by slot. */
+  private boolean positional;
 
   /** For each slot of a key the set that it got last, plus one, and how many it has. */
   private int[] ofKeys = new int[16];
@@ -191,7 +196,70 @@ public final class LabelSets {
     return combination;
   }
 
-  private int add(int keySlot, int combination) {
+  /**
+   * The number of a combination of values, which is added if it is new, whatever the limits.
+   *
+   * @throws IllegalArgumentException if it does not have one value for each label
+   */
+  public int restoreCombination(byte[] values) {
+    int known = combinationOf(values);
+    return known == KeyTable.NO_SLOT ? addCombination(values) : known;
+  }
+
+  /** Whether a day has had all values of a combination. */
+  boolean isAdmitted(int[][] day, int combination) {
+    for (int label = 0; label < day.length; label++) {
+      if (!DailyLabelLimits.has(day, label, labels.get(label).of(combination))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Counts values against the limits of a day; their combination, or NO_SLOT without room. */
+  int admit(int[][] day, byte[] values) {
+    String[] texts = texts(values);
+    for (int label = 0; label < texts.length; label++) {
+      Integer number = labels.get(label).numberOf(texts[label]);
+      boolean known = number != null && DailyLabelLimits.has(day, label, number);
+      if (!known && !DailyLabelLimits.hasRoom(day, label)) {
+        return KeyTable.NO_SLOT;
+      }
+    }
+    int combination = restoreCombination(values);
+    for (int label = 0; label < texts.length; label++) {
+      DailyLabelLimits.add(day, label, labels.get(label).of(combination));
+    }
+    return combination;
+  }
+
+  /** The slot of a set, or {@link KeyTable#NO_SLOT}. */
+  int find(int keySlot, int combination) {
+    return index.find(keySlot, combination);
+  }
+
+  /** Whether later pieces of a restore may refer to sets by slot, so that they must stay. */
+  public boolean isPositional() {
+    return positional;
+  }
+
+  /** The heap that {@link #clear} frees. */
+  long clearableBytes() {
+    return size == 0 ? 0 : store.bytes(size) + index.bytes();
+  }
+
+  /** Forgets all sets, and returns what their slots stood for. */
+  LabelSetStore clear() {
+    LabelSetStore cleared = store;
+    store = new LabelSetStore();
+    index = new LabelSetIndex(store);
+    size = 0;
+    Arrays.fill(ofKeys, 0);
+    return cleared;
+  }
+
+  /** The slot of a set, which is added if it is new, whatever the limits. */
+  public int add(int keySlot, int combination) {
     int set = size;
     int known = index.putIfAbsent(keySlot, combination, set);
     if (known != KeyTable.NO_SLOT) {
@@ -205,14 +273,6 @@ public final class LabelSets {
     ofKeys[2 * keySlot + 1]++;
     size++;
     return set;
-  }
-
-  /** The slot of a set as snapshots have it, or {@link KeyTable#NO_SLOT}. */
-  public int slotOf(byte[] set) {
-    int keyEnd = partEnd(set, 0, set.length);
-    int combination = combinationOf(Arrays.copyOfRange(set, keyEnd, set.length));
-    int keySlot = keys.slotOf(Arrays.copyOf(set, keyEnd));
-    return combination == KeyTable.NO_SLOT ? combination : index.find(keySlot, combination);
   }
 
   /**
@@ -233,13 +293,13 @@ public final class LabelSets {
    * @throws IllegalArgumentException if it is here, or is of an unknown key
    */
   public void restore(byte[] bytes, int offset, int length) {
+    positional = true;
     int end = offset + length;
     int keyEnd = partEnd(bytes, offset, end);
     int keySlot = keys.slotOf(Arrays.copyOfRange(bytes, offset, keyEnd));
     require(keySlot != KeyTable.NO_SLOT, "the snapshot has labels of an unknown key");
     byte[] values = Arrays.copyOfRange(bytes, keyEnd, end);
-    int known = combinationOf(values);
-    int combination = known == KeyTable.NO_SLOT ? addCombination(values) : known;
+    int combination = restoreCombination(values);
     require(
         index.find(keySlot, combination) == KeyTable.NO_SLOT,
         "the snapshot has a set of labels twice");
@@ -271,7 +331,8 @@ public final class LabelSets {
 
   /** The sets that are here now, to be read while others are added, also on another thread. */
   public Frozen frozen() {
-    return new Frozen(keys.frozenKeys(), combinations.frozenKeys(), store.frozen(), size);
+    return new Frozen(
+        keys.frozenKeys(), combinations.frozenKeys(), combinations.size(), store.frozen(), size);
   }
 
   /**
@@ -279,7 +340,8 @@ public final class LabelSets {
    *
    * @param size how many there are
    */
-  public record Frozen(KeyStore keys, KeyStore combinations, LabelSetStore store, int size) {
+  public record Frozen(
+      KeyStore keys, KeyStore combinations, int combinationCount, LabelSetStore store, int size) {
 
     /**
      * Copies a set to the start of an array.

@@ -15,16 +15,20 @@ import org.tallyring.topology.name.LabelRules;
 final class LabelValues {
 
   /**
-   * How many values a range tells apart. A client that sends what is no label, such as a number of
-   * a request, must not fill the memory.
+   * How many values a range tells apart per day, or for ever before storage format 3. A client that
+   * sends what is no label, such as a number of a request, must not fill the memory.
    */
   static final int MAX_VALUES = 1_000;
 
   /** The number of no value. */
-  private static final int NONE = 0;
+  static final int NONE = 0;
+
+  /** The heap that a value takes in the map and the list, besides its characters. */
+  private static final int ENTRY_BYTES = 96;
 
   private final Map<String, Integer> numbers = new HashMap<>();
   private final List<String> texts = new ArrayList<>();
+  private long valueBytes;
   private int[] ofCombinations = new int[16];
 
   /** No value but none. */
@@ -60,6 +64,7 @@ final class LabelValues {
       number = texts.size();
       numbers.put(value, number);
       texts.add(value);
+      valueBytes += ENTRY_BYTES + value.length();
     }
     if (combination >= ofCombinations.length) {
       ofCombinations = Arrays.copyOf(ofCombinations, combination + combination / 2 + 1);
@@ -74,6 +79,6 @@ final class LabelValues {
 
   /** What the numbers take, about. */
   long bytes() {
-    return (long) ofCombinations.length * Integer.BYTES;
+    return (long) ofCombinations.length * Integer.BYTES + valueBytes;
   }
 }

@@ -6,19 +6,26 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.ReceivedLabels;
 import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.CountOverflowException;
 import org.tallyring.shardserver.engine.counts.CountSum;
+import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.layer.LayerSum;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
 
 /**
  * The counts of one metric by the values of its labels: a key counts here once more, in the same
@@ -36,10 +43,16 @@ public final class LabelledCounts {
   /** Corrections of final windows are told of once, by the metric itself. */
   private static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
 
+  private record ByCombination(LayerSum layers, int keySlot) {}
+
+  private record ByKey(LayerSum layers, Map<String, String> where) {}
+
   private final List<String> labels;
   private final LabelSets sets;
   private final MetricCounts metric;
   private final MetricCounts counts;
+  private final History history;
+  private final DailyLabelLimits limits;
 
   /** Whose numbers {@link #combinations} and {@link #values} go by. */
   private @Nullable ReceivedLabels received;
@@ -61,7 +74,14 @@ public final class LabelledCounts {
    * @param metric whose counts these are
    * @param buckets for them
    */
-  LabelledCounts(List<String> labels, KeyTable keys, MetricCounts metric, MetricBuckets buckets) {
+  LabelledCounts(
+      List<String> labels,
+      KeyTable keys,
+      MetricCounts metric,
+      MetricBuckets buckets,
+      History history) {
+    this.history = history;
+    this.limits = new DailyLabelLimits(labels.size());
     this.labels = List.copyOf(labels);
     this.sets = new LabelSets(keys, labels.size());
     this.metric = metric;
@@ -78,9 +98,47 @@ public final class LabelledCounts {
     return counts;
   }
 
+  /** The values that count against the daily limits. */
+  public DailyLabelLimits limits() {
+    return limits;
+  }
+
+  /** Drops buckets and daily limits before the retention cutoffs. */
+  void retire() {
+    counts.buckets().retire();
+    limits.retire(counts.buckets().edge(WindowLevel.DAY));
+  }
+
+  /** The heap that {@link #freeze} would move into layers or free. */
+  long freezableBytes() {
+    return sets.clearableBytes() + counts.buckets().freezableBytes(level -> Long.MAX_VALUE);
+  }
+
+  /**
+   * Turns the heads of all buckets into layers, open ones included: there are far more sets than
+   * keys, so even the all-time counts would outgrow the heap.
+   */
+  void freeze() {
+    counts.freeze(level -> Long.MAX_VALUE, history, sets.clear());
+  }
+
+  /** The count of a set, as {@link #setOf} returns it, in a bucket. Blocks. */
+  public long count(BucketCounts bucket, KeyTable keys, byte[] set) {
+    int keyEnd = LabelSets.partEnd(set, 0, set.length);
+    int keySlot = keys.slotOf(set, 0, keyEnd);
+    int combination = sets.combinationOf(Arrays.copyOfRange(set, keyEnd, set.length));
+    if (keySlot == KeyTable.NO_SLOT || combination == KeyTable.NO_SLOT) {
+      return 0;
+    }
+    LayeredCounts layered = LayeredCounts.of(List.of(bucket.counts()));
+    long[] stored = byCombination(layered, keySlot);
+    int slot = sets.find(keySlot, combination);
+    return stored[combination] + (slot == KeyTable.NO_SLOT ? 0 : layered.heads().get(0).get(slot));
+  }
+
   /** What sets and counts take in memory, about. */
   public StateSize size() {
-    return counts.size().plus(new StateSize(sets.bytes(), 0));
+    return counts.size().plus(new StateSize(sets.bytes() + limits.bytes(), 0));
   }
 
   /**
@@ -108,10 +166,17 @@ public final class LabelledCounts {
     }
     sets.guess(rows.slots, from, scratch.hashes, scratch.slots, count);
     scratch.clear();
+    // The rows lie in one bucket of the base resolution, and so in one day.
+    int[] @Nullable [] day =
+        history.isEnabled()
+            ? limits.day(counts.buckets().width().start(WindowLevel.DAY, rows.timesMillis[from]))
+            : null;
     for (int i = 0; i < count; i++) {
       int row = from + i;
       int set = scratch.slots[i];
-      if (!sets.isRight(set, rows.slots[row], combinationOf[i])) {
+      if (day != null) {
+        set = setWithin(day, columns, rows.slots[row], rows.labels(row), set);
+      } else if (!sets.isRight(set, rows.slots[row], combinationOf[i])) {
         set = setOfAdded(columns, rows.slots[row], rows.labels(row));
       }
       if (set != KeyTable.NO_SLOT) {
@@ -164,6 +229,18 @@ public final class LabelledCounts {
         : sets.slotOfAdded(keySlot, combination);
   }
 
+  /** As {@link #setOfAdded}, under the limits of a day. */
+  private int setWithin(int[][] day, BatchColumns columns, int keySlot, int number, int guess) {
+    int combination = combination(columns, number);
+    if (combination == KeyTable.NO_SLOT || !sets.isAdmitted(day, combination)) {
+      combination = sets.admit(day, values(columns, number));
+    }
+    if (combination == KeyTable.NO_SLOT) {
+      return KeyTable.NO_SLOT;
+    }
+    return sets.isRight(guess, keySlot, combination) ? guess : sets.add(keySlot, combination);
+  }
+
   /** What comes behind the key in the set of a row with some received labels. */
   private byte[] values(BatchColumns columns, int number) {
     byte[] known = values[number];
@@ -201,7 +278,11 @@ public final class LabelledCounts {
 
   /** Whether a row of a key that is here would need memory for a set. */
   public boolean wouldAddSet(int keySlot, BatchColumns columns, int row) {
-    return sets.wouldAdd(keySlot, valuesOf(columns, columns.labels(row)));
+    byte[] ofRow = valuesOf(columns, columns.labels(row));
+    // A flush frees sets, so only a new combination takes memory for good.
+    return history.isEnabled()
+        ? sets.combinationOf(ofRow) == KeyTable.NO_SLOT
+        : sets.wouldAdd(keySlot, ofRow);
   }
 
   /**
@@ -214,7 +295,10 @@ public final class LabelledCounts {
    */
   public Breakdown breakdown(Interval interval, String by, Map<String, String> where, int keySlot) {
     long[] sums = new long[sets.combinations()];
-    List<SlotCounts> parts = counts.parts(interval);
+    LayeredCounts layered = LayeredCounts.of(counts.parts(interval));
+    long[] stored = byCombination(layered, keySlot);
+    System.arraycopy(stored, 0, sums, 0, stored.length);
+    List<SlotCounts> parts = layered.heads();
     if (keySlot == ALL_KEYS) {
       parts.forEach(part -> sets.addUp(part, sums));
     } else {
@@ -225,6 +309,35 @@ public final class LabelledCounts {
       }
     }
     return spread(by, taken(where), sums, total(metric, interval, keySlot));
+  }
+
+  /** The sums of the layers by combination, for one key or {@link #ALL_KEYS}. */
+  private long[] byCombination(LayeredCounts layered, int keySlot) {
+    LayerSum layers = layered.layers();
+    int size = sets.combinations();
+    Supplier<long[]> task =
+        () -> {
+          long[] sums = new long[size];
+          Layer.CellConsumer add = (slot, combination, count) -> sums[combination] += count;
+          if (keySlot == ALL_KEYS) {
+            layers.forEach(add);
+          } else {
+            layers.forEachOf(keySlot, add);
+          }
+          return sums;
+        };
+    return layered.reads().get(new ByCombination(layers, keySlot), task, new long[0]);
+  }
+
+  private static CountSum byKey(LayerSum layers, boolean[] taken) {
+    CountSum sum = new CountSum();
+    layers.forEach(
+        (slot, combination, count) -> {
+          if (taken[combination]) {
+            sum.add(slot, count);
+          }
+        });
+    return sum;
   }
 
   /** The count of a key or of all in an interval. */
@@ -256,7 +369,13 @@ public final class LabelledCounts {
   public CountSum byKey(Interval interval, Map<String, String> where) {
     boolean[] taken = taken(where);
     CountSum sum = new CountSum();
-    for (SlotCounts part : counts.parts(interval)) {
+    LayeredCounts layered = LayeredCounts.of(counts.parts(interval));
+    LayerSum layers = layered.layers();
+    layered
+        .reads()
+        .get(new ByKey(layers, where), () -> byKey(layers, taken), new CountSum())
+        .addTo(sum, 1);
+    for (SlotCounts part : layered.heads()) {
       part.forEach(
           Long.MIN_VALUE,
           (set, count) -> {

@@ -11,6 +11,7 @@ import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
 /** The metrics of a namespace that have labels, each with its counts by their values. */
@@ -33,8 +34,13 @@ final class LabelledMetrics {
   }
 
   /** Counts a metric by labels from here on. */
-  void add(List<String> labels, KeyTable keys, MetricCounts metric, MetricBuckets buckets) {
-    byName.put(metric.name(), new LabelledCounts(labels, keys, metric, buckets));
+  void add(
+      List<String> labels,
+      KeyTable keys,
+      MetricCounts metric,
+      MetricBuckets buckets,
+      History history) {
+    byName.put(metric.name(), new LabelledCounts(labels, keys, metric, buckets, history));
   }
 
   /** Adds rows of a metric, if it has labels. */
@@ -67,7 +73,7 @@ final class LabelledMetrics {
 
   /** Drops the buckets before the edges. */
   void retire() {
-    byName.values().forEach(each -> each.counts().buckets().retire());
+    byName.values().forEach(LabelledCounts::retire);
   }
 
   /** What all of it takes in memory, about. */

@@ -6,7 +6,9 @@ import com.google.protobuf.ByteString;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
 import org.tallyring.shardserver.engine.counts.BucketCursor;
@@ -16,11 +18,12 @@ import org.tallyring.shardserver.engine.counts.CountSum;
 import org.tallyring.shardserver.engine.counts.DistinctUnion;
 import org.tallyring.shardserver.engine.counts.FrequentCounts;
 import org.tallyring.shardserver.engine.counts.HitCounts;
+import org.tallyring.shardserver.engine.counts.LabelSetStore;
+import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.OpenWindows;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.counts.RankingHeap;
-import org.tallyring.shardserver.engine.counts.RunningTotal;
 import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.counts.StrategySwap;
@@ -28,6 +31,8 @@ import org.tallyring.shardserver.engine.counts.StrategySwap.CountedSince;
 import org.tallyring.shardserver.engine.counts.TotalCount;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.layer.RunningTotal;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 import org.tallyring.shardserver.engine.strategy.Strategy;
@@ -191,6 +196,21 @@ public final class MetricCounts {
     cursor.drop();
   }
 
+  /** See {@link MetricBuckets#freeze}. */
+  void freeze(ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
+    buckets.freeze(cutoffs, history, sets);
+    cursor.drop();
+    if (sets != null) {
+      // It would keep the pages of the frozen heads alive.
+      openWindows = new OpenWindows();
+    }
+  }
+
+  /** The size of its layers in history files. */
+  public long diskBytes() {
+    return buckets.storedLayers().mapToLong(LayerReference::getLength).sum();
+  }
+
   /** The start of the finest bucket that is added to. */
   long finestStartMillis() {
     return cursor.startMillis(WindowLevel.MINUTE);
@@ -350,10 +370,10 @@ public final class MetricCounts {
     if (strategy instanceof Strategy.FixedWindow && covering.size() > 1) {
       List<SlotCounts> fewer = BucketSum.of(buckets, interval);
       if (fewer != null) {
-        return fewer;
+        return LayeredCounts.combine(fewer);
       }
     }
-    return covering.stream().map(BucketCounts::counts).toList();
+    return LayeredCounts.combine(covering.stream().map(BucketCounts::counts).toList());
   }
 
   /** Whether its counts are numbers of users, who are one however often they come. */
@@ -492,7 +512,8 @@ public final class MetricCounts {
       bytes += bucket.bytes();
     }
     BucketCounts total = buckets.find(WindowLevel.ALL, 0);
-    return new MetricStats(hits, total == null ? 0 : total.size(), entries, prunedEver(), bytes);
+    return new MetricStats(
+        hits, total == null ? 0 : total.size(), entries, prunedEver(), bytes, diskBytes());
   }
 
   /**

@@ -21,10 +21,13 @@ import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.counts.StrategySwap;
 import org.tallyring.shardserver.engine.counts.UncompressedBuckets;
 import org.tallyring.shardserver.engine.deduplication.EventId;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
@@ -43,6 +46,7 @@ public final class NamespaceCounts {
   private final long uid;
   private final String name;
   private final KeyTable keys;
+  private final History history;
   private final RetentionCutoffs edges = new RetentionCutoffs();
   private final UncompressedBuckets unsealed = new UncompressedBuckets();
   private final Thresholds thresholds = new Thresholds();
@@ -62,10 +66,11 @@ public final class NamespaceCounts {
   private final SourcePositions sources = new SourcePositions();
 
   /** Null until the first increment with an event id. */
-  private @Nullable EventIdTable eventIds;
+  private @Nullable EventIds eventIds;
 
   /** A namespace without keys. */
-  public NamespaceCounts(long uid, String name) {
+  public NamespaceCounts(long uid, String name, History history) {
+    this.history = history;
     this.uid = uid;
     this.name = name;
     this.keys = new KeyTable(name);
@@ -192,15 +197,15 @@ public final class NamespaceCounts {
   }
 
   /** The event ids, or null when there was never one. */
-  public @Nullable EventIdTable eventIds() {
+  public @Nullable EventIds eventIds() {
     return eventIds;
   }
 
   /** The event ids, made if there was never one. */
-  public EventIdTable eventIdsForWriting() {
-    EventIdTable table = eventIds;
+  public EventIds eventIdsForWriting() {
+    EventIds table = eventIds;
     if (table == null) {
-      table = new EventIdTable();
+      table = new EventIds();
       eventIds = table;
     }
     return table;
@@ -210,17 +215,44 @@ public final class NamespaceCounts {
    * What is known of the event id of an increment accepted at a time, in this state.
    *
    * @param key the increment's key
+   * @param lookup saves reading history files, if it covers the increment
    */
-  public EventIdTable.Verdict verdict(byte[] key, EventId id, long payload, long acceptedAtMillis) {
-    EventIdTable table = eventIds;
-    int slot = table == null ? KeyTable.NO_SLOT : keys.slotOf(key);
-    return table == null || slot == KeyTable.NO_SLOT
-        ? EventIdTable.Verdict.NEW
-        : table.verdict(
-            id,
-            slot,
-            payload,
-            table.forgottenBefore(acceptedAtMillis, Namespaces.eventIdHorizonMillis(definition())));
+  public EventIdTable.Verdict verdict(
+      byte[] key, EventId id, long payload, long acceptedAtMillis, @Nullable EventIdLookup lookup) {
+    EventIds ids = eventIds;
+    if (ids == null) {
+      return EventIdTable.Verdict.NEW;
+    }
+    int forgottenThen =
+        ids.forgottenBefore(acceptedAtMillis, Namespaces.eventIdHorizonMillis(definition()));
+    return ids.verdict(id, keys.slotOf(key), key, payload, forgottenThen, lookup);
+  }
+
+  /** Prepares the lookup of a batch's event ids in history files; null if there are none. */
+  public @Nullable EventIdLookup lookup(BatchColumns columns) {
+    EventIdLookup lookup = eventIds == null ? null : eventIds.lookup();
+    if (lookup != null) {
+      EventIdColumn ids = new EventIdColumn(columns);
+      for (int row = 0; row < columns.rows(); row++) {
+        EventId id = ids.next();
+        if (id != null) {
+          int start = columns.keyStart(row);
+          int length = columns.keyLength(row);
+          lookup.add(id, keys.slotOf(columns.bytes, start, length), columns.bytes, start, length);
+        }
+      }
+    }
+    return lookup;
+  }
+
+  /** The range's history. */
+  public History history() {
+    return history;
+  }
+
+  /** Removes the buckets that a flush has emptied from the queue of those to compress. */
+  void frozen() {
+    unsealed.removeSealed();
   }
 
   /** What keys, counts and event ids take in memory, about. */
@@ -256,7 +288,7 @@ public final class NamespaceCounts {
         if (labelled == null) {
           labelled = new LabelledMetrics();
         }
-        labelled.add(labels, keys, counts, newBuckets(strategy));
+        labelled.add(labels, keys, counts, newBuckets(strategy), history);
       }
     }
     return counts;
@@ -295,6 +327,7 @@ public final class NamespaceCounts {
    * @param rows scratch
    * @param duplicates takes the rows that do not count
    * @param events where to tell what happens
+   * @param lookup what admission found out about the event ids, if it looked
    * @return the sum of the absolute values of the deltas of those that do, or the largest number
    */
   public long add(
@@ -305,7 +338,8 @@ public final class NamespaceCounts {
       long journalTimeMillis,
       RowBlock rows,
       BitSet duplicates,
-      EventLog events) {
+      EventLog events,
+      @Nullable EventIdLookup lookup) {
     watermarkMillis = Math.max(watermarkMillis, columns.highestTimeMillis(accepted));
     retire();
     seal();
@@ -337,11 +371,11 @@ public final class NamespaceCounts {
       rows.load(columns, baseTimeMillis, row, userOffset);
       loaded = rows.size;
       userOffset += rows.userBytes();
-      // Event ids are remembered by slot.
-      resolve(rows, ids == null ? slotless : NONE);
+      // Before storage format 3, an event id needs the slot of its key.
+      resolve(rows, ids == null || history.isEnabled() ? slotless : NONE);
       if (ids != null || positions != null) {
         int tick = EventIdTable.tickOf(journalTimeMillis);
-        dropDuplicates(ids, positions, tick, rows, row, duplicates);
+        dropDuplicates(ids, positions, tick, rows, row, duplicates, lookup);
       }
       rows.firstIncrement = counted;
       counted += rows.size;
@@ -383,7 +417,8 @@ public final class NamespaceCounts {
       int tick,
       RowBlock rows,
       int firstRow,
-      BitSet duplicates) {
+      BitSet duplicates,
+      @Nullable EventIdLookup lookup) {
     int kept = 0;
     for (int i = 0; i < rows.size; i++) {
       boolean counted =
@@ -392,7 +427,16 @@ public final class NamespaceCounts {
       if (ids != null) {
         EventId id = ids.next();
         if (id != null && !counted) {
-          counted = !eventIdsForWriting().add(id, rows.slots[i], ids.payload(), tick);
+          int row = i;
+          counted =
+              !eventIdsForWriting()
+                  .add(
+                      id,
+                      rows.slots[i],
+                      () -> rows.key(row).toByteArray(),
+                      ids.payload(),
+                      tick,
+                      lookup);
         }
       }
       if (!counted) {
@@ -499,13 +543,15 @@ public final class NamespaceCounts {
     }
   }
 
-  /** Compresses some of what the watermark has left behind. */
-  public void seal() {
-    if (unsealed.seal(watermarkMillis)) {
+  /** Compresses some of the buckets behind the watermark; false if none was left. */
+  public boolean seal() {
+    boolean any = unsealed.seal(watermarkMillis);
+    if (any) {
       metrics.forEach(MetricCounts::dropCursor);
       if (labelled != null) {
         labelled.dropCursors();
       }
     }
+    return any;
   }
 }

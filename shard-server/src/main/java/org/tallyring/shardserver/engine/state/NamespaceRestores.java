@@ -9,6 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.internal.v1.SnapshotRestore;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.history.HistoryException;
 
 /**
  * The namespaces of a range that are being restored. They are kept apart from those that are
@@ -80,11 +82,14 @@ public final class NamespaceRestores {
    * @param merge adds snapshot pieces to a namespace and returns the sum of their absolute counts
    * @return what the piece adds to the sum of all absolute deltas, at most
    */
-  public long apply(NamespaceRestored piece, ToLongBiFunction<NamespaceCounts, ByteString> merge) {
+  public long apply(
+      NamespaceRestored piece,
+      History history,
+      ToLongBiFunction<NamespaceCounts, ByteString> merge) {
     long uid = piece.getNamespaceUid();
     Restore restore = byUid.get(uid);
     if (restore == null && piece.getSequence() == NOTHING + 1) {
-      restore = begin(piece);
+      restore = begin(piece, history);
       byUid.put(uid, restore);
     }
     if (restore == null || piece.getSequence() <= restore.lastSequence[0]) {
@@ -98,15 +103,19 @@ public final class NamespaceRestores {
       long absoluteSum = merge.applyAsLong(restore.counts, piece.getPieces());
       restore.lastSequence[0] = piece.getSequence();
       return absoluteSum;
+    } catch (HistoryException unavailable) {
+      // No property of the piece: a replay may read the file, and must reach the same state.
+      throw unavailable;
     } catch (RuntimeException damaged) {
       byUid.remove(uid);
       return 0;
     }
   }
 
-  private static Restore begin(NamespaceRestored piece) {
+  private static Restore begin(NamespaceRestored piece, History history) {
     NamespaceDefinition definition = piece.getDefinition();
-    NamespaceCounts counts = new NamespaceCounts(piece.getNamespaceUid(), definition.getName());
+    NamespaceCounts counts =
+        new NamespaceCounts(piece.getNamespaceUid(), definition.getName(), history);
     // Of no revision: the one that it will be served under is newer in any case.
     counts.restore(definition.toBuilder().setRevision(0).build(), Long.MIN_VALUE);
     return new Restore(

@@ -17,7 +17,7 @@ final class DurationChecks {
   private static final long MAX_RETENTION_MILLIS = 100 * 365 * 24 * HOUR_MILLIS;
 
   private static final long MIN_EVENT_ID_HORIZON_MILLIS = 60_000L;
-  private static final long MAX_EVENT_ID_HORIZON_MILLIS = 48 * HOUR_MILLIS;
+  private static final long MAX_EVENT_ID_HORIZON_MILLIS = 30 * 24 * HOUR_MILLIS;
 
   private DurationChecks() {}
 

@@ -1,7 +1,6 @@
 package org.tallyring.shardserver.grpc.snapshot;
 
 import io.grpc.Status.Code;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CutNamespaceRequest;
@@ -15,6 +14,7 @@ import org.tallyring.proto.internal.v1.SettleNamespaceResponse;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
 import org.tallyring.proto.internal.v1.StageNamespaceResponse;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.NamespaceCut;
@@ -59,24 +59,29 @@ public final class RangeSnapshots {
                         + request.getNamespace().getName()
                         + " was changed meanwhile (expected: no change; repeat the call)");
               }
-              return cut.chunks().thenCompose(chunks -> store(rangeId, cut, chunks));
+              return CompletableFuture.supplyAsync(() -> store(rangeId, cut), ranges.scanner());
             })
         .thenApply(part -> CutNamespaceResponse.newBuilder().setPart(part).build());
   }
 
-  /** A range in which the namespace was never counted needs no place. */
-  private CompletableFuture<NamedSnapshotPart> store(
-      int rangeId, NamespaceCut cut, List<byte[]> chunks) {
+  private NamedSnapshotPart store(int rangeId, NamespaceCut cut) {
     NamedSnapshotPart.Builder part =
         NamedSnapshotPart.newBuilder()
             .setRangeId(rangeId)
             .setEpoch(cut.epoch())
             .setKeys(cut.keys());
-    return chunks.isEmpty()
-        ? CompletableFuture.completedFuture(part.build())
-        : archive
-            .store(rangeId, cut.epoch(), cut.upTo(), chunks)
-            .thenApply(reference -> part.setLedger(reference).build());
+    SnapshotCut state = cut.state();
+    if (state == null) {
+      return part.build();
+    }
+    SnapshotArchive.PartWriter writer = archive.create(rangeId, cut.epoch());
+    try {
+      state.write(writer::append);
+      return part.setLedger(writer.finish(cut.upTo())).build();
+    } catch (RuntimeException e) {
+      writer.abandon();
+      throw e;
+    }
   }
 
   /** Keeps a piece of what is to be restored into a range. */

@@ -37,17 +37,21 @@ final class SnapshotExport {
     for (NamedSnapshotPart part : snapshot.getPartsList()) {
       done++;
       if (part.hasLedger()) {
-        for (byte[] chunk : snapshots.archive().read(part.getLedger()).join()) {
-          call.send(
-              block(
-                  PortableBlock.newBuilder()
-                      .setChunk(
-                          PortableChunk.newBuilder()
-                              .setPart(part.getRangeId())
-                              .setPieces(ByteString.copyFrom(chunk))),
-                  done,
-                  total));
-        }
+        int partsDone = done;
+        snapshots
+            .archive()
+            .read(
+                part.getLedger(),
+                chunk ->
+                    call.send(
+                        block(
+                            PortableBlock.newBuilder()
+                                .setChunk(
+                                    PortableChunk.newBuilder()
+                                        .setPart(part.getRangeId())
+                                        .setPieces(ByteString.copyFrom(chunk))),
+                            partsDone,
+                            total)));
       }
     }
   }

@@ -21,6 +21,7 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -37,7 +38,10 @@ final class SnapshotImport {
   private final NamedSnapshots snapshots;
   private final Random random = new SecureRandom();
   private final List<NamedSnapshotPart> parts = new ArrayList<>();
-  private final List<byte[]> chunks = new ArrayList<>();
+
+  /** The part that chunks are arriving for. */
+  private SnapshotArchive.@Nullable PartWriter open;
+
   private @Nullable Versioned<NamedSnapshot> claimed;
   private PortableHeader header = PortableHeader.getDefaultInstance();
   private NamespaceSplit check = new NamespaceSplit("", NOWHERE, (range, piece) -> {});
@@ -105,7 +109,7 @@ final class SnapshotImport {
     if (chunk.getPart() < parts.size() || chunk.getPart() >= header.getPartKeysCount()) {
       throw bad("a chunk of part " + chunk.getPart(), "parts in their order");
     }
-    if (chunk.getPart() > parts.size() || chunks.isEmpty()) {
+    if (chunk.getPart() > parts.size() || open == null) {
       storeUpTo(chunk.getPart());
       check.begin(chunk.getPart(), header.getPartKeysCount());
     }
@@ -115,7 +119,10 @@ final class SnapshotImport {
     } catch (IllegalArgumentException damaged) {
       throw bad(String.valueOf(damaged.getMessage()), "as it was exported");
     }
-    chunks.add(pieces);
+    if (open == null) {
+      open = snapshots.archive().create(chunk.getPart(), 0);
+    }
+    open.append(pieces);
   }
 
   /** Stores the chunks so far as their part; those until the next one have none. */
@@ -124,9 +131,9 @@ final class SnapshotImport {
       int part = parts.size();
       NamedSnapshotPart.Builder stored =
           NamedSnapshotPart.newBuilder().setRangeId(part).setKeys(header.getPartKeys(part));
-      if (!chunks.isEmpty()) {
-        stored.setLedger(snapshots.archive().store(part, 0, Position.START, chunks).join());
-        chunks.clear();
+      if (open != null) {
+        stored.setLedger(open.finish(Position.START));
+        open = null;
       }
       parts.add(stored.build());
     }
@@ -137,6 +144,9 @@ final class SnapshotImport {
     Versioned<NamedSnapshot> begun = claimed;
     if (begun != null && !done) {
       done = true;
+      if (open != null) {
+        open.abandon();
+      }
       snapshots.discard(begun, parts);
     }
   }

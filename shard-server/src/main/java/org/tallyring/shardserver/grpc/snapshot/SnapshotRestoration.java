@@ -153,7 +153,7 @@ public final class SnapshotRestoration {
       if (part.hasLedger()) {
         split.begin(part.getRangeId(), snapshot.getRangeCount());
         try {
-          snapshots.archive().read(part.getLedger()).join().forEach(split::add);
+          snapshots.archive().read(part.getLedger(), split::add);
         } catch (IllegalArgumentException damaged) {
           throw Errors.of(
               Code.DATA_LOSS,

@@ -1,10 +1,12 @@
 package org.tallyring.shardserver.journal.inmemory;
 
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.SnapshotArchive;
@@ -26,25 +28,40 @@ public final class InMemoryArchive implements SnapshotArchive {
   }
 
   @Override
-  public CompletableFuture<SnapshotReference> store(
-      int rangeId, long epoch, Position upTo, List<byte[]> chunks) {
+  public PartWriter create(int rangeId, long epoch) {
     long id = lastId.incrementAndGet();
-    parts.put(id, List.copyOf(chunks));
-    return CompletableFuture.completedFuture(
-        SnapshotReference.newBuilder()
+    List<byte[]> chunks = new ArrayList<>();
+    parts.put(id, chunks);
+    return new PartWriter() {
+      @Override
+      public void append(byte[] chunk) {
+        chunks.add(chunk);
+      }
+
+      @Override
+      public SnapshotReference finish(Position upTo) {
+        return SnapshotReference.newBuilder()
             .setLedgerId(id)
             .setSegment(upTo.segment())
             .setEntry(upTo.entry())
             .setByteSize(chunks.stream().mapToLong(chunk -> chunk.length).sum())
-            .build());
+            .build();
+      }
+
+      @Override
+      public void abandon() {
+        parts.remove(id);
+      }
+    };
   }
 
   @Override
-  public CompletableFuture<List<byte[]>> read(SnapshotReference reference) {
-    List<byte[]> chunks = parts.get(reference.getLedgerId());
-    return chunks == null
-        ? CompletableFuture.failedFuture(new IllegalStateException("no such part"))
-        : CompletableFuture.completedFuture(chunks);
+  public void read(SnapshotReference reference, Consumer<byte[]> chunks) {
+    List<byte[]> stored = parts.get(reference.getLedgerId());
+    if (stored == null) {
+      throw new IllegalStateException("no such part");
+    }
+    stored.forEach(chunks);
   }
 
   @Override

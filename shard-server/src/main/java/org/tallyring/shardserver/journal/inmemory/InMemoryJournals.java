@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -18,7 +19,9 @@ import org.tallyring.proto.internal.v1.SegmentHeader;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.RangeStore;
+import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.EntryBytes;
+import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalLostException;
@@ -26,6 +29,7 @@ import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.record.JournalLayout;
@@ -56,6 +60,8 @@ public final class InMemoryJournals implements RangeJournals {
 
   private final Map<Integer, Range> ranges = new HashMap<>();
   private final Map<Long, List<byte[]>> snapshots = new HashMap<>();
+  private final InMemoryHistory history = new InMemoryHistory();
+  private volatile boolean historyAllowed;
   private final RangeStore store;
   private final Executor acks;
   private long lastLedgerId;
@@ -118,6 +124,16 @@ public final class InMemoryJournals implements RangeJournals {
 
   private synchronized long newLedgerId() {
     return ++lastLedgerId;
+  }
+
+  @Override
+  public void allowHistory(boolean readableByAll) {
+    historyAllowed = readableByAll;
+  }
+
+  @Override
+  public InMemoryHistory history() {
+    return history;
   }
 
   @Override
@@ -478,7 +494,8 @@ public final class InMemoryJournals implements RangeJournals {
     }
 
     @Override
-    public CompletableFuture<Void> snapshot(Position upTo, List<byte[]> chunks) {
+    public CompletableFuture<Void> snapshot(
+        Position upTo, List<byte[]> chunks, SnapshotFootprint footprint) {
       chunks.forEach(chunk -> checkSize("chunk", chunk));
       long ledgerId = newLedgerId();
       long bytesBefore;
@@ -495,12 +512,16 @@ public final class InMemoryJournals implements RangeJournals {
               .setByteSize(chunks.stream().mapToLong(chunk -> chunk.length).sum())
               .build();
       return record
-          .change(range -> JournalLayout.withSnapshot(range, reference, JournalLayout.KEEP_NOTHING))
+          .change(
+              range ->
+                  JournalLayout.withSnapshot(
+                      range, footprint.addTo(reference), JournalLayout.KEEP_NOTHING))
           .thenCompose(
               range -> {
                 synchronized (InMemoryJournals.this) {
                   bytes -= bytesBefore;
                   range.getGarbageLedgerIdsList().forEach(snapshots::remove);
+                  range.getGarbageLedgerIdsList().forEach(history::delete);
                   range(rangeId).segments.headMap(range.getSegments(0).getNumber()).clear();
                 }
                 return record.change(
@@ -514,6 +535,28 @@ public final class InMemoryJournals implements RangeJournals {
       synchronized (InMemoryJournals.this) {
         return bytes;
       }
+    }
+
+    @Override
+    public boolean allowsHistory() {
+      return historyAllowed;
+    }
+
+    @Override
+    public HistoryStore history() {
+      return history;
+    }
+
+    @Override
+    public Set<Long> historyFiles() {
+      return JournalLayout.historyFiles(record.value());
+    }
+
+    @Override
+    public HistoryFileWriter createHistoryFile() {
+      long id = newLedgerId();
+      record.change(range -> JournalLayout.withPendingHistoryFile(range, id)).join();
+      return history.create(id);
     }
 
     @Override

@@ -1,8 +1,8 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ForkJoinPool;
+import java.util.function.Consumer;
+import org.apache.bookkeeper.client.api.ReadHandle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.SnapshotReference;
@@ -30,25 +30,38 @@ final class BookKeeperArchive implements SnapshotArchive {
   }
 
   @Override
-  public CompletableFuture<SnapshotReference> store(
-      int rangeId, long epoch, Position upTo, List<byte[]> chunks) {
-    return bookies
-        .quorum()
-        .map(quorum -> ledgers.create(Ledgers.Kind.NAMED_SNAPSHOT, rangeId, epoch, quorum))
-        .orElseGet(
-            () ->
-                CompletableFuture.failedFuture(
+  public PartWriter create(int rangeId, long epoch) {
+    Quorum quorum =
+        bookies
+            .quorum()
+            .orElseThrow(
+                () ->
                     new IllegalStateException(
-                        "bookies: " + bookies.describe() + " (expected: enough for a ledger)")))
-        .thenCompose(
-            ledger ->
-                SnapshotLedger.write(ledger, upTo, chunks)
-                    .whenComplete(
-                        (written, failure) -> {
-                          if (failure != null) {
-                            discard(ledger.getId());
-                          }
-                        }));
+                        "bookies: " + bookies.describe() + " (expected: enough for a ledger)"));
+    BlockingLedger ledger =
+        new BlockingLedger(
+            BlockingLedger.await(
+                ledgers.create(Ledgers.Kind.NAMED_SNAPSHOT, rangeId, epoch, quorum)));
+    SnapshotChecksum checksum = new SnapshotChecksum();
+    return new PartWriter() {
+      @Override
+      public void append(byte[] chunk) {
+        checksum.add(chunk);
+        ledger.append(chunk);
+      }
+
+      @Override
+      public SnapshotReference finish(Position upTo) {
+        ledger.append(checksum.footer());
+        ledger.close();
+        return checksum.reference(ledger.id(), upTo);
+      }
+
+      @Override
+      public void abandon() {
+        discard(ledger.id());
+      }
+    };
   }
 
   private void discard(long ledgerId) {
@@ -63,13 +76,24 @@ final class BookKeeperArchive implements SnapshotArchive {
   }
 
   @Override
-  public CompletableFuture<List<byte[]>> read(SnapshotReference reference) {
-    return ledgers
-        .recover(reference.getLedgerId())
-        .thenCompose(
-            ledger ->
-                SnapshotLedger.read(ledger, reference, readBytes, ForkJoinPool.commonPool())
-                    .whenComplete((read, failure) -> ledger.closeAsync()));
+  public void read(SnapshotReference reference, Consumer<byte[]> chunks) {
+    ReadHandle ledger = BlockingLedger.await(ledgers.recover(reference.getLedgerId()));
+    try {
+      long footer = ledger.getLastAddConfirmed();
+      long step = ChunkedReader.entriesPerChunk(ledger, readBytes);
+      SnapshotChecksum checksum = new SnapshotChecksum();
+      for (long first = 0; first < footer; first += step) {
+        for (byte[] chunk :
+            BlockingLedger.read(ledger, first, Math.min(first + step, footer) - 1)) {
+          checksum.add(chunk);
+          chunks.accept(chunk);
+        }
+      }
+      checksum.verify(
+          footer < 0 ? new byte[0] : BlockingLedger.read(ledger, footer, footer).get(0), reference);
+    } finally {
+      var unused = ledger.closeAsync();
+    }
   }
 
   @Override

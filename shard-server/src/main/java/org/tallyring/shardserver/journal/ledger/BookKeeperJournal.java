@@ -2,7 +2,9 @@ package org.tallyring.shardserver.journal.ledger;
 
 import java.time.InstantSource;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
@@ -13,12 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.SnapshotReference;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.EntryBytes;
+import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
@@ -50,6 +56,7 @@ final class BookKeeperJournal implements RangeJournal {
   private final SegmentStarter segments;
   private final LedgerCollector garbage;
   private final OwnedRecord record;
+  private final LedgerHistory history;
   private final int rangeId;
   private final InstantSource clock;
   private final LongAdder appendedBytes;
@@ -77,6 +84,7 @@ final class BookKeeperJournal implements RangeJournal {
       Segment first,
       long replayedBytes,
       SharedLedgers sharedLedgers,
+      LedgerHistory history,
       InstantSource clock,
       LongAdder appendedBytes,
       Consumer<BookKeeperJournal> onEnd) {
@@ -86,6 +94,7 @@ final class BookKeeperJournal implements RangeJournal {
     this.segments = segments;
     this.garbage = garbage;
     this.record = record;
+    this.history = history;
     this.rangeId = rangeId;
     this.clock = clock;
     this.appendedBytes = appendedBytes;
@@ -226,7 +235,8 @@ final class BookKeeperJournal implements RangeJournal {
   }
 
   @Override
-  public CompletableFuture<Void> snapshot(Position upTo, List<byte[]> chunks) {
+  public CompletableFuture<Void> snapshot(
+      Position upTo, List<byte[]> chunks, SnapshotFootprint footprint) {
     chunks.forEach(chunk -> checkSize("chunk", chunk.length));
     if (upTo.compareTo(JournalLayout.snapshotPosition(record.value())) < 0) {
       throw new IllegalArgumentException(
@@ -246,9 +256,10 @@ final class BookKeeperJournal implements RangeJournal {
         .create(Ledgers.Kind.SNAPSHOT, rangeId, record.epoch(), quorum)
         .thenCompose(ledger -> write(ledger, upTo, chunks))
         // The place that the snapshot reaches to must be in a segment, where replays begin.
-        .thenCombine(entries.join(), (written, joined) -> written)
+        .thenCombine(entries.join(), (written, joined) -> footprint.addTo(written))
         .thenCompose(this::publish)
         .thenRun(() -> bytesOffset = -bytesBefore)
+        .thenRun(() -> history.evict(Set.copyOf(record.value().getGarbageLedgerIdsList())))
         .thenCompose(published -> garbage.collect())
         .whenComplete(
             (done, failure) -> {
@@ -283,6 +294,49 @@ final class BookKeeperJournal implements RangeJournal {
                 garbage.discardIfUnnamed(snapshot.getLedgerId(), failure);
               }
             });
+  }
+
+  @Override
+  public boolean allowsHistory() {
+    return history.isAllowed();
+  }
+
+  @Override
+  public HistoryStore history() {
+    return history;
+  }
+
+  @Override
+  public Set<Long> historyFiles() {
+    return JournalLayout.historyFiles(record.value());
+  }
+
+  @Override
+  public HistoryFileWriter createHistoryFile() {
+    Quorum quorum = bookies.quorum().orElse(queue.segment().quorum());
+    try {
+      return history.writer(
+          BlockingLedger.await(
+              ledgers
+                  .create(Ledgers.Kind.HISTORY, rangeId, record.epoch(), quorum)
+                  .thenCompose(this::namePending)));
+    } catch (CompletionException e) {
+      throw new HistoryException(
+          "range " + rangeId + " cannot create a history file", Errors.unwrap(e));
+    }
+  }
+
+  private CompletableFuture<WriteHandle> namePending(WriteHandle ledger) {
+    return record
+        .change(range -> JournalLayout.withPendingHistoryFile(range, ledger.getId()))
+        .whenComplete(
+            (named, failure) -> {
+              // No snapshot will need it, so it can go even if the record does name it.
+              if (failure != null) {
+                garbage.discard(ledger.getId());
+              }
+            })
+        .thenApply(named -> ledger);
   }
 
   @Override

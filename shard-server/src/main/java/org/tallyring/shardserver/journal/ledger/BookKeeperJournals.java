@@ -16,6 +16,7 @@ import org.apache.bookkeeper.client.api.BKException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.coordination.RangeStore;
+import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalReplay;
 import org.tallyring.shardserver.journal.JournalSettings;
@@ -54,6 +55,7 @@ public final class BookKeeperJournals implements RangeJournals {
   private final Ledgers ledgers;
   private final AvailableBookies bookies;
   private final SharedLedgers sharedLedgers;
+  private final LedgerHistory history;
   private final SharedLedgerReader leftEntries;
   private final ConcurrencyLimiter replays = new ConcurrencyLimiter(REPLAYS_AT_ONCE);
   private final Set<BookKeeperJournal> journals = ConcurrentHashMap.newKeySet();
@@ -73,6 +75,7 @@ public final class BookKeeperJournals implements RangeJournals {
     this.store = store;
     this.clock = clock;
     this.client = client;
+    this.history = new LedgerHistory(settings);
     this.ledgers = new Ledgers(client, settings.cluster());
     this.bookies =
         new AvailableBookies(
@@ -107,6 +110,16 @@ public final class BookKeeperJournals implements RangeJournals {
   @Override
   public void shareLedgers(boolean understoodByAll) {
     sharedLedgers.allow(understoodByAll);
+  }
+
+  @Override
+  public void allowHistory(boolean readableByAll) {
+    history.allow(readableByAll);
+  }
+
+  @Override
+  public HistoryStore history() {
+    return history;
   }
 
   /**
@@ -187,6 +200,7 @@ public final class BookKeeperJournals implements RangeJournals {
             first,
             replayedBytes,
             sharedLedgers,
+            history,
             clock,
             appendedBytes,
             journals::remove);
@@ -214,8 +228,9 @@ public final class BookKeeperJournals implements RangeJournals {
     return new BookKeeperArchive(ledgers, bookies, settings.replayChunkBytes());
   }
 
-  /** Counts the bytes of the entries that all of these journals appended so far. */
+  /** Registers the metrics of appends and of history files. */
   public void register(MeterRegistry registry) {
+    history.register(registry);
     FunctionCounter.builder("tallyring.journal.appended.bytes", appendedBytes, LongAdder::sum)
         .description("Bytes of entries appended to journals, each counted once")
         .register(registry);
@@ -225,6 +240,7 @@ public final class BookKeeperJournals implements RangeJournals {
   @Override
   public void close() {
     watch.shutdownNow();
+    history.close();
     sharedLedgers.close();
     bookies.close();
     try {

@@ -24,6 +24,8 @@ final class Ledgers {
     SNAPSHOT("snapshot"),
     /** A part of a named snapshot. */
     NAMED_SNAPSHOT("named snapshot"),
+    /** Counts or event ids that the snapshots of a range name. */
+    HISTORY("history"),
     /** Small entries of many ranges. */
     SHARED("shared");
 

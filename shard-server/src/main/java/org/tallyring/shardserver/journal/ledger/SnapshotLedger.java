@@ -1,11 +1,9 @@
 package org.tallyring.shardserver.journal.ledger;
 
-import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.zip.CRC32C;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteHandle;
 import org.tallyring.proto.internal.v1.SnapshotReference;
@@ -18,8 +16,6 @@ import org.tallyring.shardserver.journal.Position;
  */
 final class SnapshotLedger {
 
-  private static final int FOOTER_BYTES = Integer.BYTES + Long.BYTES + Integer.BYTES;
-
   /**
    * How much is written at once. A snapshot must not fill the bookies' queues, in which the range's
    * increments wait as well.
@@ -28,8 +24,7 @@ final class SnapshotLedger {
 
   private final WriteHandle ledger;
   private final List<byte[]> chunks;
-  private final CRC32C checksum = new CRC32C();
-  private long bytes;
+  private final SnapshotChecksum checksum = new SnapshotChecksum();
 
   private SnapshotLedger(WriteHandle ledger, List<byte[]> chunks) {
     this.ledger = ledger;
@@ -42,18 +37,9 @@ final class SnapshotLedger {
     SnapshotLedger snapshot = new SnapshotLedger(ledger, chunks);
     return snapshot
         .writeFrom(0)
-        .thenCompose(written -> ledger.appendAsync(snapshot.footer()))
+        .thenCompose(written -> ledger.appendAsync(snapshot.checksum.footer()))
         .thenCompose(written -> ledger.closeAsync())
-        .thenApply(
-            closed ->
-                SnapshotReference.newBuilder()
-                    .setLedgerId(ledger.getId())
-                    .setSegment(upTo.segment())
-                    .setEntry(upTo.entry())
-                    .setPart(upTo.part())
-                    .setCrc32C((int) snapshot.checksum.getValue())
-                    .setByteSize(snapshot.bytes)
-                    .build());
+        .thenApply(closed -> snapshot.checksum.reference(ledger.getId(), upTo));
   }
 
   private CompletableFuture<?> writeFrom(int first) {
@@ -62,21 +48,12 @@ final class SnapshotLedger {
     int next = first;
     while (next < chunks.size() && inFlight < BYTES_IN_FLIGHT) {
       byte[] chunk = chunks.get(next++);
-      checksum.update(chunk);
-      bytes += chunk.length;
+      checksum.add(chunk);
       inFlight += chunk.length;
       written = CompletableFuture.allOf(written, ledger.appendAsync(chunk));
     }
     int rest = next;
     return rest == chunks.size() ? written : written.thenCompose(done -> writeFrom(rest));
-  }
-
-  private byte[] footer() {
-    return ByteBuffer.allocate(FOOTER_BYTES)
-        .putInt(chunks.size())
-        .putLong(bytes)
-        .putInt((int) checksum.getValue())
-        .array();
   }
 
   /**
@@ -95,31 +72,13 @@ final class SnapshotLedger {
 
   /** The chunks among a snapshot's entries, if they and the footer fit what the record says. */
   static List<byte[]> checked(List<byte[]> entries, SnapshotReference reference) {
-    if (entries.isEmpty() || entries.get(entries.size() - 1).length != FOOTER_BYTES) {
+    if (entries.isEmpty()) {
       throw damaged(reference, "no footer");
     }
     List<byte[]> chunks = entries.subList(0, entries.size() - 1);
-    ByteBuffer footer = ByteBuffer.wrap(entries.get(entries.size() - 1));
-    int chunkCount = footer.getInt();
-    long byteCount = footer.getLong();
-    int footerChecksum = footer.getInt();
-    CRC32C checksum = new CRC32C();
-    long bytes = 0;
-    for (byte[] chunk : chunks) {
-      checksum.update(chunk);
-      bytes += chunk.length;
-    }
-    if (chunkCount != chunks.size() || byteCount != bytes || bytes != reference.getByteSize()) {
-      throw damaged(
-          reference,
-          "%d bytes in %d chunks (expected: %d in %d)"
-              .formatted(bytes, chunks.size(), reference.getByteSize(), chunkCount));
-    }
-    int actual = (int) checksum.getValue();
-    if (actual != footerChecksum || actual != reference.getCrc32C()) {
-      throw damaged(
-          reference, "CRC-32C %08x (expected: %08x)".formatted(actual, reference.getCrc32C()));
-    }
+    SnapshotChecksum checksum = new SnapshotChecksum();
+    chunks.forEach(checksum::add);
+    checksum.verify(entries.get(chunks.size()), reference);
     return chunks;
   }
 
@@ -133,7 +92,7 @@ final class SnapshotLedger {
     return Ledgers.isGone(failure);
   }
 
-  private static DamagedSnapshotException damaged(SnapshotReference reference, String what) {
+  static DamagedSnapshotException damaged(SnapshotReference reference, String what) {
     return new DamagedSnapshotException(
         "Snapshot in ledger %d: %s".formatted(reference.getLedgerId(), what));
   }

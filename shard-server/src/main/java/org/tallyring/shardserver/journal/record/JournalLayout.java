@@ -2,9 +2,13 @@ package org.tallyring.shardserver.journal.record;
 
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
 import org.tallyring.proto.internal.v1.JournalSegment;
 import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.proto.internal.v1.RangeRecordOrBuilder;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.Position;
 
@@ -95,7 +99,8 @@ public final class JournalLayout {
 
   /**
    * With a newest snapshot. The one that was newest becomes the previous one, and the segments that
-   * end before it become garbage, as does the previous one before.
+   * end before it become garbage, as do the previous one before and the history files that neither
+   * remaining snapshot names.
    *
    * @param keepFromMillis what ended later than this stays, with everything after it; {@link
    *     #KEEP_NOTHING} if only what is needed does
@@ -122,7 +127,24 @@ public final class JournalLayout {
       }
       changed.addAllSegments(segments.subList(first, segments.size()));
     }
-    return changed.build();
+    Set<Long> unnamed = new TreeSet<>(historyFiles(range));
+    unnamed.addAll(range.getPendingHistoryLedgerIdsList());
+    unnamed.removeAll(historyFiles(changed));
+    return changed.clearPendingHistoryLedgerIds().addAllGarbageLedgerIds(unnamed).build();
+  }
+
+  /** With a history file that is about to be written, so that it is never left over. */
+  public static RangeRecord withPendingHistoryFile(RangeRecord range, long ledgerId) {
+    return refersTo(range, ledgerId)
+        ? range
+        : range.toBuilder().addPendingHistoryLedgerIds(ledgerId).build();
+  }
+
+  /** The history files that the snapshots name. */
+  public static Set<Long> historyFiles(RangeRecordOrBuilder range) {
+    Set<Long> files = new HashSet<>(range.getSnapshot().getHistoryLedgerIdsList());
+    files.addAll(range.getPreviousSnapshot().getHistoryLedgerIdsList());
+    return files;
   }
 
   /**
@@ -156,6 +178,8 @@ public final class JournalLayout {
     return range.getSegmentsList().stream().anyMatch(s -> s.getLedgerId() == ledgerId)
         || (range.hasSnapshot() && range.getSnapshot().getLedgerId() == ledgerId)
         || (range.hasPreviousSnapshot() && range.getPreviousSnapshot().getLedgerId() == ledgerId)
+        || historyFiles(range).contains(ledgerId)
+        || range.getPendingHistoryLedgerIdsList().contains(ledgerId)
         || range.getGarbageLedgerIdsList().contains(ledgerId);
   }
 

@@ -8,6 +8,7 @@ import java.lang.management.MemoryType;
 import java.lang.management.MemoryUsage;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import javax.management.NotificationEmitter;
@@ -19,10 +20,9 @@ import org.slf4j.LoggerFactory;
  * Whether the heap is so full that nothing more may be taken in: the last line before an
  * OutOfMemoryError. Thread-safe.
  *
- * <p>It goes by what is left after collections. One of the young generation leaves garbage in the
- * old one, so a heap that seems exhausted after it may not be: then a whole collection is asked
- * for, which the virtual machine would need in a moment anyway. While the heap stays exhausted that
- * is done again from time to time, as nothing that is refused causes a collection.
+ * <p>Only a collection of the whole heap can show that. If a young collection leaves the heap that
+ * full, a whole one is requested. While the heap stays exhausted, that is repeated from time to
+ * time, because rejected writes cause no collection.
  */
 public final class HeapMonitor {
 
@@ -37,6 +37,9 @@ public final class HeapMonitor {
   private static final long COLLECT_EVERY_NANOS = 10_000_000_000L;
 
   private static final long WARN_EVERY_NANOS = 60_000_000_000L;
+
+  /** How the JVM names the end of a collection of the whole heap. */
+  private static final Set<String> WHOLE_COLLECTIONS = Set.of("end of major GC", "end of GC cycle");
 
   private final long bytes;
   private final long heapBytes;
@@ -98,11 +101,14 @@ public final class HeapMonitor {
         emitter.addNotificationListener(
             (notification, handback) -> {
               if (notification.getUserData() instanceof CompositeData data) {
-                Map<String, MemoryUsage> after =
-                    GarbageCollectionNotificationInfo.from(data)
-                        .getGcInfo()
-                        .getMemoryUsageAfterGc();
-                collected(used(after, old), used(after, pools));
+                GarbageCollectionNotificationInfo info =
+                    GarbageCollectionNotificationInfo.from(data);
+                Map<String, MemoryUsage> after = info.getGcInfo().getMemoryUsageAfterGc();
+                if (WHOLE_COLLECTIONS.contains(info.getGcAction())) {
+                  collected(used(after, old), used(after, pools));
+                } else {
+                  collectedPartly(used(after, old), used(after, pools));
+                }
               }
             },
             notification ->
@@ -123,13 +129,13 @@ public final class HeapMonitor {
   }
 
   /**
-   * A collection has ended.
+   * A collection of the whole heap has ended.
    *
    * @param oldBytes what is left of what lives long
    * @param allBytes what is left altogether
    */
   public void collected(long oldBytes, long allBytes) {
-    boolean now = allBytes > heapBytes / 100 * EXHAUSTED || oldBytes > bytes / 100 * EXHAUSTED_OLD;
+    boolean now = isTooFull(oldBytes, allBytes);
     exhausted = now;
     long nanos = nanoTime.getAsLong();
     // It may come and go with each collection.
@@ -141,6 +147,19 @@ public final class HeapMonitor {
           allBytes >> 20,
           heapBytes >> 20);
     }
+  }
+
+  /** A collection has ended that may have left garbage behind, so it never rejects a write. */
+  public void collectedPartly(long oldBytes, long allBytes) {
+    if (isTooFull(oldBytes, allBytes)) {
+      collect();
+    } else {
+      exhausted = false;
+    }
+  }
+
+  private boolean isTooFull(long oldBytes, long allBytes) {
+    return allBytes > heapBytes / 100 * EXHAUSTED || oldBytes > bytes / 100 * EXHAUSTED_OLD;
   }
 
   /** How much can live long. */

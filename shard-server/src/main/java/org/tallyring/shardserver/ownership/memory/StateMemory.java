@@ -26,9 +26,9 @@ import org.tallyring.shardserver.engine.counts.StateSize;
  * </ul>
  *
  * <p>At the limit new keys are refused. Beyond it lies a fourth of the heap, for what known keys
- * take without bound (old hours, event ids, users, hits), for batches on their way, answers, and
- * the collector's own room. {@link HeapMonitor} guards its end. What nobody needs for counts yet,
- * batches on their way may take.
+ * take without bound (sketches of users, hits, heads that wait for a flush), for batches on their
+ * way, answers, and the collector's own room. {@link HeapMonitor} guards its end. What nobody needs
+ * for counts yet, batches on their way may take.
  */
 public final class StateMemory {
 
@@ -61,6 +61,12 @@ public final class StateMemory {
 
   /** The part of the heap, as a divisor, for snapshots that wait to be stored. */
   private static final int SNAPSHOTS = 32;
+
+  /** The part of the heap, as a divisor, for the heads of all ranges. */
+  private static final int HEADS = 8;
+
+  /** A head is held twice while it is flushed, so no single one gets all of that part. */
+  private static final int FEWEST_HEADS = 4;
 
   /** Published rankings are in memory so often: as they are held, and as they come in. */
   private static final int PUBLISHED_COPIES = 2;
@@ -163,6 +169,11 @@ public final class StateMemory {
    */
   public long publishedBytes() {
     return heap.bytes() / PUBLISHED;
+  }
+
+  /** The size at which the head of each range that is held should be flushed. */
+  public synchronized long headBytes() {
+    return heap.bytes() / HEADS / Math.max(FEWEST_HEADS, held.size());
   }
 
   /** What the states take, with what they will need. */

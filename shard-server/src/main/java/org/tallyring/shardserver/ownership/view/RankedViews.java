@@ -10,6 +10,7 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.query.RankedView;
@@ -52,6 +53,7 @@ public final class RankedViews {
   private final InstantSource clock;
   private final Executor loop;
   private final BooleanSupplier serving;
+  private final Starter starter;
 
   /** By number, in the order of their last uses. */
   private final Map<Long, HeldView> held = new LinkedHashMap<>(16, 0.75f, true);
@@ -67,11 +69,23 @@ public final class RankedViews {
    * @param serving whether the range still answers
    */
   public RankedViews(
-      RangeEngine engine, InstantSource clock, Executor loop, BooleanSupplier serving) {
+      RangeEngine engine,
+      InstantSource clock,
+      Executor loop,
+      BooleanSupplier serving,
+      Starter starter) {
+    this.starter = starter;
     this.engine = engine;
     this.clock = clock;
     this.loop = loop;
     this.serving = serving;
+  }
+
+  /** Starts a view, which may have to wait for history files. */
+  public interface Starter {
+
+    /** Completes on the loop; with null if the range stops serving first. */
+    CompletableFuture<@Nullable RankedViewBuilder> start(Supplier<RankedViewBuilder> copy);
   }
 
   /** A view that is wanted. */
@@ -149,7 +163,13 @@ public final class RankedViews {
     }
     Making making = Objects.requireNonNull(waiting.peek());
     try {
-      if (isDone(making)) {
+      RankedViewBuilder build = making.build;
+      if (build == null) {
+        start(making);
+        return;
+      }
+      if (build.advance(SLICE_ROWS)) {
+        finish(making, build.view());
         waiting.remove();
       }
     } catch (RuntimeException e) {
@@ -161,19 +181,28 @@ public final class RankedViews {
     }
   }
 
-  private boolean isDone(Making making) {
-    RankedViewBuilder build = making.build;
-    if (build == null) {
-      RankedInterval wanted = making.interval;
-      making.copiedAtMillis = clock.millis();
-      build = engine.rankings().view(wanted.namespaceUid(), wanted.metric(), wanted.interval());
-      making.build = build;
-    }
-    if (!build.advance(SLICE_ROWS)) {
-      return false;
-    }
-    finish(making, build.view());
-    return true;
+  private void start(Making making) {
+    RankedInterval wanted = making.interval;
+    var unused =
+        starter
+            .start(
+                () -> {
+                  making.copiedAtMillis = clock.millis();
+                  return engine
+                      .rankings()
+                      .view(wanted.namespaceUid(), wanted.metric(), wanted.interval());
+                })
+            .whenComplete(
+                (build, failure) -> {
+                  making.build = build;
+                  if (failure != null) {
+                    waiting.remove();
+                    making.result.completeExceptionally(failure);
+                  }
+                  if (!waiting.isEmpty()) {
+                    goOn();
+                  }
+                });
   }
 
   private void finish(Making making, RankedView view) {

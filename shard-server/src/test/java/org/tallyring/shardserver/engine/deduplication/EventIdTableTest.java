@@ -49,7 +49,7 @@ class EventIdTableTest {
   void everyVerdictEqualsTheMapsWhateverIsSweptAndRestored(@ForAll long seed) {
     Random random = new Random(seed);
     Oracle oracle = new Oracle();
-    EventIdTable table = new EventIdTable();
+    EventIds table = new EventIds();
     int ids = random.nextBoolean() ? 50 : 20_000;
     long horizon = 60_000L << random.nextInt(10);
     long now = Batches.NOON;
@@ -66,17 +66,17 @@ class EventIdTableTest {
         Event event = event(random, ids);
         long payload = random.nextInt(8) == 0 ? 2 : 1;
         Verdict expected = oracle.verdict(event, payload);
-        assertThat(table.verdict(event.id, event.slot, payload, table.forgottenBefore()))
+        assertThat(verdict(table, event.id, event.slot, payload, table.forgottenBefore()))
             .isEqualTo(expected);
         int tick = EventIdTable.tickOf(now);
-        assertThat(table.add(event.id, event.slot, payload, tick))
+        assertThat(add(table, event.id, event.slot, payload, tick))
             .isEqualTo(expected != Verdict.REPEAT);
         if (expected != Verdict.REPEAT) {
           oracle.seen.put(event, new Seen(payload, tick));
         }
       }
       if (random.nextInt(10) == 0) {
-        EventIdTable restored = copy(table);
+        EventIds restored = copy(table);
         assertThat(contents(restored)).isEqualTo(contents(table));
         table = restored;
       }
@@ -84,8 +84,11 @@ class EventIdTableTest {
     Map<Event, Seen> known = new HashMap<>(oracle.seen);
     known.values().removeIf(seen -> seen.tick < oracle.forgottenBefore);
     Map<Event, Seen> held = new HashMap<>();
-    table.forEach(
-        (id, slot, payload, tick) -> held.put(new Event(id, slot), new Seen(payload, tick)));
+    table
+        .frozen()
+        .forEach(
+            true,
+            (id, slot, payload, tick) -> held.put(new Event(id, slot), new Seen(payload, tick)));
     assertThat(held).isEqualTo(known);
   }
 
@@ -100,19 +103,36 @@ class EventIdTableTest {
     return new Event(EventId.of(ByteBuffer.wrap(bytes), 0, bytes.length), random.nextInt(3));
   }
 
-  private static EventIdTable copy(EventIdTable table) {
-    EventIdTable copy = new EventIdTable();
+  private static EventIds copy(EventIds table) {
+    EventIds copy = new EventIds();
     copy.restoreForgottenBefore(table.forgottenBefore());
-    table.forEach(
-        (id, slot, payload, tick) -> assertThat(copy.restore(id, slot, payload, tick)).isTrue());
+    table
+        .frozen()
+        .forEach(
+            true,
+            (id, slot, payload, tick) ->
+                assertThat(copy.restore(id, slot, payload, tick)).isTrue());
     return copy;
   }
 
-  private static List<String> contents(EventIdTable table) {
+  private static List<String> contents(EventIds table) {
     List<String> contents = new ArrayList<>();
-    table.forEach(
-        (id, slot, payload, tick) -> contents.add(id + "/" + slot + "/" + payload + "/" + tick));
+    table
+        .frozen()
+        .forEach(
+            true,
+            (id, slot, payload, tick) ->
+                contents.add(id + "/" + slot + "/" + payload + "/" + tick));
     return contents;
+  }
+
+  private static Verdict verdict(
+      EventIds ids, EventId id, int slot, long payload, int forgottenThen) {
+    return ids.verdict(id, slot, new byte[0], payload, forgottenThen, null);
+  }
+
+  private static boolean add(EventIds ids, EventId id, int slot, long payload, int tick) {
+    return ids.add(id, slot, () -> new byte[0], payload, tick, null);
   }
 
   @Property(tries = 60)
@@ -122,16 +142,16 @@ class EventIdTableTest {
     for (int i = 0; i < 3_000; i++) {
       events.add(event(random, 1_000));
     }
-    EventIdTable forwards = new EventIdTable();
-    events.forEach(event -> forwards.add(event.id, event.slot, 1, 5));
-    EventIdTable backwards = new EventIdTable();
+    EventIds forwards = new EventIds();
+    events.forEach(event -> add(forwards, event.id, event.slot, 1, 5));
+    EventIds backwards = new EventIds();
     for (int i = 0; i < 40_000; i++) {
       // Forgotten soon: it leaves a larger table with the others in other places.
-      backwards.add(event(random, 40_000).id, 9, 1, 1);
+      add(backwards, event(random, 40_000).id, 9, 1, 1);
     }
     backwards.restoreForgottenBefore(2);
     for (int i = events.size() - 1; i >= 0; i--) {
-      backwards.add(events.get(i).id, events.get(i).slot, 1, 5);
+      add(backwards, events.get(i).id, events.get(i).slot, 1, 5);
     }
     assertThat(contents(backwards)).isEqualTo(contents(forwards));
   }
@@ -140,16 +160,16 @@ class EventIdTableTest {
   void anIdIsKnownForAtLeastTheHorizonAndAtMostTwoTicksMore() {
     for (long offset = 0; offset < 2 * TICK; offset += 500) {
       for (long horizon : new long[] {60_000, HOUR, 48 * HOUR}) {
-        EventIdTable table = new EventIdTable();
+        EventIds table = new EventIds();
         long accepted = Batches.NOON + offset;
         EventId id = new EventId(1, 2, 16);
         table.advance(accepted, horizon, 1);
-        table.add(id, 0, 7, EventIdTable.tickOf(accepted));
-        assertThat(table.verdict(id, 0, 7, table.forgottenBefore(accepted + horizon, horizon)))
+        add(table, id, 0, 7, EventIdTable.tickOf(accepted));
+        assertThat(verdict(table, id, 0, 7, table.forgottenBefore(accepted + horizon, horizon)))
             .isEqualTo(Verdict.REPEAT);
         assertThat(
-                table.verdict(
-                    id, 0, 7, table.forgottenBefore(accepted + horizon + 2 * TICK, horizon)))
+                verdict(
+                    table, id, 0, 7, table.forgottenBefore(accepted + horizon + 2 * TICK, horizon)))
             .isEqualTo(Verdict.NEW);
       }
     }
@@ -157,14 +177,14 @@ class EventIdTableTest {
 
   @Test
   void aLongerHorizonBringsNothingBack() {
-    EventIdTable table = new EventIdTable();
+    EventIds table = new EventIds();
     EventId id = new EventId(1, 2, 16);
     table.advance(Batches.NOON, 60_000, 1);
-    table.add(id, 0, 7, EventIdTable.tickOf(Batches.NOON));
+    add(table, id, 0, 7, EventIdTable.tickOf(Batches.NOON));
     table.advance(Batches.NOON + HOUR, 60_000, 0);
     table.advance(Batches.NOON + HOUR, 48 * HOUR, 0);
-    assertThat(table.verdict(id, 0, 7, table.forgottenBefore())).isEqualTo(Verdict.NEW);
-    assertThat(table.add(id, 0, 7, EventIdTable.tickOf(Batches.NOON + HOUR))).isTrue();
+    assertThat(verdict(table, id, 0, 7, table.forgottenBefore())).isEqualTo(Verdict.NEW);
+    assertThat(add(table, id, 0, 7, EventIdTable.tickOf(Batches.NOON + HOUR))).isTrue();
   }
 
   @Test

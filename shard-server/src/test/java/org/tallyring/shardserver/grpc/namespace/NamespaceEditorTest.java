@@ -218,16 +218,16 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void theHorizonOfEventIdsIsAMinuteToTwoDays() {
+  void theHorizonOfEventIdsIsAMinuteToThirtyDays() {
     assertRefused(
         shop().setEventIdHorizonMillis(59_999),
-        "namespace.event_id_horizon_millis: 59999 (expected: 60000..172800000)");
+        "namespace.event_id_horizon_millis: 59999 (expected: 60000..2592000000)");
     assertRefused(
-        shop().setEventIdHorizonMillis(48 * HOUR + 1),
-        "namespace.event_id_horizon_millis: 172800001 (expected: 60000..172800000)");
-    NamespaceDefinition.Builder longest = shop().setEventIdHorizonMillis(48 * HOUR);
+        shop().setEventIdHorizonMillis(30 * 24 * HOUR + 1),
+        "namespace.event_id_horizon_millis: 2592000001 (expected: 60000..2592000000)");
+    NamespaceDefinition.Builder longest = shop().setEventIdHorizonMillis(30 * 24 * HOUR);
     assertThat(editor.create(longest.build()).join().getEventIdHorizonMillis())
-        .isEqualTo(48 * HOUR);
+        .isEqualTo(30 * 24 * HOUR);
   }
 
   @Test

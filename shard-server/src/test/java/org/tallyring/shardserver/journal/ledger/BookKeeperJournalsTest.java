@@ -6,12 +6,15 @@ import static org.awaitility.Awaitility.await;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.apache.bookkeeper.client.BookKeeper;
@@ -23,6 +26,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.internal.v1.JournalSegment;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.InjectedFault;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalFollower;
 import org.tallyring.shardserver.journal.JournalHealth;
 import org.tallyring.shardserver.journal.JournalReplay;
@@ -33,7 +39,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.RecordingReplay;
+import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
@@ -350,6 +358,41 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
       assertThatThrownBy(() -> get(stored.after(read, stored.snapshots().get(0))))
           .hasMessageContaining("segment 1 is kept no more");
     }
+  }
+
+  @Test
+  void aHistoryFileIsReadByOthersUntilNoSnapshotNamesIt() throws Exception {
+    RangeJournal journal = open(newRange());
+    byte[] bytes = new byte[1_300_000];
+    new Random(1).nextBytes(bytes);
+    HistoryFileWriter named = journal.createHistoryFile();
+    named.append(bytes, bytes.length);
+    named.finish();
+    HistoryFileWriter abandoned = journal.createHistoryFile();
+
+    snapshotNaming(journal, Set.of(named.id()));
+
+    assertThat(ledgers()).contains(named.id()).doesNotContain(abandoned.id());
+    HistoryStore others = othersJournals.history();
+    for (int cached = 0; cached < 2; cached++) {
+      assertThat(others.read(named.id(), 65_000, 1_000))
+          .isEqualTo(Arrays.copyOfRange(bytes, 65_000, 66_000));
+      assertThat(others.map(named.id(), 0, bytes.length)).isEqualTo(ByteBuffer.wrap(bytes));
+    }
+    assertThatThrownBy(() -> others.read(named.id(), bytes.length - 1, 2))
+        .isInstanceOf(HistoryException.class);
+
+    snapshotNaming(journal, Set.of());
+    assertThat(ledgers()).as("the previous snapshot needs it").contains(named.id());
+    snapshotNaming(journal, Set.of());
+    assertThat(ledgers()).doesNotContain(named.id());
+    assertThatThrownBy(() -> journal.history().check(named.id()))
+        .isInstanceOf(HistoryException.class);
+  }
+
+  private void snapshotNaming(RangeJournal journal, Set<Long> files) throws Exception {
+    Position position = get(journal.append(new StoredBytes(new byte[] {1})));
+    get(journal.snapshot(position, List.of(new byte[] {1}), new SnapshotFootprint(files, 1)));
   }
 
   @Test

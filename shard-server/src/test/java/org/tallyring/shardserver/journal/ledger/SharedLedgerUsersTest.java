@@ -179,6 +179,7 @@ final class SharedLedgerUsersTest {
             new Segment(1, fake(WriteHandle.class), new Quorum(1, 1, 1)),
             0,
             ledgers,
+            new LedgerHistory(JournalSettings.defaults("test", "127.0.0.1:1")),
             InstantSource.system(),
             new LongAdder(),
             ended::add);

@@ -8,6 +8,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
@@ -28,7 +29,12 @@ final class RankedViewsTest {
   private long nowMillis = 1_709_208_000_000L;
   private boolean serving = true;
   private final RankedViews views =
-      new RankedViews(engine, () -> Instant.ofEpochMilli(nowMillis), tasks::add, () -> serving);
+      new RankedViews(
+          engine,
+          () -> Instant.ofEpochMilli(nowMillis),
+          tasks::add,
+          () -> serving,
+          copy -> CompletableFuture.completedFuture(copy.get()));
 
   @Test
   void aViewIsUsedAgainWhileNothingChanges() {

@@ -1,4 +1,4 @@
-package org.tallyring.shardserver.engine.counts;
+package org.tallyring.shardserver.engine.layer;
 
 /**
  * The sum of a bucket's counts as one number that goes along with additions, so that nobody has to
@@ -8,12 +8,12 @@ package org.tallyring.shardserver.engine.counts;
 public final class RunningTotal {
 
   /** In place of a sum. */
-  static final long UNKNOWN = Long.MIN_VALUE;
+  public static final long UNKNOWN = Long.MIN_VALUE;
 
   private RunningTotal() {}
 
   /** The sum of two sums. */
-  static long add(long total, long other) {
+  public static long add(long total, long other) {
     long sum = total + other;
     return total == UNKNOWN || other == UNKNOWN || overflow(total, other, sum) < 0 ? UNKNOWN : sum;
   }

@@ -1,0 +1,117 @@
+package org.tallyring.shardserver.engine;
+
+import java.util.HashMap;
+import java.util.IdentityHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.EventIdColumn;
+import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.layer.DeferredReads;
+import org.tallyring.shardserver.engine.snapshot.Checkpoint;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.Head;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+
+/**
+ * What the owner of a range does with an engine's history: it flushes the head, and it moves file
+ * reads off the writer. None of this changes the state that queries and {@link RangeEngine#apply}
+ * see. Belongs to the range's writer.
+ */
+public final class EngineHistory {
+
+  /** The value of {@code JournalEntry.storage_format} that switches a range to history files. */
+  public static final int FORMAT = SnapshotFormat.WITH_HISTORY;
+
+  private final EngineState state;
+  private final Head head;
+
+  /** The lookups of batches that are admitted and not yet applied. */
+  private final IdentityHashMap<AcceptedBatch, EventIdLookup> lookups = new IdentityHashMap<>();
+
+  EngineHistory(EngineState state) {
+    this.state = state;
+    this.head = new Head(state);
+  }
+
+  /** Whether the journal has switched the range to history files. */
+  public boolean isEnabled() {
+    return state.history.isEnabled();
+  }
+
+  void useFormat(int format) {
+    if (format == FORMAT) {
+      state.history.enable();
+    } else if (format != 0) {
+      throw new IllegalStateException(
+          "the journal is in storage format " + format + ", which needs a newer release");
+    }
+  }
+
+  /** The heap that {@link #freeze} and a checkpoint would free. It visits every bucket. */
+  public long headBytes() {
+    return head.bytes();
+  }
+
+  /** Marks the head for the next checkpoint to write to files. */
+  public void freeze() {
+    head.freeze();
+  }
+
+  /**
+   * Cuts a snapshot that writes frozen heads to files and compacts files.
+   *
+   * @param newFile called on the thread that writes the snapshot
+   */
+  public Checkpoint checkpoint(int maxChunkBytes, Supplier<HistoryFileWriter> newFile) {
+    return new Checkpoint(state, maxChunkBytes, newFile);
+  }
+
+  /** Cuts a snapshot that names the present files and writes none. */
+  public Checkpoint view(int maxChunkBytes) {
+    return new Checkpoint(state, maxChunkBytes, null);
+  }
+
+  /** The files that the state needs. */
+  public Set<Long> files() {
+    return state.historyFiles();
+  }
+
+  /** By namespace, the size of its event ids in history files. */
+  public Map<String, Long> eventIdDiskBytes() {
+    Map<String, Long> bytes = new HashMap<>();
+    for (NamespaceCounts namespace : state.namespaces.values()) {
+      EventIds ids = namespace.eventIds();
+      if (ids != null) {
+        bytes.merge(namespace.name(), ids.diskBytes(), Long::sum);
+      }
+    }
+    return bytes;
+  }
+
+  /** See {@link History#attempt}. */
+  public <T> T attempt(DeferredReads reads, Supplier<T> query) {
+    return state.history.attempt(reads, query);
+  }
+
+  /** Prepares the lookup of a batch's event ids; null if all known ids are in the head. */
+  public @Nullable EventIdLookup lookup(long namespaceUid, BatchColumns columns) {
+    NamespaceCounts namespace = state.namespaces.get(namespaceUid);
+    return namespace == null || !EventIdColumn.isIn(columns) ? null : namespace.lookup(columns);
+  }
+
+  /** Lets apply use a finished lookup for this very instance of a batch. */
+  public void expect(AcceptedBatch batch, EventIdLookup lookup) {
+    lookups.put(batch, lookup);
+  }
+
+  @Nullable EventIdLookup takeLookup(AcceptedBatch batch) {
+    return lookups.isEmpty() ? null : lookups.remove(batch);
+  }
+}

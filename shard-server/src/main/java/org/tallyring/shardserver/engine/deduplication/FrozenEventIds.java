@@ -1,0 +1,132 @@
+package org.tallyring.shardserver.engine.deduplication;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.HistoryFiles;
+
+/**
+ * The event ids of a namespace at one journal position, for a snapshot. Used by one thread at a
+ * time.
+ *
+ * <p>A flush writes the runs that are still on the heap as one file. Whenever {@value #FAN_IN} runs
+ * of one level end the list, they are merged into one of the next level. Only neighbours in time
+ * are merged, so that whole runs expire.
+ */
+public final class FrozenEventIds {
+
+  private static final int FAN_IN = 8;
+
+  /** Bounds the time of a merge, and its filter, which is built on the heap. */
+  private static final long MAX_MERGED_IDS = 12_000_000;
+
+  private final EventIds owner;
+  private final FrozenRun head;
+  private final boolean keyless;
+  private List<EventIdRun> runs;
+
+  /** What {@link #flush} has merged, and its result. */
+  private List<EventIdRun> inputs = List.of();
+
+  private @Nullable StoredRun output;
+
+  FrozenEventIds(EventIds owner, List<EventIdRun> runs, FrozenRun head, boolean keyless) {
+    this.owner = owner;
+    this.runs = runs;
+    this.head = head;
+    this.keyless = keyless;
+  }
+
+  /** Ids with earlier ticks have expired. */
+  public int forgottenBefore() {
+    return head.table().forgottenBefore();
+  }
+
+  /**
+   * Visits the ids that have not expired, in an order that depends on them alone.
+   *
+   * @param stored whether to include those in files, which blocks
+   */
+  public void forEach(boolean stored, EventIdTable.Visitor visitor) {
+    List<EventIdRun> visited = new ArrayList<>(runs);
+    visited.removeIf(run -> !stored && run instanceof StoredRun);
+    visited.add(head);
+    for (EventIdCursor ids = EventIdCursor.union(visited, forgottenBefore()); ids.next(); ) {
+      visitor.visit(
+          new EventId(ids.high, ids.low, EventIdSegment.lengthOf(ids.meta)),
+          EventIdSegment.slotOf(ids.meta),
+          ids.payload,
+          EventIdSegment.tickOf(ids.meta));
+    }
+  }
+
+  /** The runs in files, oldest first. */
+  public List<EventIdRunReference> references() {
+    return runs.stream()
+        .filter(StoredRun.class::isInstance)
+        .map(run -> ((StoredRun) run).reference())
+        .toList();
+  }
+
+  /** Writes the runs that are on the heap to a file. Blocks. */
+  public void flush(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {
+    int first = references().size();
+    if (first == runs.size()) {
+      return;
+    }
+    int level = 0;
+    while (endsWithFullLevel(first, level)) {
+      first -= FAN_IN - 1;
+      level++;
+    }
+    inputs = runs.subList(first, runs.size());
+    EventIdCursor ids = EventIdCursor.union(inputs, forgottenBefore());
+    if (ids.next()) {
+      EventIdRunReference reference =
+          StoredRun.write(ids, countFrom(first), newFile.get())
+              .setLevel(level)
+              .setKeyless(keyless)
+              .build();
+      output = new StoredRun(files, reference, runs.get(runs.size() - 1).generation());
+    }
+    runs = replaced(runs);
+  }
+
+  /** Whether the runs before an index complete a level together with the merge of the rest. */
+  private boolean endsWithFullLevel(int end, int level) {
+    int start = end - (FAN_IN - 1);
+    return start >= 0
+        && countFrom(start) <= MAX_MERGED_IDS
+        && runs.subList(start, end).stream()
+            .allMatch(run -> ((StoredRun) run).reference().getLevel() <= level);
+  }
+
+  private long countFrom(int first) {
+    return runs.subList(first, runs.size()).stream().mapToLong(EventIdRun::count).sum();
+  }
+
+  /** Gives the result of {@link #flush} to the live ids. On the range's writer. */
+  public void install() {
+    owner.replaceRuns(this::replaced);
+  }
+
+  /** Inputs may have expired since the flush began, so the output takes the newest one's place. */
+  private List<EventIdRun> replaced(List<EventIdRun> before) {
+    List<EventIdRun> after = new ArrayList<>();
+    int position = -1;
+    for (EventIdRun run : before) {
+      if (inputs.contains(run)) {
+        position = after.size();
+      } else {
+        after.add(run);
+      }
+    }
+    if (output != null && position >= 0) {
+      after.add(position, output);
+    }
+    return List.copyOf(after);
+  }
+}

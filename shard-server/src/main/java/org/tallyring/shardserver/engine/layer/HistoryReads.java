@@ -1,0 +1,29 @@
+package org.tallyring.shardserver.engine.layer;
+
+import java.util.function.Supplier;
+
+/** Decides when a computation over layers runs. */
+public interface HistoryReads {
+
+  /** Runs each task at once. Thread-safe. */
+  HistoryReads DIRECT =
+      new HistoryReads() {
+        @Override
+        public <T> T get(Object key, Supplier<T> task, T placeholder) {
+          return task.get();
+        }
+      };
+
+  /**
+   * Returns the result of a task, or the placeholder if the task is deferred.
+   *
+   * @param key equal for tasks with equal results
+   * @param task reads only immutable data, so that any thread can run it
+   */
+  <T> T get(Object key, Supplier<T> task, T placeholder);
+
+  /** Notes a point lookup in some layers; true once one scan of them is the cheaper plan. */
+  default boolean prefersScan(Object layers) {
+    return false;
+  }
+}

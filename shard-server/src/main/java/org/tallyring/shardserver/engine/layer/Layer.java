@@ -1,0 +1,34 @@
+package org.tallyring.shardserver.engine.layer;
+
+/**
+ * An immutable part of a bucket's counts, in memory or in a file. A cell is the count of a key's
+ * slot and a combination of label values; the combination is 0 for a metric's own counts.
+ * Thread-safe. Layers are compared by identity.
+ */
+public interface Layer {
+
+  /** Receives cells. */
+  interface CellConsumer {
+
+    /** Receives one cell, whose count is not 0. */
+    void accept(int slot, int combination, long count);
+  }
+
+  /** The number of cells. */
+  long cells();
+
+  /** The sum of all counts, or {@link RunningTotal#UNKNOWN}. */
+  long total();
+
+  /** The bytes that the layer takes on the heap, approximately. */
+  long heapBytes();
+
+  /** Visits all cells in any order. */
+  void forEach(CellConsumer consumer);
+
+  /** Visits the cells of one slot. */
+  void forEachOf(int slot, CellConsumer consumer);
+
+  /** The cells by ascending slot and combination. */
+  CellCursor cursor();
+}

@@ -1,0 +1,190 @@
+package org.tallyring.shardserver.engine.layer;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.IdentityHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Writes the in-memory layers of a range to files, and compacts layers and files on the way.
+ *
+ * <p>A new layer absorbs those layers of its bucket that are at most twice as large, so a bucket
+ * has a logarithmic number of layers. A file is rewritten when half of it is dead, or when enough
+ * files of its size exist. Buckets of similar lifetime share files, so that retention mostly frees
+ * whole files.
+ *
+ * <p>The writer calls {@link #add}, another thread calls {@link #write}, and then either may call
+ * {@link #apply}.
+ */
+public final class LayerFlush {
+
+  private static final long FILE_BYTES = 16 << 20;
+
+  /** Upper bounds of the size tiers. Larger files are not rewritten for their size. */
+  private static final long[] TIER_BYTES = {256 << 10, 2 << 20, FILE_BYTES / 2};
+
+  private static final int FILES_PER_TIER = 8;
+
+  /** Only folding buckets into longer ones leaves a bucket with more layers. */
+  private static final int MAX_LAYERS = 24;
+
+  private final Map<WindowLevel, List<List<Layer>>> buckets = new EnumMap<>(WindowLevel.class);
+
+  /** What replaces each input layer: one layer, or none if it was merged into another. */
+  private final IdentityHashMap<Layer, List<Layer>> replacements = new IdentityHashMap<>();
+
+  /** Adds the layers of a bucket. */
+  public void add(WindowLevel level, List<Layer> layers) {
+    if (!layers.isEmpty()) {
+      WindowLevel lifetime = level.compareTo(WindowLevel.DAY) < 0 ? level : WindowLevel.DAY;
+      buckets.computeIfAbsent(lifetime, absent -> new ArrayList<>()).add(layers);
+    }
+  }
+
+  /** Writes the files. Blocks. */
+  public void write(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {
+    for (List<List<Layer>> group : buckets.values()) {
+      Output output = new Output(files, newFile);
+      List<StoredLayer> unmerged = new ArrayList<>();
+      for (List<Layer> layers : group) {
+        List<Layer> inputs = toMerge(layers);
+        output.merge(inputs);
+        for (Layer layer : layers) {
+          if (layer instanceof StoredLayer stored && !inputs.contains(layer)) {
+            unmerged.add(stored);
+          }
+        }
+      }
+      Set<Long> rewritten = toRewrite(unmerged);
+      unmerged.stream()
+          .filter(layer -> rewritten.contains(layer.reference().getFile()))
+          .forEach(output::copy);
+      output.finish();
+    }
+  }
+
+  /** The layers of a bucket after this flush. Their sum is the same. */
+  public List<Layer> apply(List<Layer> layers) {
+    return layers.stream().noneMatch(replacements::containsKey)
+        ? layers
+        : layers.stream()
+            .flatMap(layer -> replacements.getOrDefault(layer, List.of(layer)).stream())
+            .toList();
+  }
+
+  private static List<Layer> toMerge(List<Layer> layers) {
+    if (layers.size() > MAX_LAYERS) {
+      return layers;
+    }
+    List<Layer> inputs = new ArrayList<>(layers);
+    inputs.removeIf(StoredLayer.class::isInstance);
+    long cells = inputs.stream().mapToLong(Layer::cells).sum();
+    List<Layer> smallestFirst =
+        layers.stream()
+            .filter(StoredLayer.class::isInstance)
+            .sorted(Comparator.comparingLong(Layer::cells))
+            .toList();
+    for (Layer layer : smallestFirst) {
+      if (layer.cells() <= 2 * cells) {
+        inputs.add(layer);
+        cells += layer.cells();
+      }
+    }
+    return inputs;
+  }
+
+  private static Set<Long> toRewrite(List<StoredLayer> layers) {
+    Map<Long, Long> liveBytes = new HashMap<>();
+    for (StoredLayer layer : layers) {
+      liveBytes.merge(layer.reference().getFile(), (long) layer.reference().getLength(), Long::sum);
+    }
+    Set<Long> rewritten = new HashSet<>();
+    for (StoredLayer layer : layers) {
+      LayerReference reference = layer.reference();
+      if (2 * liveBytes.getOrDefault(reference.getFile(), 0L) < reference.getFileBytes()) {
+        rewritten.add(reference.getFile());
+      }
+    }
+    for (int tier = 0; tier < TIER_BYTES.length; tier++) {
+      long from = tier == 0 ? 0 : TIER_BYTES[tier - 1];
+      long to = TIER_BYTES[tier];
+      List<Long> ofTier =
+          liveBytes.entrySet().stream()
+              .filter(file -> file.getValue() >= from && file.getValue() < to)
+              .map(Map.Entry::getKey)
+              .toList();
+      if (ofTier.size() >= FILES_PER_TIER) {
+        rewritten.addAll(ofTier);
+      }
+    }
+    return rewritten;
+  }
+
+  /** Writes layers to a sequence of files. */
+  private final class Output {
+
+    private final HistoryFiles files;
+    private final Supplier<HistoryFileWriter> newFile;
+    private final CellBlock block = new CellBlock();
+
+    /** The layers in the open file, by the input that each replaces. */
+    private final IdentityHashMap<Layer, LayerReference.Builder> written = new IdentityHashMap<>();
+
+    private @Nullable HistoryFileWriter file;
+
+    Output(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {
+      this.files = files;
+      this.newFile = newFile;
+    }
+
+    void merge(List<Layer> inputs) {
+      inputs.forEach(input -> replacements.put(input, List.of()));
+      CellCursor cells = CellCursor.sumOf(inputs);
+      if (cells.next()) {
+        HistoryFileWriter open = open();
+        written.put(inputs.get(0), StoredLayer.write(cells, block, open));
+      }
+    }
+
+    void copy(StoredLayer layer) {
+      HistoryFileWriter open = open();
+      written.put(layer, layer.copyTo(open));
+    }
+
+    private HistoryFileWriter open() {
+      if (file != null && file.size() >= FILE_BYTES) {
+        finish();
+      }
+      if (file == null) {
+        file = newFile.get();
+      }
+      return file;
+    }
+
+    void finish() {
+      HistoryFileWriter finished = file;
+      if (finished != null) {
+        finished.finish();
+        written.forEach(
+            (input, reference) ->
+                replacements.put(
+                    input,
+                    List.of(
+                        new StoredLayer(files, reference.setFileBytes(finished.size()).build()))));
+        written.clear();
+        file = null;
+      }
+    }
+  }
+}

@@ -1,0 +1,202 @@
+package org.tallyring.shardserver.engine.layer;
+
+import java.io.ByteArrayOutputStream;
+import java.nio.ByteBuffer;
+import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.HistoryFiles;
+
+/**
+ * A layer in a history file: encoded {@link CellBlock}s, then an index with the first slot and the
+ * offset of each block. Offsets are relative to the layer, so compaction copies it as bytes.
+ */
+public final class StoredLayer implements Layer {
+
+  private static final int INDEX_ENTRY_BYTES = 2 * Integer.BYTES;
+  private static final int READ_BYTES = 256 << 10;
+
+  private final HistoryFiles files;
+  private final LayerReference reference;
+
+  /** The layer that a snapshot names. */
+  public StoredLayer(HistoryFiles files, LayerReference reference) {
+    this.files = files;
+    this.reference = reference;
+    if (reference.getCells() <= 0
+        || reference.getOffset() < 0
+        || reference.getLength() <= (long) blocks() * INDEX_ENTRY_BYTES
+        || reference.getOffset() + reference.getLength() > reference.getFileBytes()) {
+      throw new IllegalArgumentException("the snapshot has a layer that lies outside its file");
+    }
+  }
+
+  /**
+   * Appends cells to a file as a layer.
+   *
+   * @param cells positioned on the first cell
+   * @return the reference, except for the file's size
+   */
+  static LayerReference.Builder write(CellCursor cells, CellBlock block, HistoryFileWriter file) {
+    long start = file.size();
+    ByteArrayOutputStream index = new ByteArrayOutputStream();
+    long count = 0;
+    long total = 0;
+    boolean more = true;
+    while (more) {
+      for (block.size = 0; more && block.size < CellBlock.CAPACITY; more = cells.next()) {
+        block.slots[block.size] = cells.slot();
+        block.combinations[block.size] = cells.combination();
+        block.counts[block.size++] = cells.count();
+      }
+      count += block.size;
+      total = RunningTotal.add(total, RunningTotal.of(block.counts, 0, block.size));
+      index.writeBytes(
+          ByteBuffer.allocate(INDEX_ENTRY_BYTES)
+              .putInt(block.slots[0])
+              .putInt(Math.toIntExact(file.size() - start))
+              .array());
+      byte[] encoded = block.encode();
+      file.append(encoded, encoded.length);
+    }
+    file.append(index.toByteArray(), index.size());
+    return LayerReference.newBuilder()
+        .setFile(file.id())
+        .setOffset(start)
+        .setLength(Math.toIntExact(file.size() - start))
+        .setCells(count)
+        .setTotal(total);
+  }
+
+  /** Appends this layer to another file, and returns the reference except for that file's size. */
+  LayerReference.Builder copyTo(HistoryFileWriter file) {
+    long start = file.size();
+    for (int offset = 0; offset < reference.getLength(); offset += READ_BYTES) {
+      int length = Math.min(READ_BYTES, reference.getLength() - offset);
+      file.append(read(offset, length), length);
+    }
+    return reference.toBuilder().setFile(file.id()).setOffset(start);
+  }
+
+  /** Where the layer is stored. */
+  public LayerReference reference() {
+    return reference;
+  }
+
+  @Override
+  public long cells() {
+    return reference.getCells();
+  }
+
+  @Override
+  public long total() {
+    return reference.getTotal();
+  }
+
+  @Override
+  public long heapBytes() {
+    return 112;
+  }
+
+  @Override
+  public void forEach(CellConsumer consumer) {
+    Blocks blocks = new Blocks();
+    for (int i = 0; i < blocks(); i++) {
+      CellBlock block = blocks.decode(i, READ_BYTES);
+      for (int cell = 0; cell < block.size; cell++) {
+        consumer.accept(block.slots[cell], block.combinations[cell], block.counts[cell]);
+      }
+    }
+  }
+
+  @Override
+  public void forEachOf(int slot, CellConsumer consumer) {
+    Blocks blocks = new Blocks();
+    for (int i = blocks.lastBefore(slot); i < blocks() && blocks.firstSlot(i) <= slot; i++) {
+      CellBlock block = blocks.decode(i, 0);
+      for (int cell = 0; cell < block.size; cell++) {
+        if (block.slots[cell] == slot) {
+          consumer.accept(slot, block.combinations[cell], block.counts[cell]);
+        }
+      }
+    }
+  }
+
+  @Override
+  public CellCursor cursor() {
+    Blocks blocks = new Blocks();
+    return new CellCursor() {
+      private final CellBlock block = blocks.block;
+      private int nextBlock;
+      private int nextCell;
+
+      @Override
+      public boolean next() {
+        if (nextCell == block.size) {
+          if (nextBlock == blocks()) {
+            return false;
+          }
+          blocks.decode(nextBlock++, READ_BYTES);
+          nextCell = 0;
+        }
+        cell = cellOf(block.slots[nextCell], block.combinations[nextCell]);
+        count = block.counts[nextCell++];
+        return true;
+      }
+    };
+  }
+
+  private int blocks() {
+    return (int) ((reference.getCells() + CellBlock.CAPACITY - 1) / CellBlock.CAPACITY);
+  }
+
+  private byte[] read(int offset, int length) {
+    return files.read(reference.getFile(), reference.getOffset() + offset, length);
+  }
+
+  /** Reads blocks in ascending order. */
+  private final class Blocks {
+
+    private final int indexOffset = reference.getLength() - blocks() * INDEX_ENTRY_BYTES;
+    private final ByteBuffer index =
+        ByteBuffer.wrap(read(indexOffset, blocks() * INDEX_ENTRY_BYTES));
+    private final CellBlock block = new CellBlock();
+    private byte[] buffer = {};
+    private int bufferOffset;
+
+    int firstSlot(int number) {
+      return index.getInt(number * INDEX_ENTRY_BYTES);
+    }
+
+    /** The last block that starts before a slot, or the first block. */
+    int lastBefore(int slot) {
+      int low = 0;
+      int high = blocks() - 1;
+      while (low < high) {
+        int middle = (low + high + 1) >>> 1;
+        if (firstSlot(middle) < slot) {
+          low = middle;
+        } else {
+          high = middle - 1;
+        }
+      }
+      return low;
+    }
+
+    CellBlock decode(int number, int readAhead) {
+      int start = offset(number);
+      int length = offset(number + 1) - start;
+      if (start + length > bufferOffset + buffer.length) {
+        buffer = read(start, Math.min(Math.max(length, readAhead), indexOffset - start));
+        bufferOffset = start;
+      }
+      block.decode(buffer, start - bufferOffset, length);
+      return block;
+    }
+
+    private int offset(int number) {
+      return number == blocks()
+          ? indexOffset
+          : index.getInt(number * INDEX_ENTRY_BYTES + Integer.BYTES);
+    }
+  }
+}

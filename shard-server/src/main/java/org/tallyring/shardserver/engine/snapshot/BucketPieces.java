@@ -1,0 +1,143 @@
+package org.tallyring.shardserver.engine.snapshot;
+
+import com.google.common.collect.Lists;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.proto.internal.v1.SnapshotBucket;
+import org.tallyring.proto.internal.v1.SnapshotLayers;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.LabelSetStore;
+import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.key.KeyStore;
+import org.tallyring.shardserver.engine.layer.CellCursor;
+import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.layer.StoredLayer;
+
+/** The exact counts of one bucket, frozen, as pieces of a snapshot. */
+final class BucketPieces {
+
+  private static final int COUNT_BYTES = 5 + 10;
+  private static final int REFERENCE_BYTES = 64;
+
+  private final SnapshotBucket header;
+  private final Layer head;
+  private final List<Layer> layers;
+  private final boolean labelled;
+  private final @Nullable Checkpoint checkpoint;
+  private final int maxContentBytes;
+
+  /**
+   * Freezes a bucket.
+   *
+   * @param sets what the slots of the head stand for; null to write the slots as they are
+   * @param checkpoint null to write the contents of history files too
+   */
+  BucketPieces(
+      int metricIndex,
+      BucketCounts bucket,
+      @Nullable LabelSetStore sets,
+      @Nullable Checkpoint checkpoint,
+      int maxContentBytes) {
+    this.header =
+        SnapshotBucket.newBuilder()
+            .setMetricIndex(metricIndex)
+            .setWindow(SnapshotFormat.numberOf(bucket.level()))
+            .setStartMillis(bucket.startMillis())
+            .setRevision(bucket.revision())
+            .build();
+    this.head = bucket.frozenHead(sets);
+    this.layers = bucket.layers();
+    this.labelled = sets != null;
+    this.checkpoint = checkpoint;
+    this.maxContentBytes = maxContentBytes;
+    if (checkpoint != null) {
+      checkpoint.add(bucket);
+    }
+  }
+
+  /**
+   * Writes counts by slot. There is at least one piece, since an empty bucket can have a revision.
+   *
+   * @param as makes a piece of some of the counts
+   */
+  void writeBySlot(
+      BiConsumer<SnapshotPiece.Builder, SnapshotBucket.Builder> as,
+      Consumer<SnapshotPiece> pieces) {
+    SnapshotBucket.Builder counts = header.toBuilder();
+    Runnable emit =
+        () -> {
+          SnapshotPiece.Builder piece = SnapshotPiece.newBuilder();
+          as.accept(piece, counts);
+          pieces.accept(piece.build());
+          counts.clearSlots().clearCounts();
+        };
+    int perPiece = maxContentBytes / COUNT_BYTES;
+    Layer.CellConsumer add =
+        (slot, combination, count) -> {
+          if (counts.getSlotsCount() == perPiece) {
+            emit.run();
+          }
+          counts.addSlots(slot).addCounts(count);
+        };
+    List<Layer> inline = inline();
+    if (inline.size() == 1) {
+      // A head is visited by ascending slot, without the copy that a cursor makes.
+      head.forEach(add);
+    } else {
+      for (CellCursor cells = CellCursor.sumOf(inline); cells.next(); ) {
+        add.accept(cells.slot(), 0, cells.count());
+      }
+    }
+    emit.run();
+    writeReferences(pieces);
+  }
+
+  /** Writes counts by key and combination, in at least one piece. */
+  void writeCells(KeyStore combinations, Consumer<SnapshotPiece> pieces) {
+    LabelledCellsWriter writer =
+        new LabelledCellsWriter(header, combinations::get, maxContentBytes, pieces);
+    for (CellCursor cells = CellCursor.sumOf(inline()); cells.next(); ) {
+      writer.add(cells.slot(), cells.combination(), cells.count());
+    }
+    writer.end();
+    writeReferences(pieces);
+  }
+
+  private List<Layer> inline() {
+    List<Layer> inline = new ArrayList<>(checkpoint == null ? layers : checkpoint.flushed(layers));
+    inline.removeIf(layer -> checkpoint != null && layer instanceof StoredLayer);
+    inline.add(head);
+    return inline;
+  }
+
+  private void writeReferences(Consumer<SnapshotPiece> pieces) {
+    if (checkpoint == null) {
+      return;
+    }
+    List<LayerReference> references = new ArrayList<>();
+    for (Layer layer : checkpoint.flushed(layers)) {
+      if (layer instanceof StoredLayer stored) {
+        references.add(stored.reference());
+        checkpoint.name(stored.reference().getFile());
+      }
+    }
+    for (List<LayerReference> some :
+        Lists.partition(references, maxContentBytes / REFERENCE_BYTES)) {
+      pieces.accept(
+          SnapshotPiece.newBuilder()
+              .setLayers(
+                  SnapshotLayers.newBuilder()
+                      .setMetricIndex(header.getMetricIndex())
+                      .setLabelled(labelled)
+                      .setWindow(header.getWindow())
+                      .setStartMillis(header.getStartMillis())
+                      .addAllLayers(some))
+              .build());
+    }
+  }
+}

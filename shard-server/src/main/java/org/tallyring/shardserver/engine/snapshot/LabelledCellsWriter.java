@@ -1,0 +1,73 @@
+package org.tallyring.shardserver.engine.snapshot;
+
+import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.function.IntFunction;
+import org.tallyring.proto.internal.v1.SnapshotBucket;
+import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+
+/** Puts the counts by label of one bucket into pieces that each carry their own combinations. */
+final class LabelledCellsWriter {
+
+  private static final int CELL_BYTES = 5 + 3 + 10;
+  private static final int COMBINATION_OVERHEAD_BYTES = 3;
+
+  private final SnapshotLabelledCells.Builder piece;
+  private final IntFunction<byte[]> combinations;
+  private final int maxContentBytes;
+  private final Consumer<SnapshotPiece> pieces;
+  private final Map<Integer, Integer> indexes = new HashMap<>();
+  private int contentBytes;
+
+  /**
+   * Starts the first piece.
+   *
+   * @param bucket names the metric and the window
+   * @param combinations the values of a combination, by its number
+   */
+  LabelledCellsWriter(
+      SnapshotBucket bucket,
+      IntFunction<byte[]> combinations,
+      int maxContentBytes,
+      Consumer<SnapshotPiece> pieces) {
+    this.piece =
+        SnapshotLabelledCells.newBuilder()
+            .setMetricIndex(bucket.getMetricIndex())
+            .setWindow(bucket.getWindow())
+            .setStartMillis(bucket.getStartMillis());
+    this.combinations = combinations;
+    this.maxContentBytes = maxContentBytes;
+    this.pieces = pieces;
+  }
+
+  void add(int slot, int combination, long count) {
+    Integer index = indexes.get(combination);
+    byte[] values = index == null ? combinations.apply(combination) : null;
+    int needed = CELL_BYTES + (values == null ? 0 : values.length + COMBINATION_OVERHEAD_BYTES);
+    if (contentBytes > 0 && contentBytes + needed > maxContentBytes) {
+      end();
+      add(slot, combination, count);
+      return;
+    }
+    contentBytes += needed;
+    if (values != null) {
+      indexes.put(combination, piece.getCombinationsCount());
+      piece.addCombinations(ByteString.copyFrom(values));
+    }
+    piece
+        .addSlots(slot)
+        .addCombinationIndexes(index == null ? piece.getCombinationsCount() - 1 : index)
+        .addCounts(count);
+  }
+
+  /** Ends the current piece, even if it is empty. */
+  void end() {
+    pieces.accept(SnapshotPiece.newBuilder().setLabelledCells(piece).build());
+    piece.clearCombinations().clearSlots().clearCombinationIndexes().clearCounts();
+    indexes.clear();
+    contentBytes = 0;
+  }
+}

@@ -1,0 +1,106 @@
+package org.tallyring.shardserver.engine.state;
+
+import java.util.function.ToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.engine.counts.UncompressedBuckets;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.topology.window.BucketWidth;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * The part of a range's state that a flush moves to history files: event ids, counts by label, and
+ * the exact counts of closed buckets. Keys, open buckets and all-time counts stay on the heap.
+ */
+public final class Head {
+
+  private final EngineState state;
+
+  /** The head of a state. */
+  public Head(EngineState state) {
+    this.state = state;
+  }
+
+  /** The heap that the head takes, approximately. It visits every bucket. */
+  public long bytes() {
+    if (!state.history.isEnabled()) {
+      return 0;
+    }
+    long bytes = 0;
+    for (NamespaceCounts namespace : state.all()) {
+      EventIds ids = namespace.eventIds();
+      bytes += ids == null ? 0 : ids.freezableBytes();
+      for (MetricCounts metric : namespace.metrics()) {
+        bytes += metric.buckets().freezableBytes(cutoffs(namespace, metric));
+        LabelledCounts labelled = freezableLabels(namespace, metric);
+        bytes += labelled == null ? 0 : labelled.freezableBytes();
+      }
+    }
+    return bytes;
+  }
+
+  /** Makes the head immutable and starts an empty one. No query result changes. */
+  public void freeze() {
+    if (!state.history.isEnabled()) {
+      return;
+    }
+    for (NamespaceCounts namespace : state.all()) {
+      EventIds ids = namespace.eventIds();
+      if (ids != null) {
+        ids.freeze();
+      }
+      for (MetricCounts metric : namespace.metrics()) {
+        metric.freeze(cutoffs(namespace, metric), state.history, null);
+        LabelledCounts labelled = freezableLabels(namespace, metric);
+        if (labelled != null) {
+          labelled.freeze();
+        }
+      }
+      namespace.frozen();
+    }
+  }
+
+  private @Nullable LabelledCounts freezableLabels(NamespaceCounts namespace, MetricCounts metric) {
+    LabelledCounts labelled = namespace.labelled(metric.name());
+    return labelled != null && isRestoring(namespace) && labelled.sets().isPositional()
+        ? null
+        : labelled;
+  }
+
+  private boolean isRestoring(NamespaceCounts namespace) {
+    return !state.namespaces.containsKey(namespace.uid());
+  }
+
+  /** For each level, the latest end of a bucket that is closed. */
+  private ToLongFunction<WindowLevel> cutoffs(NamespaceCounts namespace, MetricCounts metric) {
+    if (namespace.watermarkMillis() == Long.MIN_VALUE) {
+      return level -> Long.MIN_VALUE;
+    }
+    // An event dated ahead must not close the windows whose rankings are being published.
+    long now =
+        isRestoring(namespace)
+            ? namespace.watermarkMillis()
+            : Math.min(namespace.watermarkMillis(), state.journalTimeMillis);
+    long closed = now - UncompressedBuckets.SEAL_AFTER_MILLIS;
+    long span =
+        namespace.definition().getRulesList().stream()
+            .filter(rule -> rule.getMetric().equals(metric.name()))
+            .mapToLong(ThresholdRule::getSpanMillis)
+            .max()
+            .orElse(0);
+    if (span == 0) {
+      return level -> closed;
+    }
+    // A rule reads its span on every increment, including the buckets that it subtracts from the
+    // coarser bucket at the span's start.
+    BucketWidth width = metric.buckets().width();
+    return level ->
+        width.start(
+            switch (level) {
+              case MINUTE -> WindowLevel.HOUR;
+              case HOUR -> WindowLevel.DAY;
+              case DAY, MONTH, ALL -> WindowLevel.MONTH;
+            },
+            closed - span);
+  }
+}

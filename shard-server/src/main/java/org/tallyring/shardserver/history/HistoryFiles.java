@@ -1,0 +1,29 @@
+package org.tallyring.shardserver.history;
+
+import java.nio.ByteBuffer;
+
+/** Reads immutable history files. All methods block, and are thread-safe. */
+public interface HistoryFiles {
+
+  /** For an engine that has no files. */
+  HistoryFiles NONE =
+      (file, offset, length) -> {
+        throw new HistoryException("history file " + file + " cannot be read: there is no storage");
+      };
+
+  /**
+   * Returns exactly the bytes that were written at an offset.
+   *
+   * @throws HistoryException if they cannot be read
+   */
+  byte[] read(long file, long offset, int length);
+
+  /**
+   * Like {@link #read}, for bytes that stay in use and should not take heap.
+   *
+   * @throws HistoryException if they cannot be read
+   */
+  default ByteBuffer map(long file, long offset, int length) {
+    return ByteBuffer.wrap(read(file, offset, length));
+  }
+}

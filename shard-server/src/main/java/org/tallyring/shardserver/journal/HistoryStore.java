@@ -1,0 +1,30 @@
+package org.tallyring.shardserver.journal;
+
+import java.util.concurrent.Executor;
+import org.tallyring.shardserver.history.HistoryFiles;
+
+/** The history files of all ranges, and the threads on which reads of them may block. */
+public interface HistoryStore extends HistoryFiles {
+
+  /** For journals that store no history files. */
+  HistoryStore NONE = HistoryFiles.NONE::read;
+
+  /** Runs the reads of queries. */
+  default Executor queries() {
+    return Runnable::run;
+  }
+
+  /** Runs lookups of event ids. Writes wait for them, so they do not queue behind queries. */
+  default Executor lookups() {
+    return Runnable::run;
+  }
+
+  /**
+   * Reads a whole file from durable storage, bypassing any cache. Blocks.
+   *
+   * @throws org.tallyring.shardserver.history.HistoryException if a part cannot be read
+   */
+  default void check(long file) {
+    read(file, 0, 1);
+  }
+}

@@ -1,0 +1,70 @@
+package org.tallyring.shardserver.journal.inmemory;
+
+import java.io.ByteArrayOutputStream;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.journal.HistoryStore;
+
+/** History files on the heap. Thread-safe. */
+public final class InMemoryHistory implements HistoryStore {
+
+  private final Map<Long, byte[]> files = new ConcurrentHashMap<>();
+  private volatile boolean unavailable;
+
+  /** Makes all reads and writes fail, or work again. */
+  public void setUnavailable(boolean failing) {
+    unavailable = failing;
+  }
+
+  /** The files that exist. */
+  public Set<Long> files() {
+    return Set.copyOf(files.keySet());
+  }
+
+  /** Deletes a file if it exists. */
+  public void delete(long file) {
+    files.remove(file);
+  }
+
+  /** Starts a file under an id that is not in use. */
+  public HistoryFileWriter create(long id) {
+    ByteArrayOutputStream written = new ByteArrayOutputStream();
+    return new HistoryFileWriter() {
+      @Override
+      public long id() {
+        return id;
+      }
+
+      @Override
+      public long size() {
+        return written.size();
+      }
+
+      @Override
+      public void append(byte[] bytes, int length) {
+        written.write(bytes, 0, length);
+      }
+
+      @Override
+      public void finish() {
+        if (unavailable) {
+          throw new HistoryException("history file " + id + " cannot be written");
+        }
+        files.put(id, written.toByteArray());
+      }
+    };
+  }
+
+  @Override
+  public byte[] read(long file, long offset, int length) {
+    byte[] bytes = files.get(file);
+    if (unavailable || bytes == null || offset + length > bytes.length) {
+      throw new HistoryException("history file " + file + " cannot be read");
+    }
+    return Arrays.copyOfRange(bytes, (int) offset, (int) offset + length);
+  }
+}

@@ -1,0 +1,273 @@
+package org.tallyring.shardserver.journal.ledger;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.common.util.concurrent.ThreadFactoryBuilder;
+import io.micrometer.core.instrument.FunctionCounter;
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.EOFException;
+import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
+import org.apache.bookkeeper.client.BKException;
+import org.apache.bookkeeper.client.BookKeeper;
+import org.apache.bookkeeper.client.api.ReadHandle;
+import org.apache.bookkeeper.client.api.WriteHandle;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.journal.HistoryCacheSettings;
+import org.tallyring.shardserver.journal.HistoryStore;
+import org.tallyring.shardserver.journal.JournalSettings;
+import org.tallyring.shardserver.journal.cache.BlockCache;
+import org.tallyring.shardserver.journal.transport.BookKeeperClient;
+
+/**
+ * History files as ledgers, with one block of the local cache per entry. Thread-safe.
+ *
+ * <p>Reads use a second BookKeeper client, which connects on the first cache miss. Apply can run on
+ * a callback thread of the journal's client, and would wait for itself if it read through that one.
+ */
+final class LedgerHistory implements HistoryStore, AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(LedgerHistory.class);
+
+  private static final int BLOCK_BYTES = BlockCache.BLOCK_BYTES;
+  private static final int BLOCKS_PER_FETCH = 16;
+  private static final int OPEN_LEDGERS = 4_096;
+
+  private final JournalSettings settings;
+  private final BlockCache cache;
+  private final ExecutorService queries = pool("history-query-");
+  private final ExecutorService lookups = pool("history-lookup-");
+  private final LongAdder fetchedBytes = new LongAdder();
+  private final LongAdder readFailures = new LongAdder();
+  private final Cache<Long, ReadHandle> handles =
+      Caffeine.newBuilder()
+          .maximumSize(OPEN_LEDGERS)
+          .executor(Runnable::run)
+          .<Long, ReadHandle>removalListener(
+              (file, handle, cause) -> {
+                if (handle != null) {
+                  var unused = handle.closeAsync();
+                }
+              })
+          .build();
+
+  private volatile boolean allowed;
+  private @Nullable BookKeeper client;
+  private boolean closed;
+
+  LedgerHistory(JournalSettings settings) {
+    this.settings = settings;
+    HistoryCacheSettings local = settings.historyCache();
+    this.cache = new BlockCache(BlockCache.Disk.in(local.directory()), local.maxBytes());
+  }
+
+  private static ExecutorService pool(String name) {
+    return Executors.newFixedThreadPool(
+        Math.max(2, Runtime.getRuntime().availableProcessors()),
+        new ThreadFactoryBuilder().setNameFormat(name + "%d").setDaemon(true).build());
+  }
+
+  /** See {@link org.tallyring.shardserver.journal.RangeJournals#allowHistory}. */
+  void allow(boolean readableByAll) {
+    allowed = readableByAll;
+  }
+
+  boolean isAllowed() {
+    return allowed;
+  }
+
+  @Override
+  public Executor queries() {
+    return queries;
+  }
+
+  @Override
+  public Executor lookups() {
+    return lookups;
+  }
+
+  @Override
+  public byte[] read(long file, long offset, int length) {
+    byte[] bytes = new byte[length];
+    long lastBlock = (offset + length - 1) / BLOCK_BYTES;
+    Deque<byte[]> fetched = new ArrayDeque<>();
+    for (int done = 0; done < length; ) {
+      long block = (offset + done) / BLOCK_BYTES;
+      int start = (int) ((offset + done) % BLOCK_BYTES);
+      int part = Math.min(length - done, BLOCK_BYTES - start);
+      if (!fetched.isEmpty() || !cache.read(file, block, start, bytes, done, part)) {
+        if (fetched.isEmpty()) {
+          fetched.addAll(fetch(file, block, Math.min(lastBlock, block + BLOCKS_PER_FETCH - 1)));
+        }
+        byte[] entry = fetched.remove();
+        if (start + part > entry.length) {
+          throw failed(file, new EOFException("block " + block + " is too short"));
+        }
+        cache.put(file, block, entry);
+        System.arraycopy(entry, start, bytes, done, part);
+      }
+      done += part;
+    }
+    return bytes;
+  }
+
+  @Override
+  public ByteBuffer map(long file, long offset, int length) {
+    return cache.map(read(file, offset, length));
+  }
+
+  @Override
+  public void check(long file) {
+    long last = withLedger(file, ReadHandle::getLastAddConfirmed);
+    for (long block = 0; block <= last; block += BLOCKS_PER_FETCH) {
+      fetch(file, block, Math.min(last, block + BLOCKS_PER_FETCH - 1));
+    }
+  }
+
+  private List<byte[]> fetch(long file, long first, long last) {
+    List<byte[]> entries = withLedger(file, ledger -> BlockingLedger.read(ledger, first, last));
+    entries.forEach(entry -> fetchedBytes.add(entry.length));
+    return entries;
+  }
+
+  private <T> T withLedger(long file, Function<ReadHandle, T> action) {
+    try {
+      return action.apply(handles.get(file, id -> BlockingLedger.await(ledgers().read(id))));
+    } catch (RuntimeException e) {
+      // The handle may know replicas that have moved since.
+      handles.invalidate(file);
+      throw failed(file, Errors.unwrap(e));
+    }
+  }
+
+  private HistoryException failed(long file, Throwable cause) {
+    readFailures.increment();
+    return new HistoryException("history file " + file + " cannot be read from the bookies", cause);
+  }
+
+  private synchronized Ledgers ledgers() {
+    if (closed) {
+      throw new IllegalStateException("the shard is stopping");
+    }
+    if (client == null) {
+      client = BookKeeperClient.connect(settings);
+    }
+    return new Ledgers(client, settings.cluster());
+  }
+
+  /** Writes a new ledger as a history file, and caches its blocks. */
+  HistoryFileWriter writer(WriteHandle ledger) {
+    return new Writer(new BlockingLedger(ledger));
+  }
+
+  /** Frees what is cached of files that no snapshot names any more. */
+  void evict(Set<Long> files) {
+    handles.invalidateAll(files);
+    cache.evict(files);
+  }
+
+  void register(MeterRegistry registry) {
+    Gauge.builder("tallyring.history.cache.bytes", cache, BlockCache::bytes)
+        .description("Disk taken by the local cache of history files")
+        .register(registry);
+    FunctionCounter.builder("tallyring.history.cache.failures", cache, BlockCache::failures)
+        .description("Failed writes and damaged reads of the local cache of history files")
+        .register(registry);
+    FunctionCounter.builder("tallyring.history.fetched.bytes", fetchedBytes, LongAdder::sum)
+        .description("Bytes of history files read from the bookies")
+        .register(registry);
+    FunctionCounter.builder("tallyring.history.read.failures", readFailures, LongAdder::sum)
+        .description("Reads of history files that the bookies failed")
+        .register(registry);
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    queries.shutdownNow();
+    lookups.shutdownNow();
+    cache.close();
+    try {
+      if (client != null) {
+        client.close();
+      }
+    } catch (BKException e) {
+      log.info("The client that reads history files did not close cleanly: {}", e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private final class Writer implements HistoryFileWriter {
+
+    private final BlockingLedger ledger;
+    private final ByteBuffer block = ByteBuffer.allocate(BLOCK_BYTES);
+    private long size;
+
+    Writer(BlockingLedger ledger) {
+      this.ledger = ledger;
+    }
+
+    @Override
+    public long id() {
+      return ledger.id();
+    }
+
+    @Override
+    public long size() {
+      return size;
+    }
+
+    @Override
+    public void append(byte[] bytes, int length) {
+      for (int done = 0; done < length; ) {
+        int part = Math.min(length - done, block.remaining());
+        block.put(bytes, done, part);
+        done += part;
+        size += part;
+        if (!block.hasRemaining()) {
+          appendBlock();
+        }
+      }
+    }
+
+    @Override
+    public void finish() {
+      if (block.position() > 0) {
+        appendBlock();
+      }
+      write(ledger::close);
+    }
+
+    private void appendBlock() {
+      byte[] entry = Arrays.copyOf(block.array(), block.position());
+      block.clear();
+      cache.put(id(), (size - 1) / BLOCK_BYTES, entry);
+      write(() -> ledger.append(entry));
+    }
+
+    private void write(Runnable step) {
+      try {
+        step.run();
+      } catch (CompletionException e) {
+        throw new HistoryException("history file " + id() + " cannot be written", Errors.unwrap(e));
+      }
+    }
+  }
+}

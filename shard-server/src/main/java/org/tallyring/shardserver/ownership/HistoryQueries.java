@@ -1,0 +1,95 @@
+package org.tallyring.shardserver.ownership;
+
+import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.layer.DeferredReads;
+import org.tallyring.shardserver.history.HistoryException;
+
+/**
+ * Runs queries on a range's loop and their file reads on other threads, so that the writer never
+ * waits for a query's disk or bookie. See {@link DeferredReads}. Belongs to the loop.
+ */
+final class HistoryQueries {
+
+  /**
+   * A query usually takes two attempts. It takes more when one result decides what is read next, or
+   * when a flush replaces layers in between.
+   */
+  private static final int MAX_ATTEMPTS = 32;
+
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+  private final RangeEngine engine;
+  private final Executor loop;
+  private final Executor reader;
+  private final BooleanSupplier serving;
+
+  HistoryQueries(RangeEngine engine, Executor loop, Executor reader, BooleanSupplier serving) {
+    this.engine = engine;
+    this.loop = loop;
+    this.reader = reader;
+    this.serving = serving;
+  }
+
+  /**
+   * Runs a query that has no side effects. Completes on the loop: with null if the range stops
+   * serving first, and with an error if a file cannot be read.
+   */
+  <T> CompletableFuture<@Nullable T> run(Supplier<T> query) {
+    return attempt(query, new DeferredReads(), 1);
+  }
+
+  private <T> CompletableFuture<@Nullable T> attempt(
+      Supplier<T> query, DeferredReads reads, int number) {
+    try {
+      T result = engine.history().attempt(reads, query);
+      if (reads.isComplete()) {
+        return CompletableFuture.completedFuture(result);
+      }
+    } catch (RuntimeException e) {
+      // With placeholders, a query can fail for no real reason, such as an overflow.
+      if (reads.isComplete()) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+    if (number == MAX_ATTEMPTS) {
+      return CompletableFuture.failedFuture(unavailable("history changes faster than it is read"));
+    }
+    return CompletableFuture.runAsync(reads::runMissing, reader)
+        .<CompletableFuture<@Nullable T>>handleAsync(
+            (done, failure) -> {
+              if (!serving.getAsBoolean()) {
+                return CompletableFuture.completedFuture(null);
+              }
+              if (failure == null) {
+                return attempt(query, reads, number + 1);
+              }
+              Throwable cause = Errors.unwrap(failure);
+              return CompletableFuture.failedFuture(
+                  cause instanceof HistoryException
+                      ? unavailable(String.valueOf(cause.getMessage()))
+                      : cause);
+            },
+            loop)
+        .thenCompose(Function.identity());
+  }
+
+  /** The error of a request that needs a history file which cannot be read. */
+  static StatusRuntimeException unavailable(String cause) {
+    return Errors.retryable(
+        Code.UNAVAILABLE,
+        ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
+        cause + ". Retry, and check the bookies if this lasts",
+        RETRY_DELAY);
+  }
+}

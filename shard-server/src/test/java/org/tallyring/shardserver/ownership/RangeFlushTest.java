@@ -1,0 +1,195 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
+import org.tallyring.shardserver.journal.record.JournalLayout;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/** A range that flushes after every batch with an event id. */
+final class RangeFlushTest {
+
+  private static final long HOUR = 3_600_000;
+  private static final Interval FIRST_HOUR = Interval.window(WindowLevel.HOUR, RangeHarness.NOON);
+
+  private final RangeHarness harness = new RangeHarness();
+  private final InMemoryHistory files = harness.journals.history();
+
+  RangeFlushTest() {
+    harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 16);
+    harness.journals.allowHistory(true);
+  }
+
+  private static RecordBatch event(int id) {
+    ByteString bytes = ByteString.copyFromUtf8("id-" + id);
+    return RangeHarness.batch(0, "lamp").toBuilder()
+        .setEventIds(bytes)
+        .addEventIdLengths(bytes.size())
+        .build();
+  }
+
+  private List<String> send(OwnedRange range, RecordBatch batch) {
+    harness.submit(range, 0, batch);
+    harness.settle();
+    return harness.takeAnswers();
+  }
+
+  private void sendEvents(OwnedRange range, int first, int last) {
+    for (int id = first; id <= last; id++) {
+      assertThat(send(range, event(id))).containsExactly("0:APPLIED");
+    }
+  }
+
+  @Test
+  void nothingIsWrittenInTheNewFormatUntilEveryShardReadsIt() {
+    harness.journals.allowHistory(false);
+    OwnedRange range = harness.open();
+    sendEvents(range, 1, 3);
+    assertThat(harness.<Boolean>ask(range, engine -> engine.history().isEnabled())).isFalse();
+    assertThat(files.files()).isEmpty();
+
+    harness.journals.allowHistory(true);
+    sendEvents(range, 4, 4);
+
+    assertThat(files.files()).hasSize(1);
+  }
+
+  @Test
+  void theNextOwnerKnowsFlushedIdsAndUnnamedFilesAreDeleted() {
+    sendEvents(harness.open(), 1, 20);
+
+    OwnedRange next = harness.open();
+    sendEvents(next, 1, 21);
+
+    assertThat(harness.count(next, "lamp")).isEqualTo(21);
+    assertThat(send(next, event(1).toBuilder().addDeltas(2).build()))
+        .containsExactly("0:EVENT_ID_CONFLICT");
+    assertThat(files.files())
+        .as("2 merged runs and 5 others")
+        .hasSize(7)
+        .isEqualTo(JournalLayout.historyFiles(harness.store.record(RangeHarness.RANGE)));
+  }
+
+  @Test
+  void aFailedReadRejectsTheBatchAndFailsTheQuery() {
+    OwnedRange range = harness.open();
+    sendEvents(range, 1, 1);
+    harness.now += HOUR + HOUR / 2;
+    sendEvents(range, 2, 2);
+    files.setUnavailable(true);
+
+    assertThat(send(range, event(2))).containsExactly("0:HISTORY_UNAVAILABLE");
+    assertThatThrownBy(() -> countOfFirstHour(range))
+        .hasMessageContaining("UNAVAILABLE: history file");
+
+    files.setUnavailable(false);
+    sendEvents(range, 2, 2);
+    assertThat(countOfFirstHour(range)).isOne();
+    assertThat(harness.count(range, "lamp")).isEqualTo(2);
+    assertThat(harness.lost).isEmpty();
+  }
+
+  private @Nullable Long countOfFirstHour(OwnedRange range) {
+    byte[] key = "lamp".getBytes(StandardCharsets.UTF_8);
+    return harness.ask(range, engine -> engine.count(RangeHarness.UID, "clicks", FIRST_HOUR, key));
+  }
+
+  @Test
+  void writesWaitWhileFlushesFailAndResumeAfterwards() {
+    OwnedRange range = harness.open();
+    files.setUnavailable(true);
+    sendEvents(range, 1, 2);
+    assertThat(send(range, event(3))).containsExactly("0:OVERLOADED");
+
+    files.setUnavailable(false);
+    harness.now += 10_000;
+    assertThat(send(range, event(3)))
+        .as("it starts the failed flush again")
+        .containsExactly("0:OVERLOADED");
+    sendEvents(range, 1, 3);
+
+    assertThat(harness.count(range, "lamp")).isEqualTo(3);
+  }
+
+  @Test
+  void aFullRangeGetsTheNextTurnWithoutAnotherWrite() {
+    OwnedRange range = harness.open();
+    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    sendEvents(range, 1, 1);
+    assertThat(send(range, event(2))).containsExactly("0:OVERLOADED");
+
+    var unused =
+        harness.snapshotTurns.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
+    assertThat(harness.snapshotTurns.take()).as("a range that came later").isFalse();
+    harness.settle();
+
+    assertThat(files.files()).hasSize(1);
+    sendEvents(range, 2, 2);
+  }
+
+  @Test
+  void aRangeThatWasReleasedWhileItWaitedPassesItsTurnOn() {
+    OwnedRange range = harness.open();
+    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    sendEvents(range, 1, 1);
+    var unusedRelease = range.tenure().release();
+    harness.settle();
+    OwnedRange next = harness.open();
+
+    var unused =
+        harness.snapshotTurns.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
+    harness.settle();
+
+    sendEvents(next, 2, 4);
+    assertThat(harness.count(next, "lamp")).isEqualTo(4);
+  }
+
+  @Test
+  void aFollowerWhoseFilesWereDeletedDoesNotServe() {
+    OwnedRange owner = harness.open();
+    sendEvents(owner, 1, 2);
+    OwnedRange follower = harness.newRange();
+    follower.tenure().follow(harness.journals);
+    var unusedAdvance = follower.tenure().advance();
+    harness.settle();
+    sendEvents(owner, 3, 12);
+
+    var unusedTake = follower.tenure().take(Optional.empty());
+    harness.settle();
+
+    assertThat(follower.state()).isEqualTo(RangeState.LOST);
+    OwnedRange next = harness.open();
+    sendEvents(next, 1, 12);
+    assertThat(harness.count(next, "lamp")).isEqualTo(12);
+  }
+
+  @Test
+  void batchesKeepTheirOrderBehindALookup() {
+    OwnedRange range = harness.open();
+    sendEvents(range, 1, 1);
+
+    for (RecordBatch batch :
+        List.of(event(2).toBuilder().setSequence(1).build(), RangeHarness.batch(2, "lamp"))) {
+      range.submit(
+          new Submission(
+              RangeHarness.session(1),
+              ReceivedBatch.of(batch),
+              RangeHarness.NAMESPACE,
+              harness.answers::add));
+    }
+    harness.settle();
+
+    assertThat(harness.takeAnswers()).containsExactly("1:APPLIED", "2:APPLIED");
+  }
+}
