@@ -48,7 +48,7 @@ final class LongChaos {
     int rate = Integer.getInteger("chaos.rate", 1_000);
     Map<String, Path> directories = new LinkedHashMap<>();
     List<SmallDisk> disks = new ArrayList<>();
-    if (faults.contains(Fault.DISK_FULL)) {
+    if (faults.contains(Fault.DISK_FULL) || faults.contains(Fault.CACHE_DISK_FULL)) {
       for (int i = 1; i <= ProcessCluster.BOOKIES; i++) {
         String bookie = "bookie-" + i;
         SmallDisk.mount()
@@ -56,6 +56,8 @@ final class LongChaos {
                 disk -> {
                   disks.add(disk);
                   directories.put(bookie, disk.directory().resolve("data"));
+                  directories.putIfAbsent(
+                      ProcessCluster.CACHES, disk.directory().resolve("caches"));
                 });
       }
     }

@@ -166,6 +166,12 @@ public enum Fault {
       }),
   /** A bookie's disk is full, and has room again. Only where a file system can be mounted. */
   DISK_FULL(2, Stage::fillBookieDisk),
+  /** The history caches of all shards are emptied behind their backs. Only on Linux. */
+  WIPE_CACHES(3, stage -> stage.damageCaches(CacheFile::wipe)),
+  /** Every page in the history caches of all shards is corrupted. Only on Linux. */
+  CORRUPT_CACHES(3, Stage::corruptCaches),
+  /** The caches are emptied and their disk is full. Only where a file system can be mounted. */
+  CACHE_DISK_FULL(3, Stage::fillCacheDisk),
   /** Each shard is asked to end, and started again when it has. */
   ROLLING_RESTART(
       2,

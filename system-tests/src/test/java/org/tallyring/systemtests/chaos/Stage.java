@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.tallyring.proto.v1.MemberState;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.Topology;
@@ -42,7 +43,8 @@ final class Stage {
   /** Whether a fault can happen here. */
   boolean allows(Fault fault) {
     return switch (fault) {
-      case DISK_FULL -> !disks.isEmpty();
+      case DISK_FULL, CACHE_DISK_FULL -> !disks.isEmpty();
+      case WIPE_CACHES, CORRUPT_CACHES -> CacheFile.isReachable();
       case KILL_ZOOKEEPER_LEADER, CUT_FOLLOWER_FROM_LEADER, CUT_LEADER_FROM_FOLLOWERS ->
           cluster.zookeepers().size() > 1;
       default -> true;
@@ -194,6 +196,33 @@ final class Stage {
       disks.forEach(SmallDisk::fill);
     }
     hold(upTo(Duration.ofSeconds(5), Duration.ofSeconds(15)));
+  }
+
+  /** The caches share the disk of the first bookie. */
+  void fillCacheDisk() {
+    disks.get(0).fill();
+    damageCaches(CacheFile::wipe);
+    disks.get(0).fill();
+    hold(Duration.ofSeconds(5));
+  }
+
+  void corruptCaches() {
+    // A generator of its own: the size of a cache must not change which faults follow.
+    Random bytes = new Random(random.nextLong());
+    damageCaches(file -> file.corrupt(bytes));
+  }
+
+  /** Damages the block caches, which unlike the files of filters stay open. */
+  void damageCaches(Consumer<CacheFile> damage) {
+    List<CacheFile> before = cacheFiles();
+    hold(Duration.ofSeconds(1));
+    cacheFiles().stream().filter(before::contains).forEach(damage);
+  }
+
+  private List<CacheFile> cacheFiles() {
+    return shards().stream()
+        .flatMap(name -> CacheFile.of(cluster.role(name).pid()).stream())
+        .toList();
   }
 
   /**

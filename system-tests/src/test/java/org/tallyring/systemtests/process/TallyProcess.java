@@ -37,6 +37,11 @@ public final class TallyProcess {
     return name;
   }
 
+  /** Its process id. */
+  public long pid() {
+    return process.pid();
+  }
+
   /** Whether it has not ended. */
   public boolean isAlive() {
     return process.isAlive();
