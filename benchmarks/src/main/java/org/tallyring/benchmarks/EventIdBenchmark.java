@@ -117,7 +117,7 @@ public class EventIdBenchmark {
     AcceptedBatch accepted = repeated.getBatches().getBatches(0);
     columns.read(accepted.getBatch());
     for (IdentifiedRow row : IdentifiedRow.of(columns)) {
-      conflicts += engine.contradicts(1, row, accepted.getAcceptedAtMillis()) ? 1 : 0;
+      conflicts += engine.contradicts(1, row, accepted.getAcceptedAtMillis(), null) ? 1 : 0;
     }
     return conflicts;
   }

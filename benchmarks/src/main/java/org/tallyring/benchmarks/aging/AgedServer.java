@@ -1,0 +1,121 @@
+package org.tallyring.benchmarks.aging;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.load.process.FreePorts;
+
+/** A {@code tally standalone} process with default settings, which can be killed and restarted. */
+final class AgedServer implements AutoCloseable {
+
+  private static final Duration START_LIMIT = Duration.ofMinutes(5);
+  private static final long POLL_MILLIS = 50;
+  private static final Pattern HEAP_USED = Pattern.compile("used (\\d+)K");
+
+  private final ProcessBuilder command;
+  private final Path log;
+  private final int port = FreePorts.find(20);
+  private @Nullable Process process;
+
+  AgedServer(Path tally, Path directory, String heap) {
+    log = directory.resolve("server.log");
+    command =
+        new ProcessBuilder(
+                tally.toString(),
+                "standalone",
+                "--data",
+                directory.resolve("data").toString(),
+                "--port",
+                Integer.toString(port))
+            .redirectErrorStream(true)
+            .redirectOutput(log.toFile());
+    command.environment().put("TALLY_HEAP", heap);
+  }
+
+  String address() {
+    return "127.0.0.1:" + port;
+  }
+
+  /** Starts the server, and returns the seconds until it was ready. */
+  double start() throws IOException, InterruptedException {
+    long started = System.nanoTime();
+    Process running = command.start();
+    process = running;
+    while (!Files.readString(log).contains("tallyring is ready")) {
+      if (running.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
+          || System.nanoTime() - started > START_LIMIT.toNanos()) {
+        throw new IOException("the server did not start: " + Files.readString(log));
+      }
+    }
+    return (System.nanoTime() - started) / 1e9;
+  }
+
+  /** The warnings and errors that the server has logged since its start. */
+  List<String> warnings() throws IOException {
+    return Files.readAllLines(log).stream()
+        .filter(
+            line ->
+                line.contains(" WARN ") || line.contains(" ERROR ") || line.contains("OutOfMemory"))
+        .toList();
+  }
+
+  double cpuSeconds() {
+    return running().info().totalCpuDuration().orElseThrow().toMillis() / 1e3;
+  }
+
+  /** The heap in use after a full collection, in MiB. */
+  long liveHeapMebibytes() throws IOException {
+    jcmd("GC.run");
+    Matcher used = HEAP_USED.matcher(jcmd("GC.heap_info"));
+    if (!used.find()) {
+      throw new IOException("jcmd did not report the heap of the server");
+    }
+    return Long.parseLong(used.group(1)) >> 10;
+  }
+
+  private String jcmd(String operation) throws IOException {
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    Process tool =
+        new ProcessBuilder(jcmd.toString(), Long.toString(running().pid()), operation).start();
+    try (InputStream output = tool.getInputStream()) {
+      return new String(output.readAllBytes(), StandardCharsets.UTF_8);
+    }
+  }
+
+  /** The sum of all series of a Prometheus metric. */
+  double metric(String name) throws IOException {
+    try (InputStream page = URI.create("http://" + address() + "/metrics").toURL().openStream()) {
+      return new String(page.readAllBytes(), StandardCharsets.UTF_8)
+          .lines()
+          .filter(line -> line.startsWith(name + "{") || line.startsWith(name + " "))
+          .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+          .sum();
+    }
+  }
+
+  private Process running() {
+    return Objects.requireNonNull(process, "the server was not started");
+  }
+
+  /** Kills the server as {@code kill -9} does. */
+  void kill() {
+    if (process != null) {
+      process.destroyForcibly().onExit().join();
+    }
+  }
+
+  @Override
+  public void close() {
+    kill();
+  }
+}

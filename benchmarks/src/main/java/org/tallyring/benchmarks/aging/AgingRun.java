@@ -1,0 +1,228 @@
+package org.tallyring.benchmarks.aging;
+
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
+import com.google.errorprone.annotations.FormatMethod;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.UUID;
+import java.util.concurrent.Callable;
+import java.util.concurrent.atomic.AtomicLong;
+import me.tongfei.progressbar.ProgressBar;
+import me.tongfei.progressbar.ProgressBarBuilder;
+import me.tongfei.progressbar.ProgressBarStyle;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.client.Increment;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.load.process.ServerProcess;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Sends days of events to a fresh server, kills it, restarts it and compares the counts. */
+@Command(
+    name = "benchmarks/aging/run",
+    description = {
+      "Ages a standalone with events of the past on 1,000,000 Zipf keys, kills it with SIGKILL,",
+      "restarts it and compares its counts with those sent. Exits with 1 on any rejection or difference."
+    })
+public final class AgingRun implements Callable<Integer> {
+
+  private static final String NAMESPACE = "aging";
+  private static final int SHOWN = 10;
+  private static final int QUERIES = 5;
+
+  @Parameters(
+      paramLabel = "WORKLOAD",
+      description = {
+        "shop: 5,000,000 labelled events a day.",
+        "sums: 10,000 events a second, summed per bucket.",
+        "ids: 1,000,000 events a day with UUIDs, sent again after the restart."
+      })
+  private Workload workload = Workload.SHOP;
+
+  @Option(names = "--days", description = "The number of days. Default: ${DEFAULT-VALUE}.")
+  private int days = 365;
+
+  @Option(names = "--heap", description = "The server's maximum heap. Default: ${DEFAULT-VALUE}.")
+  private String heap = "1g";
+
+  @Option(
+      names = "--resend-every",
+      description = "ids: send every Nth day again. Default: ${DEFAULT-VALUE}.")
+  private int resendEvery = 1;
+
+  @Option(names = "--data", description = "Where to create the server's temporary directory.")
+  private @Nullable Path data;
+
+  @Option(names = "--tally", hidden = true)
+  private Path tally = Path.of("deploy/bin/tally");
+
+  @Option(
+      names = {"-h", "--help"},
+      usageHelp = true,
+      description = "Shows this help.")
+  @SuppressWarnings("UnusedVariable") // Read by picocli.
+  private boolean help;
+
+  private final long endMillis =
+      System.currentTimeMillis() / Workload.Day.MILLIS * Workload.Day.MILLIS;
+  private final byte[][] keys = new byte[Workload.KEYS][];
+  private final AtomicLong rejected = new AtomicLong();
+  private long sent;
+
+  private AgingRun() {}
+
+  /** Runs one workload. */
+  public static void main(String[] args) {
+    System.exit(
+        new CommandLine(new AgingRun()).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    if (days < 1 || resendEvery < 1) {
+      System.err.println("--days and --resend-every must be at least 1");
+      return 2;
+    }
+    Arrays.setAll(keys, rank -> ZipfKeys.key(rank).getBytes(StandardCharsets.UTF_8));
+    Path directory = ServerProcess.directory(data);
+    AgedServer server = new AgedServer(tally, directory, heap);
+    // A hook, so that an interrupted run leaves no server and no gigabytes behind.
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, directory)));
+    server.start();
+    SentCounts counts = new SentCounts(endMillis, days);
+    age(server, counts);
+    server.warnings().stream().limit(SHOWN).forEach(System.err::println);
+    server.kill();
+    report("restart after SIGKILL: %.1f s", server.start());
+    List<String> differences = check(server, counts);
+    report("rejected: %d, differences: %d", rejected.get(), differences.size());
+    differences.stream().limit(SHOWN).forEach(System.out::println);
+    return rejected.get() == 0 && differences.isEmpty() ? 0 : 1;
+  }
+
+  private static void cleanUp(AgedServer server, Path directory) {
+    server.close();
+    try {
+      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+    } catch (IOException e) {
+      System.err.println(directory + " could not be deleted: " + e);
+    }
+  }
+
+  private void age(AgedServer server, SentCounts counts) throws IOException {
+    try (TallyringClient client = connect(server);
+        ProgressBar progress = progress("days")) {
+      client.namespaces().create(NAMESPACE, List.of("unused"));
+      client
+          .namespaces()
+          .createMetric(
+              NAMESPACE,
+              SentCounts.METRIC,
+              workload == Workload.SHOP ? new String[] {"country", "device"} : new String[0]);
+      for (int number = 1; number <= days && rejected.get() == 0; number++) {
+        Workload.Day day = day(number);
+        workload.generate(
+            day,
+            event -> {
+              counts.add(day, event);
+              send(client, event);
+            });
+        progress.step();
+        if (number == days || number % 30 == 0) {
+          client.flush();
+          report(
+              "day %d: %d increments, server CPU %.2f us each, live heap %d MiB",
+              number, sent, server.cpuSeconds() * 1e6 / sent, server.liveHeapMebibytes());
+        }
+      }
+    }
+  }
+
+  private List<String> check(AgedServer server, SentCounts counts) throws IOException {
+    try (TallyringClient client = connect(server)) {
+      for (int query = 0; query < Math.min(QUERIES, days); query++) {
+        long started = System.nanoTime();
+        client.topK(SentCounts.METRIC, counts.span(query), 100);
+        report(
+            "top 100 of %d days, query %d after the restart: %.0f ms",
+            Math.min(365, days) - query, query + 1, (System.nanoTime() - started) / 1e6);
+      }
+      if (workload == Workload.IDS) {
+        resend(client);
+      }
+      List<String> differences = counts.compare(client);
+      report(
+          "history files: %.0f bytes of counts, %.0f bytes of event ids; %.0f cells without labels",
+          server.metric("tallyring_metric_disk_bytes"),
+          server.metric("tallyring_event_ids_disk_bytes"),
+          server.metric("tallyring_metric_entries"));
+      return differences;
+    }
+  }
+
+  /** An id that is not recognized shows as a difference in the counts. */
+  private void resend(TallyringClient client) {
+    long before = sent;
+    try (ProgressBar progress = progress("resend")) {
+      for (int number = 1; number <= days; number += resendEvery) {
+        workload.generate(day(number), event -> send(client, event));
+        progress.stepTo(number);
+      }
+    }
+    client.flush();
+    report("sent again: %d increments", sent - before);
+  }
+
+  private Workload.Day day(int number) {
+    return new Workload.Day(endMillis - (days - number + 1) * Workload.Day.MILLIS, days - number);
+  }
+
+  private void send(TallyringClient client, Workload.Event event) {
+    Increment.Builder increment =
+        Increment.builder(SentCounts.METRIC, keys[event.rank()])
+            .delta(event.delta())
+            .eventTimeMillis(event.timeMillis());
+    if (event.country() >= 0) {
+      increment
+          .label("country", SentCounts.country(event.country()))
+          .label("device", "d" + event.device());
+    }
+    UUID id = event.id();
+    client.record(id == null ? increment.build() : increment.eventId(id).build());
+    sent++;
+  }
+
+  private TallyringClient connect(AgedServer server) {
+    return TallyringClient.builder()
+        .servers(server.address())
+        .namespace(NAMESPACE)
+        .onFailure(
+            failure -> {
+              if (rejected.incrementAndGet() <= SHOWN) {
+                System.err.println("rejected: " + failure);
+              }
+            })
+        .build();
+  }
+
+  private ProgressBar progress(String task) {
+    return new ProgressBarBuilder()
+        .setTaskName(task)
+        .setInitialMax(days)
+        .setStyle(ProgressBarStyle.ASCII)
+        .build();
+  }
+
+  @FormatMethod
+  private static void report(String format, Object... values) {
+    System.out.println(String.format(Locale.ROOT, format, values));
+  }
+}
