@@ -86,10 +86,10 @@ public final class EngineState {
   }
 
   /**
-   * The namespace to answer about, or null if nothing is held of it: where a restore has replaced
-   * the one asked for, what it was replaced by, so that nobody who does not know of it yet is told
-   * that there is nothing; and where one is restored that is not served here yet, that one. Its uid
-   * is known to nobody before all of it is here.
+   * The namespace that a query reads, or null if the range holds none. If a restore has replaced
+   * the requested one, this is its replacement, so that a caller with the old uid does not get an
+   * empty result. A restored namespace that is not served here yet is returned too: its uid is
+   * published only after all of its data has arrived.
    */
   public @Nullable NamespaceCounts held(long uid) {
     NamespaceCounts namespace = namespaces.get(uid);
