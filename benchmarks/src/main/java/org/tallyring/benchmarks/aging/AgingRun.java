@@ -6,6 +6,8 @@ import com.google.errorprone.annotations.FormatMethod;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
@@ -18,6 +20,7 @@ import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TopK;
 import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine;
@@ -30,11 +33,13 @@ import picocli.CommandLine.Parameters;
     name = "benchmarks/aging/run",
     description = {
       "Ages a standalone with events of the past on 1,000,000 Zipf keys, kills it with SIGKILL,",
-      "restarts it and compares its counts with those sent. Exits with 1 on any rejection or difference."
+      "restarts it, fails a shard over, and compares its counts with those sent and with DuckDB.",
+      "Exits with 1 on any rejection or difference."
     })
 public final class AgingRun implements Callable<Integer> {
 
   private static final String NAMESPACE = "aging";
+  private static final String PROBE_METRIC = "probes";
   private static final int SHOWN = 10;
   private static final int QUERIES = 5;
 
@@ -61,6 +66,9 @@ public final class AgingRun implements Callable<Integer> {
   @Option(names = "--data", description = "Where to create the server's temporary directory.")
   private @Nullable Path data;
 
+  @Option(names = "--keep", description = "Keep that directory, to run a standalone on it later.")
+  private boolean keep;
+
   @Option(names = "--tally", hidden = true)
   private Path tally = Path.of("deploy/bin/tally");
 
@@ -86,7 +94,7 @@ public final class AgingRun implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
+  public Integer call() throws IOException, InterruptedException, SQLException {
     if (days < 1 || resendEvery < 1) {
       System.err.println("--days and --resend-every must be at least 1");
       return 2;
@@ -98,18 +106,28 @@ public final class AgingRun implements Callable<Integer> {
     Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, directory)));
     server.start();
     SentCounts counts = new SentCounts(endMillis, days);
-    age(server, counts);
-    server.warnings().stream().limit(SHOWN).forEach(System.err::println);
-    server.kill();
-    report("restart after SIGKILL: %.1f s", server.start());
-    List<String> differences = check(server, counts);
+    List<String> differences = new ArrayList<>();
+    try (DailyTable table = new DailyTable(directory.resolve("daily.duckdb"))) {
+      age(server, counts, table);
+      server.warnings().stream().limit(SHOWN).forEach(System.err::println);
+      server.kill();
+      report("restart after SIGKILL: %.1f s", server.start());
+      try (TallyringClient client = connect(server)) {
+        timeQueries(client, counts, table, differences);
+        differences.addAll(check(server, client, counts));
+      }
+    }
     report("rejected: %d, differences: %d", rejected.get(), differences.size());
     differences.stream().limit(SHOWN).forEach(System.out::println);
     return rejected.get() == 0 && differences.isEmpty() ? 0 : 1;
   }
 
-  private static void cleanUp(AgedServer server, Path directory) {
+  private void cleanUp(AgedServer server, Path directory) {
     server.close();
+    if (keep) {
+      report("the data is in %s", directory);
+      return;
+    }
     try {
       MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
     } catch (IOException e) {
@@ -117,10 +135,11 @@ public final class AgingRun implements Callable<Integer> {
     }
   }
 
-  private void age(AgedServer server, SentCounts counts) throws IOException {
+  private void age(AgedServer server, SentCounts counts, DailyTable table)
+      throws IOException, SQLException {
     try (TallyringClient client = connect(server);
         ProgressBar progress = progress("days")) {
-      client.namespaces().create(NAMESPACE, List.of("unused"));
+      client.namespaces().create(NAMESPACE, List.of(PROBE_METRIC));
       client
           .namespaces()
           .createMetric(
@@ -133,8 +152,10 @@ public final class AgingRun implements Callable<Integer> {
             day,
             event -> {
               counts.add(day, event);
+              table.add(event);
               send(client, event);
             });
+        table.endDay(day);
         progress.step();
         if (number == days || number % 30 == 0) {
           client.flush();
@@ -146,26 +167,38 @@ public final class AgingRun implements Callable<Integer> {
     }
   }
 
-  private List<String> check(AgedServer server, SentCounts counts) throws IOException {
-    try (TallyringClient client = connect(server)) {
-      for (int query = 0; query < Math.min(QUERIES, days); query++) {
-        long started = System.nanoTime();
-        client.topK(SentCounts.METRIC, counts.span(query), 100);
-        report(
-            "top 100 of %d days, query %d after the restart: %.0f ms",
-            Math.min(365, days) - query, query + 1, (System.nanoTime() - started) / 1e6);
-      }
-      if (workload == Workload.IDS) {
-        resend(client);
-      }
-      List<String> differences = counts.compare(client);
+  /** Each query has another span, so no result is cached. */
+  private void timeQueries(
+      TallyringClient client, SentCounts counts, DailyTable table, List<String> differences)
+      throws SQLException {
+    table.checkpoint();
+    for (int query = 0; query < Math.min(QUERIES, days); query++) {
+      int spanDays = Math.min(SentCounts.SPAN_DAYS, days) - query;
+      long started = System.nanoTime();
+      TopK top = client.topK(SentCounts.METRIC, counts.span(query), 100);
+      long between = System.nanoTime();
+      List<Long> expected = table.top(spanDays);
       report(
-          "history files: %.0f bytes of counts, %.0f bytes of event ids; %.0f cells without labels",
-          server.metric("tallyring_metric_disk_bytes"),
-          server.metric("tallyring_event_ids_disk_bytes"),
-          server.metric("tallyring_metric_entries"));
-      return differences;
+          "top 100 of %d days: %.0f ms; DuckDB: %.0f ms",
+          spanDays, (between - started) / 1e6, (System.nanoTime() - between) / 1e6);
+      if (!top.items().stream().map(TopK.Item::count).toList().equals(expected)) {
+        differences.add("the top 100 of " + spanDays + " days differs from DuckDB's");
+      }
     }
+  }
+
+  private List<String> check(AgedServer server, TallyringClient client, SentCounts counts)
+      throws IOException {
+    if (workload == Workload.IDS) {
+      resend(client);
+    }
+    List<String> differences = counts.compare(client);
+    report(
+        "history files: %.0f bytes of counts, %.0f bytes of event ids; %.0f cells without labels",
+        server.metric("tallyring_metric_disk_bytes"),
+        server.metric("tallyring_event_ids_disk_bytes"),
+        server.metric("tallyring_metric_entries"));
+    return differences;
   }
 
   /** An id that is not recognized shows as a difference in the counts. */
@@ -193,7 +226,7 @@ public final class AgingRun implements Callable<Integer> {
     if (event.country() >= 0) {
       increment
           .label("country", SentCounts.country(event.country()))
-          .label("device", "d" + event.device());
+          .label("device", SentCounts.device(event.device()));
     }
     UUID id = event.id();
     client.record(id == null ? increment.build() : increment.eventId(id).build());

@@ -22,7 +22,10 @@ final class SentCounts {
 
   static final String METRIC = "events";
 
-  private static final int SPAN_DAYS = 365;
+  static final int SPAN_DAYS = 365;
+
+  private static final List<String> COUNTRIES = names("c", Workload.COUNTRY_COUNT);
+  private static final List<String> DEVICES = names("d", Workload.DEVICE_COUNT);
   private static final int TOP = 100;
 
   private final long endMillis;
@@ -40,8 +43,16 @@ final class SentCounts {
     this.days = new long[dayCount];
   }
 
+  private static List<String> names(String prefix, int count) {
+    return IntStream.range(0, count).mapToObj(number -> prefix + number).toList();
+  }
+
   static String country(int number) {
-    return "c" + number;
+    return COUNTRIES.get(number);
+  }
+
+  static String device(int number) {
+    return DEVICES.get(number);
   }
 
   void add(Workload.Day day, Workload.Event event) {

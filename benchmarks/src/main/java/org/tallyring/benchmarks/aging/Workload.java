@@ -63,6 +63,7 @@ enum Workload {
 
   static final int KEYS = 1_000_000;
   static final int COUNTRY_COUNT = 20;
+  static final int DEVICE_COUNT = 5;
 
   private static final long SHOP_EVENTS = 5_000_000;
   private static final int ID_EVENTS = 1_000_000;
@@ -70,7 +71,7 @@ enum Workload {
   private static final long HOUR = 60 * MINUTE;
   private static final ZipfKeys RANKS = new ZipfKeys(KEYS, 1);
   private static final ZipfKeys COUNTRIES = new ZipfKeys(COUNTRY_COUNT, 1);
-  private static final ZipfKeys DEVICES = new ZipfKeys(5, 1);
+  private static final ZipfKeys DEVICES = new ZipfKeys(DEVICE_COUNT, 1);
   private static final double HARMONIC =
       IntStream.rangeClosed(1, KEYS).mapToDouble(rank -> 1.0 / rank).sum();
 
