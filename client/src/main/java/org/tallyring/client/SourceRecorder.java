@@ -1,13 +1,14 @@
 package org.tallyring.client;
 
 import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.tallyring.client.recording.Labels;
 import org.tallyring.client.recording.Recorder;
 import org.tallyring.client.recording.SourceSection;
@@ -16,6 +17,7 @@ import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceStub;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
+import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.topology.name.KeyRules;
 
@@ -26,7 +28,7 @@ import org.tallyring.topology.name.KeyRules;
  *
  * <pre>{@code
  * try (SourceRecorder orders = client.source("orders")) {
- *   for (Record record : partition.readFrom(orders.countedUpTo("0") + 1)) {
+ *   for (Record record : partition.readFrom(orders.countedUpTo("0", "purchases") + 1)) {
  *     orders.record("0", record.offset(), Increment.of("purchases", record.product()));
  *   }
  *   orders.flush(); // everything counts when this returns
@@ -47,6 +49,7 @@ public final class SourceRecorder implements AutoCloseable {
   private final Set<SourceRecorder> open;
   private final long countsId;
   private final Map<String, SourceSection> parts = new ConcurrentHashMap<>();
+  private final boolean assignedTimes;
   private volatile int ranges;
 
   private SourceRecorder(
@@ -56,7 +59,9 @@ public final class SourceRecorder implements AutoCloseable {
       Function<Increment, Labels> check,
       CallbackThread callbacks,
       Set<SourceRecorder> open,
-      long countsId) {
+      long countsId,
+      boolean assignedTimes) {
+    this.assignedTimes = assignedTimes;
     this.source = source;
     this.reader = reader;
     this.recorder = recorder;
@@ -75,6 +80,7 @@ public final class SourceRecorder implements AutoCloseable {
    */
   static SourceRecorder open(
       String source,
+      boolean assignedTimes,
       Reader reader,
       Supplier<Recorder> recorder,
       Function<Increment, Labels> check,
@@ -84,7 +90,14 @@ public final class SourceRecorder implements AutoCloseable {
     GetSourcePositionsResponse known = ask(reader, source);
     SourceRecorder opened =
         new SourceRecorder(
-            source, reader, recorder.get(), check, callbacks, open, known.getNamespaceUid());
+            source,
+            reader,
+            recorder.get(),
+            check,
+            callbacks,
+            open,
+            known.getNamespaceUid(),
+            assignedTimes && known.getReadsAssignedTimes());
     open.add(opened);
     opened.learn(known);
     return opened;
@@ -107,22 +120,20 @@ public final class SourceRecorder implements AutoCloseable {
 
   private void learn(GetSourcePositionsResponse known) {
     ranges = known.getRangesIncluded();
-    Map<String, long[]> positions = new ConcurrentHashMap<>();
-    for (SourcePosition each : known.getPositionsList()) {
-      positions.computeIfAbsent(each.getPart(), part -> nothing())[each.getRangeId()] =
-          each.getPosition();
-    }
-    positions.forEach((part, counted) -> parts.put(part, section(part, counted)));
+    known.getPositionsList().stream()
+        .collect(Collectors.groupingBy(SourcePosition::getPart))
+        .forEach((part, counted) -> parts.put(part, section(part, counted)));
   }
 
-  private long[] nothing() {
-    long[] positions = new long[ranges];
-    Arrays.fill(positions, SourceSection.NOTHING);
-    return positions;
-  }
-
-  private SourceSection section(String part, long[] counted) {
-    return new SourceSection(source, part, counted, countsId);
+  private SourceSection section(String part, List<SourcePosition> counted) {
+    SourcePart identity =
+        SourcePart.newBuilder()
+            .setSource(source)
+            .setPart(part)
+            .setNamespaceUid(countsId)
+            .setAssignedTimes(assignedTimes)
+            .build();
+    return new SourceSection(identity, ranges, counted);
   }
 
   /** The parts of which anything was counted when the cluster was asked last. */
@@ -150,6 +161,38 @@ public final class SourceRecorder implements AutoCloseable {
     learn(ask(reader, source));
     SourceSection known = parts.get(part);
     return known == null ? SourceSection.NOTHING : known.countedEverywhere();
+  }
+
+  /**
+   * As {@link #countedUpTo(String)}, for one metric. Each metric has its own positions, so use this
+   * when several readers count different metrics from one source.
+   */
+  public long countedUpTo(String part, String metric) {
+    learn(ask(reader, source));
+    SourceSection known = parts.get(part);
+    return known == null ? SourceSection.NOTHING : known.countedEverywhere(metric);
+  }
+
+  /** Whether the source had any position for a metric when the cluster was last queried. */
+  public boolean hasCounted(String metric) {
+    return parts.values().stream().anyMatch(part -> part.hasCounted(metric));
+  }
+
+  /**
+   * Whether an increment is a duplicate because of a position from storage format 2. Such a
+   * position covers all metrics that existed at the upgrade, including those that it was not
+   * counted for.
+   */
+  public boolean isCoveredBySharedPosition(String part, long position, String metric) {
+    SourceSection known = parts.get(part);
+    return known != null && known.isShared(metric, position);
+  }
+
+  /** What to tell a user when {@link #isCoveredBySharedPosition} is true. */
+  public static String sharedPositionsWarning(String metric) {
+    return "records that were read before the upgrade to per-metric positions are duplicates for '"
+        + metric
+        + "', as for every metric that existed then. To count them for another metric, create a new one";
   }
 
   /**
@@ -194,7 +237,7 @@ public final class SourceRecorder implements AutoCloseable {
     SourceSection section = parts.get(part);
     if (section == null) {
       checkName("part", part);
-      section = parts.computeIfAbsent(part, absent -> section(absent, nothing()));
+      section = parts.computeIfAbsent(part, absent -> section(absent, List.of()));
     }
     recorder.recordFrom(
         section,

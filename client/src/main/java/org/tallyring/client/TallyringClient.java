@@ -306,8 +306,21 @@ public final class TallyringClient implements AutoCloseable {
    * @throws TallyringException if the name is not valid, or there is no answer before the deadline
    */
   public SourceRecorder source(String source) {
+    return source(source, false);
+  }
+
+  /**
+   * As {@link #source(String)}, for a log that assigns the event times, as Kafka does. A producer's
+   * retry of an event has another time there, so the time is not compared when an event id repeats.
+   */
+  public SourceRecorder sourceWithAssignedTimes(String source) {
+    return source(source, true);
+  }
+
+  private SourceRecorder source(String source, boolean assignedTimes) {
     return SourceRecorder.open(
         source,
+        assignedTimes,
         reader,
         () -> new Recorder(settings, feed, channels, loop, callbacks, random),
         this::checkedLabels,

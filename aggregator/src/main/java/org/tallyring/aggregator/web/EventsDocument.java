@@ -72,16 +72,7 @@ final class EventsDocument {
    * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT, naming the event and the field
    */
   static RecordRequest read(String namespace, @Nullable String requestId, EventsBody body) {
-    String violation = NameRules.violation("namespace", namespace);
-    if (violation != null) {
-      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
-    }
-    RecordRequest.Builder request =
-        RecordRequest.newBuilder()
-            .setNamespace(namespace)
-            .setOutcomesByRow(true)
-            // Numbers are looked at here, and a text has no unit to mistake.
-            .setAllowEarly1970(true);
+    RecordRequest.Builder request = emptyRequest(namespace);
     List<JsonNode> objects = body.objects();
     for (int i = 0; i < objects.size(); i++) {
       String at = body.alone() ? "" : "[" + i + "]";
@@ -107,7 +98,21 @@ final class EventsDocument {
     return request.build();
   }
 
-  private static Increment event(String at, JsonNode event, boolean alone) {
+  /** A request without increments, whose response reports each row. */
+  static RecordRequest.Builder emptyRequest(String namespace) {
+    String violation = NameRules.violation("namespace", namespace);
+    if (violation != null) {
+      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "namespace", violation);
+    }
+    return RecordRequest.newBuilder()
+        .setNamespace(namespace)
+        .setOutcomesByRow(true)
+        // Numbers are looked at here, and a text has no unit to mistake.
+        .setAllowEarly1970(true);
+  }
+
+  /** One event; {@code at} names it in messages. */
+  static Increment event(String at, JsonNode event, boolean alone) {
     if (!event.isObject()) {
       throw bad(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,

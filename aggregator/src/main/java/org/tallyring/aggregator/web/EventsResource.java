@@ -1,31 +1,48 @@
 package org.tallyring.aggregator.web;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
+import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Param;
+import com.linecorp.armeria.server.annotation.Path;
 import com.linecorp.armeria.server.annotation.Post;
 import io.grpc.StatusRuntimeException;
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.tallyring.access.Authenticator;
+import org.tallyring.access.RequiredPermission;
+import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Repeat;
+import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.RowOutcome;
+import org.tallyring.topology.name.NameRules;
 
-/** Recording increments. */
+/** Records increments. */
 final class EventsResource {
 
   private final ShardCalls calls;
+  private final Authenticator authenticator;
+  private final MeterRegistry registry;
 
-  EventsResource(ShardCalls calls) {
+  EventsResource(ShardCalls calls, Authenticator authenticator, MeterRegistry registry) {
     this.calls = calls;
+    this.authenticator = authenticator;
+    this.registry = registry;
   }
 
   /**
-   * Records one event or many, of this API or of other systems. One that is invalid keeps all of
-   * them from being sent; whatever else fails, the answer says what counts.
+   * Records one event or many, of this API or of other systems. An invalid event keeps all from
+   * being sent, except in Segment's format. After any other failure, the response says which are
+   * counted.
    */
   @Post("/v1/namespaces/{namespace}/events")
   public CompletableFuture<HttpResponse> record(
@@ -33,26 +50,98 @@ final class EventsResource {
       @Param("namespace") String namespace,
       AggregatedHttpRequest body) {
     Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
-    SentEvents sent;
-    RecordRequest request;
     try {
-      sent = new ForeignEvents(fields).read(EventsBody.of(body));
-      if (sent.places().isEmpty()) {
-        return RecordedEvents.of(context, RecordResponse.getDefaultInstance(), sent);
-      }
-      request =
-          EventsDocument.read(
-              namespace, body.headers().get(EventsDocument.REQUEST_ID_HEADER), sent.events());
+      return record(context, namespace, fields, EventsBody.of(body));
     } catch (StatusRuntimeException refused) {
       return RecordedEvents.nothing(context, refused);
     }
-    return calls
-        .toAny(
-            CounterServiceGrpc.getRecordMethod(),
-            request,
-            Duration.ofMillis(context.requestTimeoutMillis()),
-            request.getRequestId().isEmpty() ? Repeat.UNSAFE : Repeat.SAFE)
+  }
+
+  /** The routes of Segment's SDKs, whose write key names the namespace and the token. */
+  @Post
+  @Path("/v1/batch")
+  @Path("/v1/track")
+  public CompletableFuture<HttpResponse> recordFromSegment(
+      ServiceRequestContext context, AggregatedHttpRequest request) {
+    Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
+    try {
+      EventsBody body = EventsBody.of(request);
+      WriteKey key = writeKey(request, body);
+      String authorization = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+      if (key.token() != null) {
+        authorization = "Bearer " + key.token();
+      } else if (WriteKey.ofBasic(authorization) != null) {
+        authorization = null;
+      }
+      if (NameRules.violation("writeKey", key.namespace()) != null) {
+        // The key is not quoted, because it may be a token.
+        throw badWriteKey("names no namespace");
+      }
+      RequiredPermission.require(
+          authenticator.identify(authorization, context.sslSession()), Role.WRITE, key.namespace());
+      return record(context, key.namespace(), fields, body);
+    } catch (StatusRuntimeException refused) {
+      return RecordedEvents.nothing(context, refused);
+    }
+  }
+
+  private static WriteKey writeKey(AggregatedHttpRequest request, EventsBody body) {
+    JsonNode inBody = body.objects().get(0).path("writeKey");
+    WriteKey key =
+        inBody.isTextual()
+            ? WriteKey.parse(inBody.textValue())
+            : WriteKey.ofBasic(request.headers().get(HttpHeaderNames.AUTHORIZATION));
+    if (key == null) {
+      throw badWriteKey("missing");
+    }
+    return key;
+  }
+
+  private static StatusRuntimeException badWriteKey(String what) {
+    return Errors.invalid(
+        ErrorReason.ERROR_REASON_BAD_PARAMETER,
+        "writeKey",
+        "writeKey: " + what + " (expected: NAMESPACE or NAMESPACE:TOKEN)");
+  }
+
+  private CompletableFuture<HttpResponse> record(
+      ServiceRequestContext context, String namespace, Parameters fields, EventsBody body) {
+    SentEvents sent = new ForeignEvents(fields).read(body);
+    if (sent.places().isEmpty()) {
+      return RecordedEvents.of(context, RecordResponse.getDefaultInstance(), sent);
+    }
+    String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
+    // A request id stands for one set of increments, so none can be taken out of it.
+    CompletableFuture<RecordResponse> recorded =
+        requestId == null && ForeignEvents.isSegment(body.objects().get(0))
+            ? SegmentBatch.record(namespace, sent, request -> send(context, request))
+                .thenApply(this::meterRejections)
+            : send(context, EventsDocument.read(namespace, requestId, sent.events()));
+    return recorded
         .thenCompose(answer -> RecordedEvents.of(context, answer, sent))
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
+  }
+
+  private CompletableFuture<RecordResponse> send(
+      ServiceRequestContext context, RecordRequest request) {
+    return calls.toAny(
+        CounterServiceGrpc.getRecordMethod(),
+        request,
+        Duration.ofMillis(context.requestTimeoutMillis()),
+        request.getRequestId().isEmpty() ? Repeat.UNSAFE : Repeat.SAFE);
+  }
+
+  private RecordResponse meterRejections(RecordResponse response) {
+    for (int row = 0; row < response.getOutcomesCount(); row++) {
+      if (response.getOutcomes(row) == RowOutcome.ROW_OUTCOME_REJECTED) {
+        Counter.builder("tallyring.segment.rejected.events")
+            .description(
+                "Events in Segment's format that were rejected, which its SDKs do not report")
+            .tag("reason", response.getReasons(row).name().replace("ERROR_REASON_", ""))
+            .register(registry)
+            .increment();
+      }
+    }
+    return response;
   }
 }

@@ -83,7 +83,7 @@ final class ForeignEvents {
   }
 
   /** A call of its libraries, or some of them at once. */
-  private static boolean isSegment(JsonNode event) {
+  static boolean isSegment(JsonNode event) {
     return !event.has("key")
         && (event.path("batch").isArray()
             || (event.has("messageId") && event.path("type").isTextual()));

@@ -44,6 +44,10 @@ final class RecordedEvents {
       if (sent.ignored() > 0) {
         document.put("ignored", sent.ignored());
       }
+      if (answer.getRejected() > 0) {
+        document.put("rejected", answer.getRejected());
+        addRows(document.putArray("rows"), answer, sent.places());
+      }
       return CompletableFuture.completedFuture(Json.response(HttpStatus.OK, document));
     }
     return error(

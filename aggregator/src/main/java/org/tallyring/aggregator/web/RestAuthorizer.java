@@ -99,6 +99,11 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
   /** The header, or what it would be for the cookie. */
   static @Nullable String shown(RequestHeaders headers) {
     String authorization = headers.get(HttpHeaderNames.AUTHORIZATION);
+    WriteKey basic = WriteKey.ofBasic(authorization);
+    if (basic != null) {
+      // A route that names its namespace also takes the token alone as the user name.
+      return "Bearer " + (basic.token() == null ? basic.namespace() : basic.token());
+    }
     if (authorization != null) {
       return authorization;
     }

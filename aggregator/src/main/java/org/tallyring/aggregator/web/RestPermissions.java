@@ -49,6 +49,9 @@ final class RestPermissions {
     put("GET", METRIC + "/series", CounterServiceGrpc.getGetSeriesMethod());
     put("GET", METRIC + "/series/:key", CounterServiceGrpc.getGetSeriesMethod());
     put("POST", NAMESPACE + "/events", CounterServiceGrpc.getRecordMethod());
+    // The token may be in the body; the resource checks it.
+    put("POST", "/v1/batch", RequiredPermission.NOTHING);
+    put("POST", "/v1/track", RequiredPermission.NOTHING);
     put("GET", "/v1/events", AdminServiceGrpc.getWatchEventsMethod());
 
     put("GET", NAMESPACES, AdminServiceGrpc.getListNamespacesMethod());

@@ -66,7 +66,7 @@ public final class RestServices {
             countResource,
             seriesResource,
             new KeyParameterResource(countResource, rankResource, seriesResource),
-            new EventsResource(calls),
+            new EventsResource(calls, gate, registry),
             new EventStreamResource(cluster, calls),
             new NamespacesResource(calls, changes, watches),
             new MetricsResource(calls, changes),

@@ -1,9 +1,14 @@
 package org.tallyring.cli.ingest;
 
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -23,6 +28,9 @@ import org.tallyring.files.follow.RotatedFiles;
  */
 final class FollowedReplay implements AutoCloseable {
 
+  /** A file that was modified this recently may still be being compressed. */
+  private static final Duration IN_PROGRESS = Duration.ofSeconds(10);
+
   private final Path log;
   private final ReplayTarget target;
   private final Supplier<Replay> replays;
@@ -32,6 +40,12 @@ final class FollowedReplay implements AutoCloseable {
 
   /** What was read of the log, which a snapshot that is restored may know nothing of. */
   private final Set<String> begun = new HashSet<>();
+
+  /** The rotated files that were read to their ends, or that predate the source. */
+  private final Set<RotatedFiles.Version> finished = new HashSet<>();
+
+  /** Whether the files from before the start are dealt with. Any others belong to the source. */
+  private boolean started;
 
   private volatile boolean stopped;
 
@@ -64,31 +78,74 @@ final class FollowedReplay implements AutoCloseable {
     } catch (IOException e) {
       end.completeExceptionally(
           CliException.failed("cannot read " + log + ": " + e.getMessage(), e));
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       end.completeExceptionally(e);
     }
   }
 
-  /** Reads what is left of the log and what comes, until it has to be read again. */
+  /**
+   * Reads what is left of the rotated files, then the log until it is rotated. With copytruncate,
+   * the last lines before a rotation exist only in the copy.
+   */
   private void readOn() throws IOException {
-    boolean counting = true;
-    for (InputFile file : target.unfinished(RotatedFiles.of(log), begun)) {
-      if (counting && !stopped) {
-        counting = replay(file, () -> {});
-      }
+    Map<RotatedFiles.Version, Path> rotated = RotatedFiles.of(log);
+    if (!catchUp(rotated)) {
+      return;
     }
-    while (counting && !stopped) {
-      AtomicBoolean givenUp = new AtomicBoolean();
-      try (FollowedFile file = FollowedFile.open(log, () -> stopped || givenUp.get())) {
-        if (file != null) {
-          counting = replay(InputFile.growing(log.toString(), file), () -> givenUp.set(true));
-          byte[] head = file.head();
-          int length = LogPart.wholeLines(head);
-          if (length > 0) {
-            begun.add(LogPart.name(head, length));
-          }
+    AtomicBoolean givenUp = new AtomicBoolean();
+    try (FollowedFile file =
+        FollowedFile.open(log, () -> stopped || givenUp.get(), this::hasUnfinishedFiles)) {
+      if (file != null) {
+        replay(InputFile.growing(log.toString(), file), () -> givenUp.set(true));
+        byte[] head = file.head();
+        int length = LogPart.wholeLines(head);
+        if (length > 0) {
+          begun.add(LogPart.name(head, length));
         }
       }
+    }
+  }
+
+  /** Returns false if the counts were replaced meanwhile. */
+  private boolean catchUp(Map<RotatedFiles.Version, Path> rotated) throws IOException {
+    finished.retainAll(rotated.keySet());
+    try {
+      Path first = started ? null : target.firstBegun(List.copyOf(rotated.values()), begun);
+      boolean ofSource = started;
+      for (Map.Entry<RotatedFiles.Version, Path> file : rotated.entrySet()) {
+        ofSource |= file.getValue().equals(first);
+        if (ofSource && !stopped && !finished.contains(file.getKey())) {
+          if (!replay(
+              InputFile.of(file.getValue().toString(), InputStream.nullInputStream()), () -> {})) {
+            return false;
+          }
+          // If a rotation renamed the files meanwhile, this may have been another one.
+          if (!RotatedFiles.of(log).equals(rotated)) {
+            return true;
+          }
+        }
+        finished.add(file.getKey());
+      }
+      started = true;
+    } catch (CliException failure) {
+      if (!isRotating(rotated)) {
+        throw failure;
+      }
+    }
+    return true;
+  }
+
+  private boolean isRotating(Map<RotatedFiles.Version, Path> listed) throws IOException {
+    Instant recently = Instant.now().minus(IN_PROGRESS);
+    return !RotatedFiles.of(log).equals(listed)
+        || listed.keySet().stream().anyMatch(file -> file.modified().toInstant().isAfter(recently));
+  }
+
+  private boolean hasUnfinishedFiles() {
+    try {
+      return !finished.containsAll(RotatedFiles.of(log).keySet());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -99,6 +156,8 @@ final class FollowedReplay implements AutoCloseable {
     Replay.Totals totals = target.replay(replay, givenUp);
     done.accept(totals.replaced() ? totals.withoutFailure() : totals);
     if (totals.replaced()) {
+      finished.clear();
+      started = false;
       target
           .notes()
           .accept(log + ": a snapshot has replaced the counts; reading again what may be missing");

@@ -22,14 +22,17 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.files.ColumnRef;
 import org.tallyring.files.MessageReader;
 import org.tallyring.files.Rejections;
 import org.tallyring.files.ReplayFormat;
 import org.tallyring.files.ReplayPlan;
 import org.tallyring.files.ReplayTarget;
+import org.tallyring.kafka.ReaderOptions;
 import org.tallyring.kafka.TopicReader;
 import org.tallyring.kafka.TopicSettings;
 import org.tallyring.kafka.TopicStart;
+import org.tallyring.shardserver.server.Health;
 import org.tallyring.shardserver.server.MetricsServer;
 import org.tallyring.shardserver.server.ShardHealth;
 import picocli.CommandLine.Command;
@@ -55,6 +58,9 @@ public final class KafkaCommand implements Callable<Integer> {
 
   private static final String FROM_RULE = "beginning, end, or a time such as 2026-12-01T00:00:00Z";
 
+  /** The default group of releases in which all readers shared one. */
+  private static final String FORMER_GROUP = "tallyring";
+
   private final Console console;
 
   @Mixin private ServerOption server = new ServerOption();
@@ -73,18 +79,15 @@ public final class KafkaCommand implements Callable<Integer> {
   @Option(
       names = "--group",
       paramLabel = "NAME",
-      defaultValue = "tallyring",
-      description = "The consumer group, whose members share the work. Default: ${DEFAULT-VALUE}.")
-  private String group = "";
+      description =
+          "The consumer group, whose members share the partitions. Each namespace and metric needs its own. Default: tallyring.NAMESPACE.METRIC.")
+  private @Nullable String group;
 
   @Option(
       names = "--from",
       paramLabel = "PLACE",
       defaultValue = "beginning",
-      description =
-          "Where the group begins in what it has not read from yet: "
-              + FROM_RULE
-              + ". Default: ${DEFAULT-VALUE}.")
+      description = "Where a new group begins: " + FROM_RULE + ". Default: ${DEFAULT-VALUE}.")
   private String from = "";
 
   @Mixin private ReplayColumns columns = new ReplayColumns();
@@ -137,7 +140,20 @@ public final class KafkaCommand implements Callable<Integer> {
             null,
             null,
             false);
-    TopicSettings settings = new TopicSettings(bootstrap, topic, group, start(), properties);
+    ColumnRef metricColumn = plan.columns().metric();
+    String counted = metricColumn == null ? plan.defaultMetric() : "by." + metricColumn.text();
+    TopicSettings settings =
+        new TopicSettings(
+            bootstrap,
+            topic,
+            group == null ? String.join(".", FORMER_GROUP, namespace.name(), counted) : group,
+            start(),
+            properties);
+    ReaderOptions options =
+        new ReaderOptions(
+            plan.columns().time() == null,
+            group == null ? FORMER_GROUP : null,
+            metricColumn == null ? counted : null);
     ReplayTarget target =
         new ReplayTarget(
             server.address(),
@@ -178,8 +194,9 @@ public final class KafkaCommand implements Callable<Integer> {
                       topic + "-" + message.partition(),
                       message.offset(),
                       message.value(),
-                      message.timestamp()));
-      run(reader, parts);
+                      message.timestamp()),
+              options);
+      run(reader, settings.group(), parts);
       return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
     } catch (KafkaException | TallyringException | IOException failure) {
       CliException told =
@@ -192,14 +209,14 @@ public final class KafkaCommand implements Callable<Integer> {
     }
   }
 
-  private void run(TopicReader reader, StartedParts parts) throws IOException {
+  private void run(TopicReader reader, String member, StartedParts parts) throws IOException {
     if (metricsPort != 0) {
       parts.push(
           MetricsServer.start(
               "127.0.0.1",
               metricsPort,
               new KafkaMetrics(reader, topic).registry(),
-              () -> ShardHealth.SERVING));
+              () -> reader.problem().<Health>map(Health.Failing::new).orElse(ShardHealth.SERVING)));
     }
     CompletableFuture<Void> end = new CompletableFuture<>();
     Thread thread =
@@ -211,22 +228,33 @@ public final class KafkaCommand implements Callable<Integer> {
               } catch (KafkaException | TallyringException failure) {
                 end.completeExceptionally(
                     CliException.failed(topic + ": " + failure.getMessage(), failure));
-              } catch (RuntimeException failure) {
+              } catch (RuntimeException | Error failure) {
                 end.completeExceptionally(failure);
               }
             },
             "read-topic");
-    console.note("reading " + topic + " as " + group + "; Ctrl-C ends it");
+    console.note("reading " + topic + " as " + member + "; Ctrl-C ends it");
     thread.start();
     Foreground.run(
         () -> {
           reader.close();
           thread.join();
           parts.close();
-          console.out().println("counted " + reader.counted() + ", left out " + reader.leftOut());
+          console.out().println(summary(reader));
           console.out().flush();
         },
         end);
+  }
+
+  private static String summary(TopicReader reader) {
+    return "counted "
+        + reader.counted()
+        + ", left out "
+        + reader.leftOut()
+        + (reader.duplicates() == 0
+            ? ""
+            : "; " + reader.duplicates() + " of the counted were duplicates")
+        + (reader.lost() == 0 ? "" : "; " + reader.lost() + " were deleted before they were read");
   }
 
   private TopicStart start() {

@@ -48,6 +48,14 @@ final class KafkaMetrics {
         .description("Records that mean nothing that can be counted.")
         .tag("topic", topic)
         .register(registry);
+    FunctionCounter.builder("tallyring.kafka.records.duplicate", reader, TopicReader::duplicates)
+        .description("Records that had been counted before.")
+        .tag("topic", topic)
+        .register(registry);
+    FunctionCounter.builder("tallyring.kafka.records.lost", reader, TopicReader::lost)
+        .description("Records that Kafka deleted before they were read.")
+        .tag("topic", topic)
+        .register(registry);
   }
 
   PrometheusMeterRegistry registry() {

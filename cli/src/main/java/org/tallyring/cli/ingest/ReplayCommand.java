@@ -134,6 +134,10 @@ public final class ReplayCommand implements Callable<Integer> {
     if (follow) {
       return follow(plan, rejections, target);
     }
+    if (source != null && !inputs.stream().allMatch(InputFile::isRegular)) {
+      note(
+          "--source recognizes a pipe only by its first lines. If it joins several logs, lines that an earlier import had are counted twice. Give the files one by one, as arguments");
+    }
     Preview shown = preview ? new Preview() : null;
     Replay.Totals totals;
     try (Progress progress = bar ? Progress.bar(inputs, System.err) : Progress.SILENT) {

@@ -81,14 +81,14 @@ public final class Foreground {
   }
 
   private static CliException causeOf(CompletableFuture<Void> failed) {
-    try {
-      failed.join();
-    } catch (CompletionException failure) {
-      if (failure.getCause() instanceof CliException told) {
-        return told;
-      }
+    Throwable cause = failed.handle((done, failure) -> failure).join();
+    if (cause instanceof CompletionException && cause.getCause() != null) {
+      cause = cause.getCause();
     }
-    return CliException.failed("stopped by itself; see what it logged, and start it again");
+    return cause instanceof CliException told
+        ? told
+        : CliException.failed(
+            "stopped after a failure: " + cause + ". Check the log, and start it again", cause);
   }
 
   private void passOn() {

@@ -31,6 +31,7 @@ import org.tallyring.shardserver.journal.bookie.BookieSettings;
 import org.tallyring.shardserver.journal.bookie.JournalBookie;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.shardserver.server.Health;
 import org.tallyring.shardserver.server.MetricsServer;
 import org.tallyring.shardserver.server.ShardHealth;
 import org.tallyring.shardserver.server.ShardServer;
@@ -225,7 +226,7 @@ public final class ServerRoles implements Roles {
    * server is closed if that fails.
    */
   private static AutoCloseable withMetrics(
-      AutoCloseable server, String host, int port, Path data, Supplier<ShardHealth> health)
+      AutoCloseable server, String host, int port, Path data, Supplier<Health> health)
       throws IOException {
     if (port == 0) {
       return server;

@@ -9,7 +9,7 @@ package org.tallyring.client.recording;
 record Place(SourceSection part, long position) {
 
   /** Whether the range of the increment's key has it, as far as is known here. */
-  boolean isCountedIn(int range) {
-    return part.isCounted(range, position);
+  boolean isCountedIn(int range, String metric) {
+    return part.isCounted(range, metric, position);
   }
 }

@@ -5,7 +5,6 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import org.tallyring.proto.v1.RecordBatch;
-import org.tallyring.proto.v1.SourcePart;
 
 /** The places of a batch's rows, in growing arrays. Not thread-safe. */
 final class Places {
@@ -57,13 +56,7 @@ final class Places {
   void writeTo(WireFields batch, int rows) throws IOException {
     for (int i = 0; i < parts.size(); i++) {
       byte[] part =
-          SourcePart.newBuilder()
-              .setSource(parts.get(i).source())
-              .setPart(parts.get(i).part())
-              .setBasePosition(first[i])
-              .setNamespaceUid(parts.get(i).namespaceUid())
-              .build()
-              .toByteArray();
+          parts.get(i).identity().toBuilder().setBasePosition(first[i]).build().toByteArray();
       batch.bytes(RecordBatch.SOURCE_PARTS_FIELD_NUMBER, part, part.length);
     }
     if (parts.size() > 1) {

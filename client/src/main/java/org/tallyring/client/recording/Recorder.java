@@ -190,7 +190,7 @@ public final class Recorder implements AutoCloseable {
     }
     long keyHash = hash.get().hash(key);
     int range = to.ranges.rangeOf(keyHash);
-    if (place != null && place.isCountedIn(range)) {
+    if (place != null && place.isCountedIn(range, metric)) {
       results.noteCounted();
       return;
     }

@@ -1,49 +1,110 @@
 package org.tallyring.client.recording;
 
 import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.tallyring.proto.v1.MetricPosition;
+import org.tallyring.proto.v1.SourcePart;
+import org.tallyring.proto.v1.SourcePosition;
 
-/** A part of a source, and up to where each range had counted it when the cluster was asked. */
+/** A part of a source, and up to where each range had counted it when the cluster was queried. */
 public final class SourceSection {
 
   /** In place of a position: nothing was counted. */
   public static final long NOTHING = -1;
 
-  private final String source;
-  private final String part;
-  private final long[] positions;
-  private final long namespaceUid;
+  private final SourcePart identity;
+
+  /** By range, the highest position of any metric. */
+  private final long[] highest;
+
+  /** By range, the position of a metric that is not in {@link #byMetric}. */
+  private final long[] ofOtherMetrics;
+
+  private final Map<String, long[]> byMetric = new HashMap<>();
+
+  /** By metric, the highest position that it shares with other metrics. */
+  private final Map<String, Long> shared = new HashMap<>();
 
   /**
-   * A part.
+   * A part whose positions hold for all metrics.
    *
    * @param positions for each range the highest position that it has applied, or {@link #NOTHING}
    * @param namespaceUid the namespace that has applied them
    */
   public SourceSection(String source, String part, long[] positions, long namespaceUid) {
-    this.source = source;
-    this.part = part;
-    this.positions = positions.clone();
-    this.namespaceUid = namespaceUid;
+    identity =
+        SourcePart.newBuilder()
+            .setSource(source)
+            .setPart(part)
+            .setNamespaceUid(namespaceUid)
+            .build();
+    highest = positions.clone();
+    ofOtherMetrics = highest;
   }
 
-  String source() {
-    return source;
+  /**
+   * A part as the cluster reports it.
+   *
+   * @param identity what batches say about the part, without a base position
+   */
+  public SourceSection(SourcePart identity, int ranges, List<SourcePosition> positions) {
+    this.identity = identity;
+    highest = new long[ranges];
+    Arrays.fill(highest, NOTHING);
+    ofOtherMetrics = highest.clone();
+    for (SourcePosition position : positions) {
+      highest[position.getRangeId()] = position.getPosition();
+      if (position.getByMetricCount() == 0) {
+        ofOtherMetrics[position.getRangeId()] = position.getPosition();
+      }
+    }
+    for (SourcePosition position : positions) {
+      for (MetricPosition metric : position.getByMetricList()) {
+        long[] byRange =
+            byMetric.computeIfAbsent(metric.getMetric(), absent -> ofOtherMetrics.clone());
+        byRange[position.getRangeId()] = metric.getPosition();
+        if (metric.hasSharedPosition()) {
+          shared.merge(metric.getMetric(), metric.getSharedPosition(), Math::max);
+        }
+      }
+    }
   }
 
-  String part() {
-    return part;
+  SourcePart identity() {
+    return identity;
   }
 
-  long namespaceUid() {
-    return namespaceUid;
+  boolean isCounted(int range, String metric, long position) {
+    return range < highest.length && position <= positions(metric)[range];
   }
 
-  boolean isCounted(int range, long position) {
-    return range < positions.length && position <= positions[range];
+  private long[] positions(String metric) {
+    return byMetric.getOrDefault(metric, ofOtherMetrics);
   }
 
-  /** Up to where every range has counted; {@link #NOTHING} if one has not begun. */
+  /** Up to where every range has counted some metric; {@link #NOTHING} if one has not begun. */
   public long countedEverywhere() {
-    return Arrays.stream(positions).min().orElse(NOTHING);
+    return Arrays.stream(highest).min().orElse(NOTHING);
+  }
+
+  /** Up to where every range has counted a metric; {@link #NOTHING} if one has not begun. */
+  public long countedEverywhere(String metric) {
+    return Arrays.stream(positions(metric)).min().orElse(NOTHING);
+  }
+
+  /** Whether any range has a position for a metric. */
+  public boolean hasCounted(String metric) {
+    return Arrays.stream(positions(metric)).anyMatch(position -> position != NOTHING);
+  }
+
+  /** Whether a position that may have been stored for another metric covers a row. */
+  public boolean isShared(String metric, long position) {
+    long limit = shared.getOrDefault(metric, NOTHING);
+    for (long ofRange : ofOtherMetrics) {
+      limit = Math.max(limit, ofRange);
+    }
+    return position <= limit;
   }
 }

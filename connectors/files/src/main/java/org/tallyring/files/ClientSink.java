@@ -2,10 +2,13 @@ package org.tallyring.files;
 
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.RecordFailure;
@@ -48,6 +51,8 @@ final class ClientSink implements IncrementSink {
   private final AtomicLong unfinished = new AtomicLong();
   private final AtomicReference<@Nullable TallyringException> failure = new AtomicReference<>();
   private final Runnable givenUp;
+  private final Consumer<String> notes;
+  private final Set<String> warnedMetrics = new HashSet<>();
 
   /** Opened with the first row, since the namespace may be made with its metric. */
   private @Nullable SourceRecorder log;
@@ -74,7 +79,9 @@ final class ClientSink implements IncrementSink {
       Duration deadline,
       InstantSource clock,
       RefusalListener refusals,
+      Consumer<String> notes,
       Runnable givenUp) {
+    this.notes = notes;
     this.givenUp = givenUp;
     this.clock = clock;
     this.refusals = refusals;
@@ -118,7 +125,13 @@ final class ClientSink implements IncrementSink {
               .orElseGet(() -> LogPart.name(head, LogPart.wholeLines(head)));
       part = known;
     }
-    open.record(known, positionOf(row), increment);
+    long position = positionOf(row);
+    if (open.isCoveredBySharedPosition(known, position, increment.metric())
+        && warnedMetrics.add(increment.metric())) {
+      notes.accept(
+          "source " + name + ": " + SourceRecorder.sharedPositionsWarning(increment.metric()));
+    }
+    open.record(known, position, increment);
   }
 
   /** Where a row is in its file: by the end of its line, and among the rows of the line. */

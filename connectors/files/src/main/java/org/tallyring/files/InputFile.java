@@ -81,7 +81,7 @@ public final class InputFile {
   }
 
   /** Whether it can be opened more than once. */
-  boolean isRegular() {
+  public boolean isRegular() {
     return path != null && Files.isRegularFile(path);
   }
 

@@ -4,7 +4,8 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
-import java.io.UncheckedIOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Consumer;
@@ -18,6 +19,9 @@ import org.tallyring.files.time.TimeFormat;
  * Makes increments of messages, each a JSON object, as those of a file's lines. Not thread-safe.
  */
 public final class MessageReader {
+
+  /** Schema Registry serializers write a zero byte and a schema id before the payload. */
+  private static final int FRAME_BYTES = 5;
 
   private final ReplayPlan plan;
   private final Metrics metrics;
@@ -81,14 +85,34 @@ public final class MessageReader {
   }
 
   private @Nullable String read(byte[] value) {
-    try (JsonParser json = JsonObjectReader.JSON.createParser(value)) {
+    boolean framed =
+        value.length >= FRAME_BYTES
+            && value[0] == 0
+            && value[1] != '{'; // JSON in UTF-16BE starts with 0 and a brace.
+    int start = framed ? FRAME_BYTES : 0;
+    String violation = read(value, start);
+    return framed && violation != null && !startsObject(value, start)
+        ? "message: Schema Registry schema "
+            + ByteBuffer.wrap(value).getInt(1)
+            + " is not JSON. Avro and Protobuf are not supported; convert the topic to JSON, or decode it with TopicReader in Java"
+        : violation;
+  }
+
+  private static boolean startsObject(byte[] value, int start) {
+    return new String(value, start, Math.min(value.length - start, 16), StandardCharsets.UTF_8)
+        .strip()
+        .startsWith("{");
+  }
+
+  private @Nullable String read(byte[] value, int start) {
+    try (JsonParser json = JsonObjectReader.JSON.createParser(value, start, value.length - start)) {
       return json.nextToken() == JsonToken.START_OBJECT
           ? object.read(json)
           : "message: not an object (expected: a JSON object)";
     } catch (JsonProcessingException malformed) {
       return "message: " + JsonObjectReader.violation(malformed) + " (expected: a JSON object)";
-    } catch (IOException impossible) {
-      throw new UncheckedIOException("bytes in memory cannot be read", impossible);
+    } catch (IOException undecodable) {
+      return "message: binary data, such as Avro or Protobuf (expected: a JSON object)";
     }
   }
 

@@ -46,7 +46,7 @@ public record ReplayPlan(
   }
 
   /** The metric of rows that do not say. */
-  String defaultMetric() {
+  public String defaultMetric() {
     return metric == null ? DEFAULT_METRIC : metric;
   }
 

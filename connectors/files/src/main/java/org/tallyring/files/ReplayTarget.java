@@ -5,7 +5,6 @@ import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -87,6 +86,7 @@ public record ReplayTarget(
               deadline,
               InstantSource.system(),
               replay.rejections()::add,
+              notes,
               givenUp)) {
         return replay.run(metrics, sink);
       }
@@ -94,25 +94,25 @@ public record ReplayTarget(
   }
 
   /**
-   * Of the earlier files of a log those that an import has begun with, and all that came after the
-   * first of them: what was written before is no business of the source.
+   * The first of a log's earlier files that an import has begun. Those before it predate the
+   * source.
    *
-   * @param begun parts that an import has begun with, though the cluster may not know it any more;
+   * @param begun parts that an import has begun, though the cluster may not know them any more;
    *     those that it knows are added
+   * @return null if there is none
    */
-  public List<InputFile> unfinished(List<Path> earlier, Set<String> begun) {
+  public @Nullable Path firstBegun(List<Path> earlier, Set<String> begun) {
     if (source == null || earlier.isEmpty()) {
-      return List.of();
+      return null;
     }
     begun.addAll(partsOf(source));
-    List<InputFile> unfinished = new ArrayList<>();
     for (Path path : earlier) {
-      InputFile file = InputFile.of(path.toString(), InputStream.nullInputStream());
-      if (!unfinished.isEmpty() || LogPart.find(begun, file.head()).isPresent()) {
-        unfinished.add(file);
+      byte[] head = InputFile.of(path.toString(), InputStream.nullInputStream()).head();
+      if (LogPart.find(begun, head).isPresent()) {
+        return path;
       }
     }
-    return unfinished;
+    return null;
   }
 
   private Set<String> partsOf(String log) {

@@ -1,27 +1,28 @@
 package org.tallyring.kafka;
 
 import java.time.Duration;
-import java.time.Instant;
 import java.util.Collection;
+import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
-import java.util.TreeMap;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.LongAdder;
-import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.TopicDescription;
+import java.util.concurrent.locks.LockSupport;
 import org.apache.kafka.clients.consumer.CommitFailedException;
 import org.apache.kafka.clients.consumer.Consumer;
 import org.apache.kafka.clients.consumer.ConsumerRebalanceListener;
 import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.apache.kafka.clients.consumer.ConsumerRecords;
 import org.apache.kafka.clients.consumer.KafkaConsumer;
+import org.apache.kafka.clients.consumer.LogTruncationException;
+import org.apache.kafka.clients.consumer.NoOffsetForPartitionException;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.clients.consumer.OffsetOutOfRangeException;
 import org.apache.kafka.common.KafkaException;
 import org.apache.kafka.common.TopicPartition;
-import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.RebalanceInProgressException;
 import org.apache.kafka.common.errors.RetriableException;
 import org.apache.kafka.common.errors.WakeupException;
@@ -36,342 +37,406 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Reads a topic and counts each record once, whatever happens to the reader, the brokers and the
- * cluster, and however many read it.
+ * Reads a topic and counts each record once, across failures of the reader, the brokers and the
+ * cluster, and with any number of readers.
  *
- * <p>The cluster remembers up to which offset of each partition it has counted ({@link
- * SourceRecorder}). What Kafka keeps of the group is only where to go on, and never ahead of what
- * counts. So the group may be rewound, be deleted, or lose its place: what is read again does not
- * count again. A topic that was deleted and made anew is another source, since it has another id.
+ * <p>The cluster stores up to which offset it has counted each partition ({@link SourceRecorder}).
+ * The group's commits only say where to resume, and are never ahead of what is counted. So every
+ * failure has the same remedy: read again from the last offsets that are certainly counted.
  *
- * <p>When a snapshot has replaced the counts, what came behind it does not count any more. Each
- * partition is then read again from its {@link Origin}.
- *
- * <p>{@link #run} does everything on one thread; the other methods are for any.
+ * <p>{@link #run} does everything on one thread; any thread may call the other methods.
  */
 public final class TopicReader implements AutoCloseable {
 
   private static final Logger logger = LoggerFactory.getLogger(TopicReader.class);
 
   private static final Duration POLL = Duration.ofMillis(200);
+  private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(2);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
 
-  /** How often Kafka is told how far the group is; what lies behind is read again after a crash. */
-  private static final Duration BETWEEN_COMMITS = Duration.ofSeconds(2);
+  /** How often an idle reader checks for a recreated topic and for replaced counts. */
+  private static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
 
-  private static final Duration AFTER_FAILURE = Duration.ofSeconds(1);
-
-  /** How often to ask whether the counts were replaced, while nothing comes that would show it. */
-  private static final Duration BETWEEN_LOOKS = Duration.ofSeconds(10);
-
-  private final TallyringClient client;
   private final TopicSettings settings;
   private final RecordReading reading;
+  private final TopicAdmin admin;
+  private final TopicSource source;
   private final Consumer<byte[], byte[]> consumer;
-  private final String source;
 
-  /** For each partition at hand the offset that comes behind what was read. */
-  private final Map<TopicPartition, Long> read = new HashMap<>();
+  /** The assigned partitions, except those whose position is yet to be decided. */
+  private final Map<TopicPartition, PartitionCursor> cursors = new HashMap<>();
 
-  /** Where each partition at hand is read from again if something could not be counted. */
-  private final Map<TopicPartition, Long> settled = new HashMap<>();
-
-  /** Where the counting of each partition at hand began. */
-  private final Map<TopicPartition, Origin> origins = new HashMap<>();
-
-  private final LongAdder counted = new LongAdder();
   private final LongAdder leftOut = new LongAdder();
+  private final LongAdder lost = new LongAdder();
   private volatile List<PartitionProgress> progress = List.of();
+  private volatile @Nullable String problem;
   private volatile boolean stopped;
 
-  /** Opened with the first record, since its reading may make the namespace. */
-  private @Nullable SourceRecorder recorder;
-
+  private GroupStart start;
   private long committedAt = System.nanoTime();
-  private long lookedAt = System.nanoTime();
+  private long checkedAt = System.nanoTime();
 
   private TopicReader(
-      TallyringClient client,
       TopicSettings settings,
       RecordReading reading,
-      Consumer<byte[], byte[]> consumer,
-      String source) {
-    this.client = client;
+      TopicAdmin admin,
+      TopicSource source,
+      Map<TopicPartition, OffsetAndMetadata> inherited) {
     this.settings = settings;
     this.reading = reading;
-    this.consumer = consumer;
+    this.admin = admin;
     this.source = source;
+    consumer =
+        new KafkaConsumer<>(
+            settings.consumer(), new ByteArrayDeserializer(), new ByteArrayDeserializer());
+    try {
+      start = new GroupStart(consumer, settings, source.topicId(), inherited);
+    } catch (RuntimeException failure) {
+      consumer.close();
+      throw failure;
+    }
   }
 
   /**
    * Finds the topic.
    *
    * @param client records what is read; closed by the caller, after the reader
-   * @throws KafkaException if the topic is not there, or no broker can be reached
+   * @throws KafkaException if the topic does not exist, or no broker can be reached
    * @throws TallyringException if the cluster cannot be reached
    */
   public static TopicReader open(
       TallyringClient client, TopicSettings settings, RecordReading reading) {
-    String source = settings.topic() + "/" + topicId(settings);
-    return new TopicReader(
-        client,
-        settings,
-        reading,
-        new KafkaConsumer<>(
-            settings.consumer(), new ByteArrayDeserializer(), new ByteArrayDeserializer()),
-        source);
+    return open(client, settings, reading, ReaderOptions.DEFAULT);
   }
 
-  private static Uuid topicId(TopicSettings settings) {
-    try (Admin admin = Admin.create(settings.connection())) {
-      TopicDescription topic =
-          admin
-              .describeTopics(List.of(settings.topic()))
-              .allTopicNames()
-              .get()
-              .get(settings.topic());
-      return topic == null ? Uuid.ZERO_UUID : topic.topicId();
-    } catch (ExecutionException failure) {
-      throw failure.getCause() instanceof KafkaException told
-          ? told
-          : new KafkaException("topic " + settings.topic() + ": not described", failure);
-    } catch (InterruptedException interrupted) {
-      Thread.currentThread().interrupt();
-      throw new KafkaException("interrupted while looking for " + settings.topic(), interrupted);
+  /** As {@link #open(TallyringClient, TopicSettings, RecordReading)}, with options. */
+  public static TopicReader open(
+      TallyringClient client,
+      TopicSettings settings,
+      RecordReading reading,
+      ReaderOptions options) {
+    TopicAdmin admin = new TopicAdmin(settings);
+    try {
+      TopicSource source =
+          new TopicSource(
+              client, settings.topic(), admin.topicId(OPEN_TIMEOUT), options.assignedTimes());
+      String former = options.formerGroup();
+      if (former != null && !admin.isAuthorizedFor(settings.group())) {
+        logger.warn(
+            "Kafka denies access to group {}, so this reader stays in group {}. No other namespace or metric may use it",
+            settings.group(),
+            former);
+        return new TopicReader(settings.inGroup(former), reading, admin, source, Map.of());
+      }
+      Map<TopicPartition, OffsetAndMetadata> inherited =
+          former != null && source.hasCounted(options.metric()) ? admin.commits(former) : Map.of();
+      return new TopicReader(settings, reading, admin, source, inherited);
+    } catch (RuntimeException failure) {
+      admin.close();
+      throw failure;
     }
   }
 
   /**
    * Reads until {@link #close} is called.
    *
-   * @throws TallyringException if the cluster refuses what another attempt would not change, for
-   *     example because there is no such namespace
+   * @throws TallyringException if the cluster rejects something that a retry would not change, for
+   *     example because the namespace does not exist
    * @throws KafkaException if Kafka does
    */
   public void run() {
-    try {
-      consumer.subscribe(List.of(settings.topic()), new Partitions());
-      while (!stopped) {
-        try {
-          ConsumerRecords<byte[], byte[]> messages = poll(POLL);
-          if (recorder == null || !beginAgainIfReplaced(recorder)) {
-            record(messages);
-          }
-          if (System.nanoTime() - committedAt >= BETWEEN_COMMITS.toNanos()) {
-            settle();
-          }
-          if (System.nanoTime() - lookedAt >= BETWEEN_LOOKS.toNanos()) {
-            requirePresentCounts();
-          }
-        } catch (TallyringException failure) {
-          readAgain(failure);
+    try (admin;
+        consumer) {
+      try {
+        consumer.subscribe(List.of(settings.topic()), new Rebalances());
+        while (!stopped) {
+          step();
         }
+      } catch (WakeupException closed) {
+        if (!stopped) {
+          throw closed;
+        }
+      } catch (RuntimeException | Error failure) {
+        // Closing the consumer would commit them.
+        cursors.clear();
+        throw failure;
       }
-      settle();
-    } catch (WakeupException closed) {
-      if (!stopped) {
-        throw closed;
+      try {
+        settle();
+      } catch (WakeupException pending) {
+        // The wakeup of close() is delivered once, to whichever call comes next.
+        settle();
       }
-      settle();
     } finally {
-      closeRecorder();
-      consumer.close();
+      source.close();
     }
   }
 
-  private SourceRecorder recorder() {
-    SourceRecorder open = recorder;
-    if (open == null) {
-      open = client.source(source);
-      recorder = open;
-      lookedAt = System.nanoTime();
-    }
-    return open;
-  }
-
-  private void closeRecorder() {
-    if (recorder != null) {
-      recorder.close();
-      recorder = null;
-    }
-  }
-
-  /** Notes where partitions begin that are new here, in case what comes now must be read again. */
-  private ConsumerRecords<byte[], byte[]> poll(Duration patience) {
-    ConsumerRecords<byte[], byte[]> messages = consumer.poll(patience);
-    for (TopicPartition partition : messages.partitions()) {
-      long first = messages.records(partition).get(0).offset();
-      settled.putIfAbsent(partition, first);
-      origins.putIfAbsent(partition, new Origin(Origin.UNKNOWN, first));
-    }
-    return messages;
-  }
-
-  private void record(ConsumerRecords<byte[], byte[]> messages) {
-    for (TopicPartition partition : messages.partitions()) {
-      String part = Integer.toString(partition.partition());
-      for (ConsumerRecord<byte[], byte[]> message : messages.records(partition)) {
-        Increment increment = reading.read(message);
-        if (increment == null) {
-          leftOut.increment();
-        } else if (recorder == null && beginAgainIfReplaced(recorder())) {
-          return;
-        } else {
-          record(part, message.offset(), increment);
+  private void step() {
+    try {
+      try {
+        pollAndRecord();
+      } catch (OffsetOutOfRangeException outOfRange) {
+        if (!switchToRecreatedTopic()) {
+          reposition(outOfRange);
         }
-        read.put(partition, message.offset() + 1);
       }
+      if (System.nanoTime() - committedAt >= COMMIT_INTERVAL.toNanos()) {
+        settle();
+      }
+      problem = null;
+    } catch (RetriableException failure) {
+      retry("Kafka is unavailable: " + failure.getMessage());
+    } catch (CommitFailedException | RebalanceInProgressException rebalancing) {
+      seekAll();
+    } catch (TallyringException failure) {
+      if (!isTransient(failure)) {
+        throw failure;
+      }
+      source.close();
+      cursors.values().forEach(PartitionCursor::rewind);
+      retry("the cluster does not count: " + failure.getMessage());
     }
     noteProgress();
   }
 
-  private void requirePresentCounts() {
-    lookedAt = System.nanoTime();
-    if (recorder != null && recorder.isReplaced()) {
-      throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT, "its counts were replaced");
+  /** A namespace that disappears during a recovery is taken to be recreated. */
+  private boolean isTransient(TallyringException failure) {
+    return failure.isRetryable()
+        || failure.isInDoubt()
+        || failure.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT
+        || (problem != null && failure.reason() == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+  }
+
+  private void retry(String reason) {
+    if (!reason.equals(problem)) {
+      logger.warn("{}: {}. Retrying", settings.topic(), reason);
+    }
+    problem = reason;
+    seekAll();
+    LockSupport.parkNanos(RETRY_DELAY.toNanos());
+  }
+
+  /** Every path that does not record a whole poll seeks all partitions, so that none skips it. */
+  private void pollAndRecord() {
+    ConsumerRecords<byte[], byte[]> messages = poll();
+    boolean due = problem != null || System.nanoTime() - checkedAt >= CHECK_INTERVAL.toNanos();
+    // After the poll: if the id is still the same, the records are from this topic.
+    if ((due || !messages.isEmpty()) && switchToRecreatedTopic()) {
+      return;
+    }
+    if (due) {
+      checkedAt = System.nanoTime();
+      if (source.tryOpen() && source.recorder().isReplaced()) {
+        source.close();
+        cursors.values().forEach(PartitionCursor::rewind);
+        source.recorder();
+        seekAll();
+        return;
+      }
+    }
+    if (placeNewPartitions() || (source.isOpen() && rewindIfReplaced()) || !record(messages)) {
+      seekAll();
     }
   }
 
-  /**
-   * Goes back to the origins of partitions that were counted into other counts than the present.
-   *
-   * @return whether there is anything to read again
-   */
-  private boolean beginAgainIfReplaced(SourceRecorder open) {
-    long present = open.countsId();
-    if (present == Origin.UNKNOWN) {
+  private ConsumerRecords<byte[], byte[]> poll() {
+    try {
+      return consumer.poll(POLL);
+    } catch (NoOffsetForPartitionException notPlacedYet) {
+      return ConsumerRecords.empty();
+    }
+  }
+
+  private boolean placeNewPartitions() {
+    Set<TopicPartition> added = new HashSet<>(consumer.assignment());
+    added.removeAll(cursors.keySet());
+    if (!added.isEmpty()) {
+      start
+          .of(consumer, added)
+          .forEach(
+              (partition, checkpoint) ->
+                  cursors.put(partition, new PartitionCursor(partition.partition(), checkpoint)));
+    }
+    return !added.isEmpty();
+  }
+
+  private void seekAll() {
+    Set<TopicPartition> assigned = consumer.assignment();
+    cursors.keySet().retainAll(assigned);
+    cursors.forEach((partition, cursor) -> consumer.seek(partition, cursor.position().toCommit()));
+  }
+
+  /** Returns false if it stopped because the counts were replaced. */
+  private boolean record(ConsumerRecords<byte[], byte[]> messages) {
+    for (Map.Entry<TopicPartition, PartitionCursor> partition : cursors.entrySet()) {
+      PartitionCursor cursor = partition.getValue();
+      for (ConsumerRecord<byte[], byte[]> message : messages.records(partition.getKey())) {
+        Increment increment = reading.read(message);
+        if (increment != null && !source.isOpen() && rewindIfReplaced()) {
+          return false;
+        }
+        if (increment == null
+            || !source.record(
+                cursor.partOf(message.leaderEpoch(), source::parts), message.offset(), increment)) {
+          leftOut.increment();
+        }
+        cursor.advance(message.offset(), message.leaderEpoch());
+      }
+    }
+    return true;
+  }
+
+  /** Returns whether any partition was counted into counts that a snapshot has replaced. */
+  private boolean rewindIfReplaced() {
+    long countsId = source.recorder().countsId();
+    boolean replaced = false;
+    if (countsId != Checkpoint.UNKNOWN) {
+      for (PartitionCursor cursor : cursors.values()) {
+        replaced |= cursor.countInto(countsId);
+      }
+    }
+    if (replaced) {
+      logger.warn(
+          "{}: the counts were replaced. Reading again what may be missing", settings.topic());
+    }
+    return replaced;
+  }
+
+  private boolean switchToRecreatedTopic() {
+    String topicId = admin.topicId(CHECK_INTERVAL);
+    if (topicId.equals(source.topicId())) {
       return false;
     }
-    Map<TopicPartition, Long> again = new HashMap<>();
-    origins.forEach(
-        (partition, origin) -> {
-          if (origin.countsId() != present && origin.countsId() != Origin.UNKNOWN) {
-            again.put(partition, origin.offset());
-          }
-        });
-    if (!again.isEmpty()) {
-      try {
-        Map<TopicPartition, Long> kept = consumer.beginningOffsets(again.keySet());
-        again.replaceAll((partition, first) -> Math.max(kept.getOrDefault(partition, 0L), first));
-      } catch (RetriableException unreachable) {
-        // What was read just now is left out, and comes again when this succeeds.
-        logger.info("{}: not read again yet ({})", again.keySet(), unreachable.toString());
-        return true;
-      }
-      logger.warn("{}: the counts were replaced, reading again what may be missing", again);
-      again.forEach(consumer::seek);
-      settled.putAll(again);
-      read.keySet().removeAll(again.keySet());
-    }
-    origins.replaceAll((partition, origin) -> origin.in(present));
-    return !again.isEmpty();
+    logger.warn(
+        "{}: the topic was recreated. Reading the new one from its beginning", settings.topic());
+    source.switchTo(topicId);
+    start = new GroupStart(topicId);
+    cursors.clear();
+    consumer.unsubscribe();
+    consumer.subscribe(List.of(settings.topic()), new Rebalances());
+    return true;
   }
 
-  private void record(String part, long offset, Increment increment) {
-    SourceRecorder open = recorder();
-    try {
-      open.record(part, offset, increment);
-      counted.increment();
-    } catch (TallyringException failure) {
-      if (open.failure().isPresent() || failure.isRetryable() || failure.isInDoubt()) {
-        throw failure;
-      }
-      logger.warn(
-          "{}-{} at offset {}: left out, {}", settings.topic(), part, offset, failure.getMessage());
-      leftOut.increment();
+  /** Handles offsets that retention has deleted, or that a truncation has taken back. */
+  private void reposition(OffsetOutOfRangeException outOfRange) {
+    if (!placeNewPartitions()) {
+      Map<TopicPartition, Long> firsts = consumer.beginningOffsets(outOfRange.partitions());
+      Map<TopicPartition, Long> ends = consumer.endOffsets(outOfRange.partitions());
+      Map<TopicPartition, OffsetAndMetadata> divergent =
+          outOfRange instanceof LogTruncationException truncated
+              ? truncated.divergentOffsets()
+              : Map.of();
+      cursors.forEach(
+          (partition, cursor) -> {
+            long next = cursor.position().next();
+            long first = firsts.getOrDefault(partition, next);
+            OffsetAndMetadata diverged = divergent.get(partition);
+            long end = diverged == null ? ends.getOrDefault(partition, next) : diverged.offset();
+            if (next < first) {
+              long unread = cursor.skipTo(first);
+              lost.add(unread);
+              logger.warn(
+                  unread > 0
+                      ? "{}: {} records were deleted before they were read. Raise the topic's retention, or add readers"
+                      : "{}: {} deleted records cannot be read again. They are missing if the restored snapshot is older",
+                  partition,
+                  unread > 0 ? unread : first - next);
+            } else if (next > end) {
+              logger.warn(
+                  "{}: the log was truncated from offset {} to {}. The removed records stay counted",
+                  partition,
+                  next,
+                  end);
+              cursor.truncateTo(end);
+            }
+          });
     }
+    seekAll();
   }
 
   private void noteProgress() {
-    Map<Integer, PartitionProgress> partitions = new TreeMap<>();
-    for (TopicPartition partition : consumer.assignment()) {
-      Long next = read.get(partition);
-      Long place = next == null ? settled.get(partition) : next;
-      partitions.put(
-          partition.partition(),
-          new PartitionProgress(
-              partition.partition(),
-              place == null ? -1 : place,
-              consumer.currentLag(partition).orElse(-1)));
-    }
-    progress = List.copyOf(partitions.values());
+    progress =
+        cursors.entrySet().stream()
+            .map(
+                entry ->
+                    new PartitionProgress(
+                        entry.getKey().partition(),
+                        entry.getValue().position().next(),
+                        consumer.currentLag(entry.getKey()).orElse(-1)))
+            .sorted(Comparator.comparingInt(PartitionProgress::partition))
+            .toList();
   }
 
-  /** Waits until everything read so far counts, then tells Kafka. */
+  /** Waits until everything read so far is counted, then commits. */
   private void settle() {
     committedAt = System.nanoTime();
-    if (read.isEmpty()) {
+    source.flush();
+    Map<TopicPartition, OffsetAndMetadata> commits = new HashMap<>();
+    cursors.forEach(
+        (partition, cursor) -> {
+          Checkpoint checkpoint = cursor.settle();
+          if (checkpoint != null) {
+            commits.put(partition, checkpoint.toCommit());
+          }
+        });
+    if (commits.isEmpty()) {
       return;
     }
-    if (recorder != null) {
-      recorder.flush();
-    }
-    settled.putAll(read);
-    Map<TopicPartition, OffsetAndMetadata> places = new HashMap<>();
-    read.forEach(
-        (partition, next) ->
-            places.put(
-                partition,
-                origins.getOrDefault(partition, new Origin(Origin.UNKNOWN, next)).beside(next)));
     try {
-      consumer.commitSync(places);
-      read.clear();
+      consumer.commitSync(commits, CHECK_INTERVAL);
+      cursors.values().forEach(PartitionCursor::committed);
     } catch (RetriableException | CommitFailedException | RebalanceInProgressException later) {
-      // Only a hint: whoever goes on from an earlier place finds that the rest counts.
+      // A reader that resumes from an earlier commit only sends duplicates.
       logger.info("{}: not committed yet ({})", settings.topic(), later.toString());
     }
   }
 
-  /** Begins again behind what counts for sure. */
-  private void readAgain(TallyringException failure) {
-    if (!failure.isRetryable()
-        && !failure.isInDoubt()
-        && failure.reason() != ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT) {
-      throw failure;
-    }
-    logger.warn(
-        "{}: reading again from the last place that counts, since {}",
-        settings.topic(),
-        failure.getMessage());
-    closeRecorder();
-    while (recorder == null && !stopped) {
-      try {
-        recorder();
-      } catch (TallyringException unreachable) {
-        // Kafka takes a member that does not poll for dead, and gives its partitions to another.
-        consumer.pause(consumer.assignment());
-        poll(AFTER_FAILURE);
-        consumer.resume(consumer.assignment());
-      }
-    }
-    read.clear();
-    settled.forEach(consumer::seek);
-  }
-
-  /** How far each partition is that this reader has at the moment. */
+  /** How far each assigned partition is read. */
   public List<PartitionProgress> progress() {
     return progress;
   }
 
   /** How many records were counted, by this reader or earlier. */
   public long counted() {
-    return counted.sum();
+    return source.counted();
   }
 
-  /** How many records were left out, since they mean no increment or none that can be counted. */
+  /** How many of {@link #counted} had been counted before. */
+  public long duplicates() {
+    return source.duplicates();
+  }
+
+  /** How many records were skipped, because they hold no valid increment. */
   public long leftOut() {
     return leftOut.sum();
   }
 
-  /** Ends {@link #run} once what was read counts. */
+  /** How many offsets Kafka deleted before the group had read them. */
+  public long lost() {
+    return lost.sum();
+  }
+
+  /** Why the reader makes no progress at the moment; empty if it does. */
+  public Optional<String> problem() {
+    return Optional.ofNullable(problem);
+  }
+
+  /** Ends {@link #run} once what was read is counted. */
   @Override
   public void close() {
     stopped = true;
     consumer.wakeup();
   }
 
-  /** Takes partitions over and gives them away. */
-  private final class Partitions implements ConsumerRebalanceListener {
+  /** Releases partitions. New ones are placed after the poll, where a failure can be retried. */
+  private final class Rebalances implements ConsumerRebalanceListener {
+
+    @Override
+    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
+      onPartitionsLost(partitions);
+    }
 
     @Override
     public void onPartitionsRevoked(Collection<TopicPartition> partitions) {
@@ -379,90 +444,14 @@ public final class TopicReader implements AutoCloseable {
         settle();
       } catch (TallyringException failure) {
         logger.info("{}: the next reader reads again ({})", settings.topic(), failure.getMessage());
+      } finally {
+        onPartitionsLost(partitions);
       }
-      forget(partitions);
     }
 
     @Override
     public void onPartitionsLost(Collection<TopicPartition> partitions) {
-      forget(partitions);
-    }
-
-    private void forget(Collection<TopicPartition> partitions) {
-      partitions.forEach(read::remove);
-      partitions.forEach(settled::remove);
-      partitions.forEach(origins::remove);
-    }
-
-    /** Kafka's callbacks may not fail, or nobody knows from where on partitions are read. */
-    @Override
-    public void onPartitionsAssigned(Collection<TopicPartition> partitions) {
-      boolean placed = partitions.isEmpty();
-      while (!placed && !stopped) {
-        try {
-          Map<TopicPartition, OffsetAndMetadata> places =
-              consumer.committed(Set.copyOf(partitions));
-          places.forEach(this::noteOrigin);
-          settings.start().time().ifPresent(time -> seekToTime(partitions, places, time));
-          placed = true;
-        } catch (RetriableException unreachable) {
-          logger.info("{}: looking for the first record again", settings.topic(), unreachable);
-        }
-      }
-      warnOfGaps(partitions);
-    }
-
-    /**
-     * A group that an earlier release has read for began where its settings say, as far as known.
-     */
-    private void noteOrigin(TopicPartition partition, @Nullable OffsetAndMetadata place) {
-      if (place != null) {
-        boolean fromBeginning = settings.start().equals(TopicStart.BEGINNING);
-        origins.put(
-            partition,
-            Origin.of(place)
-                .orElse(new Origin(Origin.UNKNOWN, fromBeginning ? 0 : place.offset())));
-      }
-    }
-
-    private void seekToTime(
-        Collection<TopicPartition> partitions,
-        Map<TopicPartition, OffsetAndMetadata> places,
-        Instant time) {
-      Map<TopicPartition, Long> times = new HashMap<>();
-      for (TopicPartition partition : partitions) {
-        if (places.get(partition) == null) {
-          times.put(partition, time.toEpochMilli());
-        }
-      }
-      consumer
-          .offsetsForTimes(times)
-          .forEach(
-              (partition, found) -> {
-                if (found != null) {
-                  consumer.seek(partition, found.offset());
-                }
-              });
-    }
-
-    private void warnOfGaps(Collection<TopicPartition> partitions) {
-      try {
-        consumer
-            .beginningOffsets(partitions)
-            .forEach(
-                (partition, first) -> {
-                  long position = consumer.position(partition);
-                  if (position < first) {
-                    logger.warn(
-                        "{}: {} records were deleted before they were read",
-                        partition,
-                        first - position);
-                  }
-                });
-      } catch (RetriableException unreachable) {
-        logger.info(
-            "{}: not known yet what was deleted ({})", settings.topic(), unreachable.toString());
-      }
+      partitions.forEach(cursors::remove);
     }
   }
 }

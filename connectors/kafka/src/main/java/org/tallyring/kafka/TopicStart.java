@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Where a group begins in a partition that it has not read from yet.
+ * Where a new group begins. Partitions that are added later are read from their beginning.
  *
  * @param resetPolicy Kafka's word for it
  * @param time records of this time and later; empty for a place that does not depend on times

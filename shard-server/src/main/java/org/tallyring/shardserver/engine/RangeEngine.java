@@ -5,7 +5,6 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToLongFunction;
@@ -15,6 +14,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePart;
+import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
@@ -29,6 +29,7 @@ import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
@@ -196,7 +197,11 @@ public final class RangeEngine {
     state.events.journalTime(state.journalTimeMillis);
     state.sessions.sweep(state.journalTimeMillis);
     if (!accepted.getSessionId().isEmpty()) {
-      state.sessions.advance(accepted.getSessionId(), columns.sequence(), state.journalTimeMillis);
+      state.sessions.advance(
+          accepted.getSessionId(),
+          columns.sequence(),
+          state.journalTimeMillis,
+          RequestIdentity.of(accepted.getNamespaceUid(), columns.requestFingerprint()));
     }
     long uid = accepted.getNamespaceUid();
     if (state.deletedNamespaceUids.contains(uid)) {
@@ -345,14 +350,14 @@ public final class RangeEngine {
         .toList();
   }
 
-  /** For each part of a source up to where all keys here have been counted. */
-  public Map<String, Long> sourcePositions(long namespaceUid, String source) {
-    Map<String, Long> positions = new LinkedHashMap<>();
+  /** For each part of a source, up to where all keys of this range have been counted. */
+  public List<SourcePosition> sourcePositions(long namespaceUid, String source) {
     NamespaceCounts namespace = state.held(namespaceUid);
-    if (namespace != null) {
-      namespace.sources().forEach(source, (part, at) -> positions.put(part.part(), at));
-    }
-    return positions;
+    return namespace == null
+        ? List.of()
+        : namespace.sourcePositions(source).stream()
+            .map(position -> position.setRangeId(state.rangeId).build())
+            .toList();
   }
 
   /**
@@ -388,6 +393,11 @@ public final class RangeEngine {
   /** The last sequence applied in a session, or -1 for a session that is unknown or forgotten. */
   public long lastSequence(ByteString sessionId) {
     return state.sessions.lastSequence(sessionId);
+  }
+
+  /** The request that a session was; null if the session is unknown or a producer's. */
+  public @Nullable RequestIdentity request(ByteString sessionId) {
+    return state.sessions.request(sessionId);
   }
 
   /**

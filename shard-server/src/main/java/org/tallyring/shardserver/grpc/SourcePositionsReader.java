@@ -16,7 +16,6 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.GetSourcePositionsResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
@@ -77,7 +76,7 @@ final class SourcePositionsReader {
       parts.add(
           range
               .<GetSourcePositionsResponse>read(
-                  engine -> positions(engine, range.rangeId(), namespace, request.getSource()))
+                  engine -> positions(engine, namespace, request.getSource()))
               .thenApply(SourcePositionsReader::orNone));
     }
     if (!request.getLocalOnly()) {
@@ -90,6 +89,9 @@ final class SourcePositionsReader {
             all -> {
               GetSourcePositionsResponse.Builder found = GetSourcePositionsResponse.newBuilder();
               found.setNamespaceUid(namespace.getUid());
+              // Both came with storage format 3.
+              found.setReadsAssignedTimes(
+                  watch.view().members().values().stream().allMatch(Member::getReadsHistoryFiles));
               int included = 0;
               for (CompletableFuture<GetSourcePositionsResponse> part : parts) {
                 // Positions of counts that a snapshot has replaced would be too high.
@@ -121,19 +123,11 @@ final class SourcePositionsReader {
   }
 
   private static GetSourcePositionsResponse positions(
-      RangeEngine engine, int rangeId, NamespaceDefinition namespace, String source) {
-    GetSourcePositionsResponse.Builder response =
-        GetSourcePositionsResponse.newBuilder().setRangesIncluded(1);
-    engine
-        .sourcePositions(namespace.getUid(), source)
-        .forEach(
-            (part, position) ->
-                response.addPositions(
-                    SourcePosition.newBuilder()
-                        .setPart(part)
-                        .setRangeId(rangeId)
-                        .setPosition(position)));
-    return response.build();
+      RangeEngine engine, NamespaceDefinition namespace, String source) {
+    return GetSourcePositionsResponse.newBuilder()
+        .setRangesIncluded(1)
+        .addAllPositions(engine.sourcePositions(namespace.getUid(), source))
+        .build();
   }
 
   /**

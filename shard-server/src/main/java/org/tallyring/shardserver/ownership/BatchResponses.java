@@ -59,6 +59,14 @@ public final class BatchResponses {
     return RecordStreamResponse.newBuilder().setOutcome(Outcome.OUTCOME_DUPLICATE);
   }
 
+  static RecordStreamResponse.Builder requestIdConflict() {
+    return refused(
+        Errors.of(
+            Code.ALREADY_EXISTS,
+            ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT,
+            "the request id was already used for other increments. Send these with a new request id"));
+  }
+
   /** Refused for a reason that an exception built by {@link Errors} describes. */
   public static RecordStreamResponse.Builder refused(Throwable error) {
     return RecordStreamResponse.newBuilder()

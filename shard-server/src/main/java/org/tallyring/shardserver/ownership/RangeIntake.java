@@ -5,9 +5,7 @@ import java.time.InstantSource;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -80,7 +78,7 @@ final class RangeIntake {
   private final PendingDefinitions definitions;
   private final RangeLimits limits;
   private final ArrayDeque<Submission> waitingForQuiet = new ArrayDeque<>();
-  private final Map<ByteString, Long> admitted = new HashMap<>();
+  private final AdmittedSessions admitted;
   private final AdmittedEventIds admittedEventIds = new AdmittedEventIds();
 
   /** Scratch: the batch that is being looked at. */
@@ -131,6 +129,7 @@ final class RangeIntake {
             this::answerAll,
             this::becomeQuiet,
             this::lose);
+    this.admitted = new AdmittedSessions(engine);
     this.definitions = new PendingDefinitions(engine);
     this.limits = new RangeLimits(engine, quotas);
   }
@@ -227,15 +226,20 @@ final class RangeIntake {
     return drained;
   }
 
-  private void admit(Submission submission, @Nullable EventIdLookup lookup) {
-    ReceivedBatch batch = submission.batch();
-    ByteString session = submission.sessionId();
-    BatchViolation malformed = BatchValidator.validateSession(session, batch.sequence());
+  private void admit(Submission received, @Nullable EventIdLookup lookup) {
+    ReceivedBatch batch = received.batch();
+    BatchViolation malformed =
+        BatchValidator.validateSession(received.sessionId(), batch.sequence());
     if (malformed != null) {
-      submission.answer(BatchResponses.invalid(malformed));
+      received.answer(BatchResponses.invalid(malformed));
       return;
     }
-    if (!session.isEmpty() && answeredBySequence(submission)) {
+    Submission submission = admitted.scoped(received);
+    if (admitted.conflicts(submission)) {
+      submission.answer(BatchResponses.requestIdConflict());
+      return;
+    }
+    if (!submission.sessionId().isEmpty() && answeredBySequence(submission)) {
       return;
     }
     int mostBytes = journal.maxEntryBytes() - ENVELOPE_BYTES;
@@ -305,7 +309,7 @@ final class RangeIntake {
     ByteString session = submission.sessionId();
     long sequence = submission.batch().sequence();
     long applied = engine.lastSequence(session);
-    long last = admitted.getOrDefault(session, applied);
+    long last = admitted.lastSequence(session);
     if (sequence == last + 1 || (last == -1 && sequence == 1)) {
       return false;
     }
@@ -399,9 +403,7 @@ final class RangeIntake {
     if (lookup != null) {
       engine.history().expect(accepted, lookup);
     }
-    if (!submission.sessionId().isEmpty()) {
-      admitted.put(submission.sessionId(), submission.batch().sequence());
-    }
+    admitted.admit(submission);
     enqueue(
         new PendingWrite(
             submission, accepted, null, null, submission.bytes() + ENVELOPE_BYTES, absoluteSum));
@@ -441,7 +443,7 @@ final class RangeIntake {
   private void finish(PendingWrite pending, AcceptedBatch batch, int[] duplicateRows) {
     Submission submission = pending.submission();
     if (submission != null) {
-      admitted.remove(submission.sessionId(), submission.batch().sequence());
+      admitted.applied(submission);
       if (submission.batch().hasEventIds()) {
         admittedEventIds.release(batch);
       }

@@ -2,9 +2,11 @@ package org.tallyring.shardserver.ownership;
 
 import com.google.protobuf.ByteString;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 
 /**
  * A batch on its way into a range.
@@ -23,6 +25,22 @@ public record Submission(
 
   int bytes() {
     return batch.bytes().size();
+  }
+
+  /** The request that the batch is part of; null unless its session is a request id. */
+  @Nullable RequestIdentity request() {
+    return sessionId.isEmpty()
+        ? null
+        : RequestIdentity.of(namespace.getUid(), batch.requestFingerprint());
+  }
+
+  /** The same batch in another session. The response names the original session. */
+  Submission inSession(ByteString session) {
+    return new Submission(
+        session,
+        batch,
+        namespace,
+        answer -> reply.accept(answer.toBuilder().setSessionId(sessionId).build()));
   }
 
   /** The same, with something to do when it is answered. */

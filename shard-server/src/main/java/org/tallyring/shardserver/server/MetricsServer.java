@@ -65,7 +65,7 @@ public final class MetricsServer implements AutoCloseable {
    * @throws IOException if the port cannot be bound
    */
   public static MetricsServer start(
-      String host, int port, PrometheusMeterRegistry registry, Supplier<ShardHealth> health)
+      String host, int port, PrometheusMeterRegistry registry, Supplier<Health> health)
       throws IOException {
     return start(host, port, registry, health, () -> health.get().isServing());
   }
@@ -79,7 +79,7 @@ public final class MetricsServer implements AutoCloseable {
       String host,
       int port,
       PrometheusMeterRegistry registry,
-      Supplier<ShardHealth> health,
+      Supplier<Health> health,
       BooleanSupplier ready)
       throws IOException {
     return start(
@@ -96,7 +96,7 @@ public final class MetricsServer implements AutoCloseable {
       String host,
       int port,
       PrometheusMeterRegistry registry,
-      Supplier<ShardHealth> health,
+      Supplier<Health> health,
       BooleanSupplier ready,
       ServerSecurity security)
       throws IOException {
@@ -123,7 +123,7 @@ public final class MetricsServer implements AutoCloseable {
       String host,
       int port,
       PrometheusMeterRegistry registry,
-      Supplier<ShardHealth> health,
+      Supplier<Health> health,
       BooleanSupplier ready,
       Supplier<Optional<String>> warning,
       ServerSecurity security)
@@ -164,7 +164,7 @@ public final class MetricsServer implements AutoCloseable {
   private static void answer(
       HttpExchange exchange,
       PrometheusMeterRegistry registry,
-      Supplier<ShardHealth> health,
+      Supplier<Health> health,
       BooleanSupplier ready,
       Supplier<Optional<String>> warning,
       Authenticator gate)
@@ -187,7 +187,7 @@ public final class MetricsServer implements AutoCloseable {
         boolean isReady = ready.getAsBoolean();
         send(exchange, isReady ? 200 : 503, isReady ? "ready\n" : "not ready\n");
       } else {
-        ShardHealth now = health.get();
+        Health now = health.get();
         send(exchange, now.isServing() ? 200 : 503, sentence(now, warning.get()) + "\n");
       }
     }
@@ -210,7 +210,7 @@ public final class MetricsServer implements AutoCloseable {
     send(exchange, 200, registry.scrape());
   }
 
-  private static String sentence(ShardHealth health, Optional<String> warning) {
+  private static String sentence(Health health, Optional<String> warning) {
     if (warning.isEmpty()) {
       return health.sentence();
     }

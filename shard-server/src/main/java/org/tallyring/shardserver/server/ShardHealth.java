@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.server;
 
 /** How a shard is, for whoever watches over it. */
-public enum ShardHealth {
+public enum ShardHealth implements Health {
   /** It serves every range that it is assigned, and keeps as many copies as there should be. */
   SERVING("serving"),
   /** It serves every range, but new entries get fewer copies than there should be. */
@@ -20,7 +20,7 @@ public enum ShardHealth {
     this.sentence = sentence;
   }
 
-  /** The state in words. */
+  @Override
   public String sentence() {
     return sentence;
   }
@@ -29,6 +29,7 @@ public enum ShardHealth {
    * Whether the process does what it can. A degraded one does: to restart it would not help, and to
    * take no increments to it any more would make things worse.
    */
+  @Override
   public boolean isServing() {
     return this != NOT_SERVING;
   }

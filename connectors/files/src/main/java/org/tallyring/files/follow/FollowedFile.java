@@ -31,13 +31,22 @@ public final class FollowedFile extends InputStream {
    */
   private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
+  private static final int TAIL_BYTES = 4096;
+
   private final Path path;
   private final BooleanSupplier stopped;
   private final FileChannel channel;
   private final @Nullable Object identity;
+  private final BooleanSupplier rotated;
   private byte[] head = {};
 
-  private FollowedFile(Path path, BooleanSupplier stopped, FileChannel channel) throws IOException {
+  /** The last bytes read, which end at the channel's position. */
+  private byte[] tail = {};
+
+  private FollowedFile(
+      Path path, BooleanSupplier stopped, BooleanSupplier rotated, FileChannel channel)
+      throws IOException {
+    this.rotated = rotated;
     this.path = path;
     this.stopped = stopped;
     this.channel = channel;
@@ -47,13 +56,16 @@ public final class FollowedFile extends InputStream {
   /**
    * Opens a file, once it is there.
    *
-   * @param stopped whether nobody wants more
+   * @param stopped whether to stop reading
+   * @param rotated whether earlier files of the log have changed, which ends an idle stream
    * @return null if that is so before there is a file
    */
-  public static @Nullable FollowedFile open(Path path, BooleanSupplier stopped) throws IOException {
+  public static @Nullable FollowedFile open(
+      Path path, BooleanSupplier stopped, BooleanSupplier rotated) throws IOException {
     while (!stopped.getAsBoolean()) {
       try {
-        return new FollowedFile(path, stopped, FileChannel.open(path, StandardOpenOption.READ));
+        return new FollowedFile(
+            path, stopped, rotated, FileChannel.open(path, StandardOpenOption.READ));
       } catch (NoSuchFileException notYet) {
         LockSupport.parkNanos(POLL_NANOS);
       }
@@ -84,19 +96,58 @@ public final class FollowedFile extends InputStream {
       // Looked at before the end is: what was written before the file was replaced is read still.
       Object present = identityOf(path);
       boolean replaced = present != null && !Objects.equals(present, identity);
+      long position = channel.position();
       int read = channel.read(into);
+      // After the read: a file that was truncated and has grown again gives unrelated bytes.
+      if (!stillHas(tail, position - tail.length)) {
+        return -1;
+      }
       if (read > 0) {
+        remember(bytes, offset, read);
         return read;
       }
       boolean silent = System.nanoTime() - begunAt >= SILENCE_NANOS;
-      if ((replaced && silent) || channel.size() < channel.position() || stopped.getAsBoolean()) {
+      if ((silent && (replaced || rotated.getAsBoolean())) || stopped.getAsBoolean()) {
         return -1;
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
   }
 
-  /** What it began with when it was closed, whatever its name was then. */
+  private boolean stillHas(byte[] expected, long position) throws IOException {
+    ByteBuffer found = ByteBuffer.allocate(expected.length);
+    while (found.hasRemaining()) {
+      if (channel.read(found, position + found.position()) < 0) {
+        return false;
+      }
+    }
+    return Arrays.equals(found.array(), expected);
+  }
+
+  private void remember(byte[] bytes, int offset, int length) {
+    int forHead = Math.min(length, Content.HEAD_BYTES - head.length);
+    if (forHead > 0) {
+      head = joined(head, head.length, bytes, offset, forHead);
+    }
+    int forTail = Math.min(length, TAIL_BYTES);
+    tail =
+        joined(
+            tail,
+            Math.min(tail.length, TAIL_BYTES - forTail),
+            bytes,
+            offset + length - forTail,
+            forTail);
+  }
+
+  /** The last {@code kept} bytes of {@code before}, followed by a slice. */
+  private static byte[] joined(byte[] before, int kept, byte[] bytes, int offset, int length) {
+    return ByteBuffer.allocate(kept + length)
+        .put(before, before.length - kept, kept)
+        .put(bytes, offset, length)
+        .array();
+  }
+
+  /** The first bytes that were read. */
   public byte[] head() {
     return head.clone();
   }
@@ -108,13 +159,6 @@ public final class FollowedFile extends InputStream {
 
   @Override
   public void close() throws IOException {
-    if (channel.isOpen()) {
-      ByteBuffer beginning = ByteBuffer.allocate(Content.HEAD_BYTES);
-      while (beginning.hasRemaining() && channel.read(beginning, beginning.position()) > 0) {
-        // It gives what it has.
-      }
-      head = Arrays.copyOf(beginning.array(), beginning.position());
-      channel.close();
-    }
+    channel.close();
   }
 }

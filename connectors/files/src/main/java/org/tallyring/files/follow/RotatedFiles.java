@@ -3,16 +3,25 @@ package org.tallyring.files.follow;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 
 /** Finds the earlier files of a log, which stand beside it under longer names. */
 public final class RotatedFiles {
 
-  private record Aged(Path path, FileTime modified) {}
+  /**
+   * One version of an earlier file.
+   *
+   * @param identity stays the same when the file is renamed
+   */
+  public record Version(Object identity, long size, FileTime modified) {}
 
   private RotatedFiles() {}
 
@@ -20,21 +29,30 @@ public final class RotatedFiles {
    * Those of {@code access.log}, such as {@code access.log.1} and {@code access.log-1201.gz};
    * oldest first.
    */
-  public static List<Path> of(Path log) throws IOException {
-    Path folder = log.toAbsolutePath().getParent();
+  public static Map<Version, Path> of(Path log) throws IOException {
     String name = String.valueOf(log.getFileName());
-    List<Aged> files = new ArrayList<>();
-    try (DirectoryStream<Path> beside =
+    List<Map.Entry<Version, Path>> files = new ArrayList<>();
+    try (DirectoryStream<Path> siblings =
         Files.newDirectoryStream(
-            folder, file -> isRotated(name, String.valueOf(file.getFileName())))) {
-      for (Path file : beside) {
-        if (Files.isRegularFile(file)) {
-          files.add(new Aged(file, Files.getLastModifiedTime(file)));
+            log.toAbsolutePath().getParent(),
+            file -> isRotated(name, String.valueOf(file.getFileName())))) {
+      for (Path file : siblings) {
+        try {
+          BasicFileAttributes found = Files.readAttributes(file, BasicFileAttributes.class);
+          if (found.isRegularFile()) {
+            Object identity = found.fileKey() == null ? file : found.fileKey();
+            files.add(
+                Map.entry(new Version(identity, found.size(), found.lastModifiedTime()), file));
+          }
+        } catch (NoSuchFileException renamed) {
+          // A rotation is in progress. The next listing has the file.
         }
       }
     }
-    files.sort(Comparator.comparing(Aged::modified));
-    return files.stream().map(Aged::path).toList();
+    files.sort(Comparator.comparing(file -> file.getKey().modified));
+    Map<Version, Path> byAge = new LinkedHashMap<>();
+    files.forEach(file -> byAge.put(file.getKey(), file.getValue()));
+    return byAge;
   }
 
   private static boolean isRotated(String log, String name) {

@@ -29,7 +29,8 @@ final class FollowedFileTest {
                 append(renamed, "late\n");
               }
               return false;
-            })) {
+            },
+            () -> false)) {
       Files.move(log, renamed);
       Files.writeString(log, "next\n");
       assertThat(new String(Objects.requireNonNull(file).readAllBytes(), StandardCharsets.UTF_8))

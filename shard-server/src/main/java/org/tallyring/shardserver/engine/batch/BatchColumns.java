@@ -92,6 +92,7 @@ public final class BatchColumns {
   private String namespace = "";
   private int rangeId;
   private long sequence;
+  private long requestFingerprint;
   private boolean hasBaseTime;
   private long baseTimeMillis;
 
@@ -171,6 +172,7 @@ public final class BatchColumns {
     namespace = "";
     rangeId = 0;
     sequence = 0;
+    requestFingerprint = 0;
     metrics.clear();
     hasBaseTime = false;
     baseTimeMillis = 0;
@@ -258,6 +260,8 @@ public final class BatchColumns {
       case RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER << 3 | BYTES,
           RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER << 3 | NUMBER ->
           compactLabels.readSetValues(input, tag, bytes);
+      case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
+          requestFingerprint = input.readFixed64();
       default -> pass(input, tag);
     }
   }
@@ -333,6 +337,11 @@ public final class BatchColumns {
 
   public long sequence() {
     return sequence;
+  }
+
+  /** See {@code RecordBatch.request_fingerprint}. */
+  public long requestFingerprint() {
+    return requestFingerprint;
   }
 
   public int metricCount() {

@@ -53,6 +53,11 @@ public final class EventIdColumn {
   public long payload() {
     long metricHash = metricHashes[columns.metricIndex(row)];
     long delta = columns.delta(row);
+    if (PositionColumn.isIn(columns)
+        && columns.sourceParts().get(columns.sourceIndex(row)).getAssignedTimes()) {
+      // The same as for a row without a time.
+      return HASH.hashLongLongLongToLong(~metricHash, delta, 0);
+    }
     long offset = columns.timeOffsetMillis(row);
     return columns.hasBaseTime()
         ? HASH.hashLongLongLongToLong(metricHash, delta, columns.baseTimeMillis(0) + offset)

@@ -21,6 +21,7 @@ import org.tallyring.proto.v1.RecordBatch;
  * @param increments how many increments its rows stand for; whatever it says, each row is at least
  *     one
  * @param hasEventIds whether it says anything of event ids
+ * @param requestFingerprint 0 unless its session is a request id
  */
 public record ReceivedBatch(
     ByteString bytes,
@@ -29,7 +30,8 @@ public record ReceivedBatch(
     long sequence,
     List<String> metrics,
     long increments,
-    boolean hasEventIds) {
+    boolean hasEventIds,
+    long requestFingerprint) {
 
   private static final int NUMBER = WireFormat.WIRETYPE_VARINT;
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -65,6 +67,7 @@ public record ReceivedBatch(
     List<String> metrics = new ArrayList<>(1);
     long increments = 0;
     boolean hasEventIds = false;
+    long requestFingerprint = 0;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
       switch (tag) {
         case RecordBatch.NAMESPACE_FIELD_NUMBER << 3 | BYTES ->
@@ -86,11 +89,20 @@ public record ReceivedBatch(
           hasEventIds = true;
           BatchColumns.pass(input, tag);
         }
+        case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
+            requestFingerprint = input.readFixed64();
         default -> BatchColumns.pass(input, tag);
       }
     }
     return new ReceivedBatch(
-        bytes, namespace, rangeId, sequence, List.copyOf(metrics), increments, hasEventIds);
+        bytes,
+        namespace,
+        rangeId,
+        sequence,
+        List.copyOf(metrics),
+        increments,
+        hasEventIds,
+        requestFingerprint);
   }
 
   /** How many numbers a column has. */

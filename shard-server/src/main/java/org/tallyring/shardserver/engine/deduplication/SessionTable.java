@@ -32,10 +32,8 @@ public final class SessionTable {
   static final long IDLE_MILLIS = 3_600_000;
   static final long SWEEP_INTERVAL_MILLIS = 60_000;
 
-  /**
-   * An entry of a map, its id and the session: five objects, as a histogram of the heap has them.
-   */
-  private static final int SESSION_BYTES = 144;
+  /** A map entry, its id, the session and its request. */
+  private static final int SESSION_BYTES = 176;
 
   /** Sessions lie in as many maps, by hash, each of which is copied when a view has it. */
   private static final int PARTS = 256;
@@ -50,12 +48,16 @@ public final class SessionTable {
   private int nextPart;
   private int partsToClean;
 
-  private record Session(long sequence, long appliedAtMillis) {}
+  private record Session(long sequence, long appliedAtMillis, @Nullable RequestIdentity request) {}
 
   /** Takes one session. */
   public interface Visitor {
     /** Takes one session. */
-    void visit(ByteString sessionId, long sequence, long appliedAtMillis);
+    void visit(
+        ByteString sessionId,
+        long sequence,
+        long appliedAtMillis,
+        @Nullable RequestIdentity request);
   }
 
   /** No sessions. */
@@ -80,13 +82,23 @@ public final class SessionTable {
     return session == null || isForgotten(session) ? UNKNOWN : session.sequence;
   }
 
+  /** The request that a session was; null if the session is unknown or a producer's. */
+  public @Nullable RequestIdentity request(ByteString sessionId) {
+    Session session = find(sessionId);
+    return session == null || isForgotten(session) ? null : session.request;
+  }
+
   /**
    * Notes that a batch is applied.
    *
    * @throws IllegalStateException if it does not follow the session's last one, which means that
    *     the journal lacks an entry
    */
-  public void advance(ByteString sessionId, long sequence, long journalTimeMillis) {
+  public void advance(
+      ByteString sessionId,
+      long sequence,
+      long journalTimeMillis,
+      @Nullable RequestIdentity request) {
     Session last = find(sessionId);
     boolean follows = last != null && sequence == last.sequence + 1;
     boolean begins = sequence == 1 && (last == null || isForgotten(last));
@@ -100,7 +112,7 @@ public final class SessionTable {
     }
     // A new id is copied: the one given may be a view that would keep a whole entry in memory.
     ByteString key = last == null ? ByteString.copyFrom(sessionId.toByteArray()) : sessionId;
-    put(key, new Session(sequence, journalTimeMillis));
+    put(key, new Session(sequence, journalTimeMillis, request));
   }
 
   /** Forgets idle sessions, unless the last sweep was less than a minute ago. Once a batch. */
@@ -150,12 +162,19 @@ public final class SessionTable {
     held.forEach(
         entry ->
             visitor.visit(
-                entry.getKey(), entry.getValue().sequence, entry.getValue().appliedAtMillis));
+                entry.getKey(),
+                entry.getValue().sequence,
+                entry.getValue().appliedAtMillis,
+                entry.getValue().request));
   }
 
   /** Sets what a snapshot says. */
-  public void restore(ByteString sessionId, long sequence, long appliedAtMillis) {
-    put(sessionId, new Session(sequence, appliedAtMillis));
+  public void restore(
+      ByteString sessionId,
+      long sequence,
+      long appliedAtMillis,
+      @Nullable RequestIdentity request) {
+    put(sessionId, new Session(sequence, appliedAtMillis, request));
   }
 
   /** Sets what a snapshot says. */

@@ -4,84 +4,43 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
-import org.tallyring.topology.hash.KeyHash;
-import org.tallyring.topology.range.RangeTable;
+import org.tallyring.proto.v1.MetricPosition;
+import org.tallyring.proto.v1.SourcePosition;
 
 /**
- * Up to where the logs were counted that increments are read from. Whoever reads one sends its rows
- * in their order, so everything up to the highest position that was applied counts already.
+ * Up to where a range has counted the parts of sources, per metric. A reader sends the rows of a
+ * part in order, so everything up to the highest applied position is counted.
  *
- * <p>After a restore a range has keys of several earlier ranges, each of which had come to a
- * position of its own: those are kept beside it, until the range itself has passed them.
+ * <p>Storage format 2 has one position per part, which all metrics share. It does not say for which
+ * metric the rows were counted, so it covers all that existed when the range switched formats.
  */
 public final class SourcePositions {
 
   /** In place of a position: nothing was counted. */
   public static final long NOTHING = -1;
 
-  /** The most parts of sources that a range remembers of a namespace; each takes some 250 bytes. */
+  /** In place of a metric: the position that metrics share. */
+  public static final String SHARED = "";
+
+  /** The most parts of sources that a range remembers of a namespace. */
   public static final int MAX_PARTS = 10_000;
 
   private static final int PART_BYTES = 250;
-
-  private final Map<Part, Reached> parts = new LinkedHashMap<>();
+  private static final int POSITION_BYTES = 100;
 
   /** A part of a source. */
   public record Part(String source, String part) {}
 
-  /** How far a part was counted. */
-  public static final class Reached {
+  private final Map<Part, SortedMap<String, PartPosition>> parts = new LinkedHashMap<>();
 
-    private long position = NOTHING;
-    private final List<EarlierPosition> earlier = new ArrayList<>(0);
-
-    /** The highest position that holds for all keys of the range. */
-    long position() {
-      return position;
-    }
-
-    /** The highest position that was counted of a key. */
-    public long of(byte[] keys, int start, int length) {
-      long highest = position;
-      for (EarlierPosition each : earlier) {
-        if (each.position > highest && each.isOf(keys, start, length)) {
-          highest = each.position;
-        }
-      }
-      return highest;
-    }
-
-    /** Takes in that everything up to a position is counted. */
-    public void advance(long to) {
-      if (to > position) {
-        position = to;
-        if (!earlier.isEmpty()) {
-          earlier.removeIf(each -> each.position <= to);
-        }
-      }
-    }
-  }
-
-  /** Up to where the keys were counted that an earlier range had. */
-  private record EarlierPosition(
-      String namespace, KeyHash hash, RangeTable table, int rangeId, long position) {
-
-    boolean isOf(byte[] keys, int start, int length) {
-      return table.rangeOf(hash.hash(keys, start, length)) == rangeId;
-    }
-  }
-
-  /** Takes a part's position. */
-  @FunctionalInterface
-  public interface Visitor {
-    /** Takes a part's position. */
-    void visit(Part part, long position);
-  }
-
-  boolean isEmpty() {
-    return parts.isEmpty();
-  }
+  /** The metrics that shared positions cover; empty while they cover all. */
+  private final SortedSet<String> sharedBy = new TreeSet<>();
 
   /** How many parts would be remembered with some others. */
   public int sizeWith(List<Part> others) {
@@ -89,65 +48,99 @@ public final class SourcePositions {
         + (int) others.stream().distinct().filter(part -> !parts.containsKey(part)).count();
   }
 
-  /** How far a part was counted; it is remembered from here on. */
-  public Reached of(Part part) {
-    return parts.computeIfAbsent(part, absent -> new Reached());
+  /** The position of a metric, or the {@link #SHARED} one. It is created if there is none. */
+  public PartPosition of(Part part, String metric) {
+    return parts
+        .computeIfAbsent(part, absent -> new TreeMap<>())
+        .computeIfAbsent(metric, absent -> new PartPosition());
   }
 
-  /** Shows up to where the parts of a source were counted for all keys of the range. */
-  public void forEach(String source, Visitor visitor) {
+  /** The shared position of a part, if it has one that covers the metric. */
+  public @Nullable PartPosition shared(Part part, String metric) {
+    SortedMap<String, PartPosition> byMetric = parts.get(part);
+    return byMetric != null && isCovered(metric) ? byMetric.get(SHARED) : null;
+  }
+
+  private boolean isCovered(String metric) {
+    return sharedBy.isEmpty() || sharedBy.contains(metric);
+  }
+
+  /** Keeps shared positions from covering metrics that are created later. */
+  public void limitSharedTo(List<String> metrics) {
+    if (sharedBy.isEmpty() && parts.values().stream().anyMatch(each -> each.containsKey(SHARED))) {
+      sharedBy.addAll(metrics);
+    }
+  }
+
+  /**
+   * The positions of a source that hold for all keys of the range.
+   *
+   * @param metrics those to list separately
+   */
+  public List<SourcePosition.Builder> positions(String source, List<String> metrics) {
+    List<SourcePosition.Builder> positions = new ArrayList<>();
     parts.forEach(
-        (part, reached) -> {
-          if (part.source.equals(source) && reached.position != NOTHING) {
-            visitor.visit(part, reached.position);
+        (part, byMetric) -> {
+          long highest =
+              byMetric.values().stream().mapToLong(PartPosition::ofAllKeys).max().orElse(NOTHING);
+          if (part.source.equals(source) && highest != NOTHING) {
+            SourcePosition.Builder position =
+                SourcePosition.newBuilder().setPart(part.part).setPosition(highest);
+            for (String metric : metrics) {
+              long shared = ofAllKeys(shared(part, metric));
+              long own = Math.max(shared, ofAllKeys(byMetric.get(metric)));
+              if (own != NOTHING) {
+                MetricPosition.Builder ofMetric =
+                    position.addByMetricBuilder().setMetric(metric).setPosition(own);
+                if (shared != NOTHING) {
+                  ofMetric.setSharedPosition(shared);
+                }
+              }
+            }
+            positions.add(position);
           }
         });
+    return positions;
   }
 
-  /** What they take in memory, about. */
+  private static long ofAllKeys(@Nullable PartPosition position) {
+    return position == null ? NOTHING : position.ofAllKeys();
+  }
+
+  /** The approximate heap size. */
   public long bytes() {
-    long earlier = parts.values().stream().mapToLong(reached -> reached.earlier.size()).sum();
-    return (parts.size() + earlier) * PART_BYTES;
+    long positions =
+        parts.values().stream()
+            .flatMap(byMetric -> byMetric.values().stream())
+            .mapToLong(PartPosition::size)
+            .sum();
+    return (long) parts.size() * PART_BYTES + positions * POSITION_BYTES;
   }
 
-  /** Everything, as a snapshot has it. */
+  /** Everything, as a snapshot stores it. */
   public List<SnapshotSourcePosition> stored() {
     List<SnapshotSourcePosition> stored = new ArrayList<>();
     parts.forEach(
-        (part, reached) -> {
-          SnapshotSourcePosition.Builder position =
-              SnapshotSourcePosition.newBuilder().setSource(part.source).setPart(part.part);
-          stored.add(position.setPosition(reached.position).build());
-          for (EarlierPosition each : reached.earlier) {
-            stored.add(
-                position
-                    .setPosition(each.position)
-                    .setRangeCount(each.table.rangeCount())
-                    .setRangeId(each.rangeId)
-                    .setNamespace(each.namespace)
-                    .build());
-          }
-        });
+        (part, byMetric) ->
+            byMetric.forEach(
+                (metric, position) ->
+                    position.store(
+                        SnapshotSourcePosition.newBuilder()
+                            .setSource(part.source)
+                            .setPart(part.part)
+                            .setMetric(metric)
+                            .addAllSharedBy(metric.equals(SHARED) ? sharedBy : List.of()),
+                        stored::add)));
     return stored;
   }
 
   /**
-   * Adds what a snapshot says.
+   * Adds a position from a snapshot.
    *
-   * @throws IllegalArgumentException if it is about an earlier range that cannot have been
+   * @throws IllegalArgumentException if it names an impossible earlier range
    */
   public void restore(SnapshotSourcePosition stored) {
-    Reached reached = of(new Part(stored.getSource(), stored.getPart()));
-    if (stored.getRangeCount() == 0) {
-      reached.advance(stored.getPosition());
-    } else if (stored.getPosition() > reached.position) {
-      reached.earlier.add(
-          new EarlierPosition(
-              stored.getNamespace(),
-              new KeyHash(stored.getNamespace()),
-              new RangeTable(stored.getRangeCount()),
-              stored.getRangeId(),
-              stored.getPosition()));
-    }
+    of(new Part(stored.getSource(), stored.getPart()), stored.getMetric()).restore(stored);
+    sharedBy.addAll(stored.getSharedByList());
   }
 }

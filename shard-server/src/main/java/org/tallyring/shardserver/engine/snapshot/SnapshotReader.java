@@ -27,6 +27,7 @@ import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 import org.tallyring.shardserver.engine.layer.StoredLayer;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
@@ -123,11 +124,20 @@ public final class SnapshotReader {
     ByteString ids = sessions.getSessionIds();
     requireEqual("sessionIds", ids.size(), (long) count * BatchValidator.SESSION_ID_BYTES);
     requireEqual("appliedAtMillis", sessions.getAppliedAtMillisCount(), count);
+    int requests = sessions.getRequestFingerprintsCount() == 0 ? 0 : count;
+    requireEqual("requestFingerprints", sessions.getRequestFingerprintsCount(), requests);
+    requireEqual("requestNamespaceUids", sessions.getRequestNamespaceUidsCount(), requests);
     for (int i = 0; i < count; i++) {
       int start = i * BatchValidator.SESSION_ID_BYTES;
       byte[] id = ids.substring(start, start + BatchValidator.SESSION_ID_BYTES).toByteArray();
       state.sessions.restore(
-          ByteString.copyFrom(id), sessions.getSequences(i), sessions.getAppliedAtMillis(i));
+          ByteString.copyFrom(id),
+          sessions.getSequences(i),
+          sessions.getAppliedAtMillis(i),
+          requests == 0
+              ? null
+              : RequestIdentity.of(
+                  sessions.getRequestNamespaceUids(i), sessions.getRequestFingerprints(i)));
     }
   }
 

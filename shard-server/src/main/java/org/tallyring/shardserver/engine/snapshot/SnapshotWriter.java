@@ -48,7 +48,7 @@ public final class SnapshotWriter {
 
   // Bounds of what protobuf makes of one element, and of a piece without its elements.
   private static final int PIECE_OVERHEAD_BYTES = 128;
-  private static final int SESSION_BYTES = BatchValidator.SESSION_ID_BYTES + 10 + 10;
+  private static final int SESSION_BYTES = BatchValidator.SESSION_ID_BYTES + 3 * 10 + Long.BYTES;
   private static final int KEY_LENGTH_BYTES = 3;
 
   private static final int EVENT_ID_BYTES = EventId.MAX_LENGTH + 1 + 5 + 8 + 5;
@@ -136,12 +136,16 @@ public final class SnapshotWriter {
     ByteString.Output ids = ByteString.newOutput();
     SnapshotSessions.Builder piece = SnapshotSessions.newBuilder();
     sessions.forEach(
-        (id, sequence, appliedAtMillis) -> {
+        (id, sequence, appliedAtMillis, request) -> {
           if ((piece.getSequencesCount() + 1) * SESSION_BYTES > maxContentBytes) {
             writeSessions(piece, ids, pieces);
           }
           ids.write(id.toByteArray(), 0, id.size());
-          piece.addSequences(sequence).addAppliedAtMillis(appliedAtMillis);
+          piece
+              .addSequences(sequence)
+              .addAppliedAtMillis(appliedAtMillis)
+              .addRequestNamespaceUids(request == null ? 0 : request.namespaceUid())
+              .addRequestFingerprints(request == null ? 0 : request.fingerprint());
         });
     if (piece.getSequencesCount() > 0) {
       writeSessions(piece, ids, pieces);
@@ -150,6 +154,9 @@ public final class SnapshotWriter {
 
   private void writeSessions(
       SnapshotSessions.Builder piece, ByteString.Output ids, Consumer<SnapshotPiece> pieces) {
+    if (piece.getRequestFingerprintsList().stream().allMatch(fingerprint -> fingerprint == 0)) {
+      piece.clearRequestNamespaceUids().clearRequestFingerprints();
+    }
     pieces.accept(
         SnapshotPiece.newBuilder().setSessions(piece.setSessionIds(ids.toByteString())).build());
     piece.clear();

@@ -106,9 +106,9 @@ public final class StateComparison {
           replayed.deletedNamespaceUids.size());
     }
     Map<ByteString, Long> sequences = new HashMap<>();
-    replayed.sessions.forEach((id, sequence, appliedAt) -> sequences.put(id, sequence));
+    replayed.sessions.forEach((id, sequence, appliedAt, request) -> sequences.put(id, sequence));
     stored.sessions.forEach(
-        (id, sequence, appliedAt) -> {
+        (id, sequence, appliedAt, request) -> {
           Long other = sequences.remove(id);
           compare("session", "", "", id, null, 0, sequence, other == null ? 0 : other);
         });

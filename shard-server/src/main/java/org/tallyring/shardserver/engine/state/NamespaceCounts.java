@@ -10,6 +10,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.EventIdColumn;
@@ -133,6 +134,9 @@ public final class NamespaceCounts {
     if (candidate.getRevision() <= definitionRevision()) {
       return false;
     }
+    if (history.isEnabled()) {
+      sources.limitSharedTo(metricNames(definition == null ? candidate : definition));
+    }
     definition = candidate;
     calendar = Namespaces.calendar(candidate);
     retire();
@@ -194,6 +198,15 @@ public final class NamespaceCounts {
   /** Up to where sources have been counted. */
   public SourcePositions sources() {
     return sources;
+  }
+
+  /** Up to where the parts of a source have been counted for all keys. */
+  public List<SourcePosition.Builder> sourcePositions(String source) {
+    return sources.positions(source, metricNames(definition()));
+  }
+
+  private static List<String> metricNames(NamespaceDefinition of) {
+    return of.getMetricsList().stream().map(MetricDefinition::getName).toList();
   }
 
   /** The event ids, or null when there was never one. */
@@ -349,7 +362,9 @@ public final class NamespaceCounts {
       eventIdsForWriting();
     }
     PositionColumn positions =
-        PositionColumn.isIn(columns) ? new PositionColumn(columns, sources) : null;
+        PositionColumn.isIn(columns)
+            ? new PositionColumn(columns, sources, history.isEnabled())
+            : null;
     if (eventIds != null) {
       eventIds.advance(
           journalTimeMillis,

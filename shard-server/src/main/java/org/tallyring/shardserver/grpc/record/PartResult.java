@@ -68,6 +68,9 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
     if (!sent) {
       if (response.getInvalidRowsCount() > 0) {
         leaveOut(rows, outcomes);
+      } else if (Errors.reasonOf(response.getError())
+          == ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT) {
+        outcomes.settle(rows, RowOutcome.ROW_OUTCOME_REJECTED, response.getError());
       } else {
         outcomes.settle(rows, notRecorded(request), response.getError());
       }

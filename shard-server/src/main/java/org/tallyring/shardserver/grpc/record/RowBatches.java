@@ -8,6 +8,7 @@ import java.util.Map;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
@@ -38,11 +39,13 @@ final class RowBatches {
   private final RangeTable table;
   private final KeyHash hash;
   private final long nowMillis;
+  private final long fingerprint;
   private final Map<Part, Columns> parts = new LinkedHashMap<>();
 
   private record Part(int rangeId, boolean timed) {}
 
-  private RowBatches(String namespace, RangeTable table, long nowMillis) {
+  private RowBatches(String namespace, RangeTable table, long nowMillis, long fingerprint) {
+    this.fingerprint = fingerprint;
     this.namespace = namespace;
     this.table = table;
     this.hash = new KeyHash(namespace);
@@ -50,8 +53,10 @@ final class RowBatches {
   }
 
   static List<RangeBatch> of(
-      String namespace, List<Increment> increments, RangeTable table, long nowMillis) {
-    RowBatches batches = new RowBatches(namespace, table, nowMillis);
+      String namespace, RecordRequest request, RangeTable table, long nowMillis) {
+    List<Increment> increments = request.getIncrementsList();
+    long fingerprint = request.getRequestId().isEmpty() ? 0 : RequestFingerprint.of(increments);
+    RowBatches batches = new RowBatches(namespace, table, nowMillis, fingerprint);
     for (int row = 0; row < increments.size(); row++) {
       batches.add(row, increments.get(row));
     }
@@ -88,7 +93,8 @@ final class RowBatches {
           RecordBatch.newBuilder()
               .setNamespace(namespace)
               .setRangeId(part.rangeId)
-              .setSequence(sequence);
+              .setSequence(sequence)
+              .setRequestFingerprint(fingerprint);
       if (part.timed) {
         batch.setBaseTimeMillis(nowMillis);
       }

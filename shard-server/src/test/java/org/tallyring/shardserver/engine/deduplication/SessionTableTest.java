@@ -25,7 +25,7 @@ class SessionTableTest {
 
   private void begin() {
     sessions.sweep(START);
-    sessions.advance(session(1), 1, START);
+    sessions.advance(session(1), 1, START, null);
   }
 
   @Test
@@ -59,7 +59,7 @@ class SessionTableTest {
     sessions.sweep(START + IDLE + 1);
     assertThat(sessions.lastSequence(session(1))).isEqualTo(-1);
 
-    sessions.advance(session(1), 2, START + IDLE + 1);
+    sessions.advance(session(1), 2, START + IDLE + 1, null);
     assertThat(sessions.lastSequence(session(1))).isEqualTo(2);
   }
 
@@ -68,7 +68,7 @@ class SessionTableTest {
     begin();
     sessions.sweep(START + IDLE + 1);
 
-    sessions.advance(session(1), 1, START + IDLE + 1);
+    sessions.advance(session(1), 1, START + IDLE + 1, null);
     assertThat(sessions.lastSequence(session(1))).isEqualTo(1);
   }
 
@@ -81,7 +81,7 @@ class SessionTableTest {
 
     assertThat(held(sessions)).isEmpty();
     assertThatIllegalStateException()
-        .isThrownBy(() -> sessions.advance(session(1), 2, START + IDLE + 1 + MINUTE));
+        .isThrownBy(() -> sessions.advance(session(1), 2, START + IDLE + 1 + MINUTE, null));
   }
 
   @Test
@@ -90,14 +90,14 @@ class SessionTableTest {
     for (int i = 2; i < 10; i++) {
       long now = START + i * (IDLE - MINUTE);
       sessions.sweep(now);
-      sessions.advance(session(1), i, now);
+      sessions.advance(session(1), i, now, null);
     }
     assertThat(sessions.lastSequence(session(1))).isEqualTo(9);
   }
 
   private static Map<ByteString, Long> held(SessionTable table) {
     Map<ByteString, Long> held = new LinkedHashMap<>();
-    table.forEach((id, sequence, appliedAt) -> held.put(id, sequence));
+    table.forEach((id, sequence, appliedAt, request) -> held.put(id, sequence));
     return held;
   }
 
@@ -125,7 +125,7 @@ class SessionTableTest {
       assertThat(table.lastSequence(id)).isEqualTo(known ? last[0] : -1);
       last[0] = known ? last[0] + 1 : 1;
       last[1] = now;
-      table.advance(id, last[0], now);
+      table.advance(id, last[0], now, null);
       if (random.nextInt(100) == 0) {
         views.add(table.frozen());
         expected.add(sequences(model));

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
 import net.jqwik.api.ForAll;
@@ -61,7 +60,9 @@ class SourcePositionsTest {
     assertThat(count("a")).isEqualTo(2);
     assertThat(count("b")).isZero();
     assertThat(engine.increments()).isEqualTo(2);
-    assertThat(engine.sourcePositions(Batches.UID, "log")).isEqualTo(Map.of("0", 6L));
+    assertThat(engine.sourcePositions(Batches.UID, "log"))
+        .extracting(position -> position.getPart() + "@" + position.getPosition())
+        .containsExactly("0@6");
   }
 
   @Test

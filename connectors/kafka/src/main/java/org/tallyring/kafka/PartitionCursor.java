@@ -1,0 +1,135 @@
+package org.tallyring.kafka;
+
+import java.util.Collection;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How far an assigned partition is read and counted.
+ *
+ * <p>A partition is one part of the source, named by its number. A truncated log reuses offsets, so
+ * the records written after a truncation are another part, {@code NUMBER+EPOCH}, named by the
+ * leader epoch of the first of them. Every reader finds that part among those that the cluster
+ * knows.
+ */
+final class PartitionCursor {
+
+  private static final int NO_EPOCH = -1;
+
+  private final int partition;
+
+  /** Everything before it is counted. */
+  private Checkpoint settled;
+
+  private Checkpoint read;
+  private boolean uncommitted;
+
+  /** The end of what has ever been read, which a restore does not move back. */
+  private long highestRead;
+
+  /** After a truncation, the last epoch of the old log, until a record of the new one is read. */
+  private @Nullable Integer truncatedAfterEpoch;
+
+  /** The first epoch after the last truncation that this reader detected. */
+  private int truncationEpoch = NO_EPOCH;
+
+  private int epochOfPart = NO_EPOCH;
+  private @Nullable String part;
+
+  PartitionCursor(int partition, Checkpoint start) {
+    this.partition = partition;
+    settled = start;
+    read = start;
+    highestRead = start.next();
+  }
+
+  Checkpoint position() {
+    return read;
+  }
+
+  void advance(long offset, Optional<Integer> leaderEpoch) {
+    read = read.at(offset + 1, leaderEpoch);
+    highestRead = Math.max(highestRead, offset + 1);
+    uncommitted = true;
+  }
+
+  /**
+   * The part that a record belongs to.
+   *
+   * @param known queries the parts that the cluster has; called only when the epoch changes
+   */
+  String partOf(Optional<Integer> leaderEpoch, Supplier<Collection<String>> known) {
+    int epoch = leaderEpoch.orElse(0);
+    if (truncatedAfterEpoch != null && epoch > truncatedAfterEpoch) {
+      truncatedAfterEpoch = null;
+      truncationEpoch = epoch;
+      part = null;
+    }
+    if (part == null || epoch != epochOfPart) {
+      String prefix = partition + "+";
+      int first = truncationEpoch <= epoch ? truncationEpoch : NO_EPOCH;
+      for (String name : known.get()) {
+        int firstOfPart =
+            name.startsWith(prefix) ? Integer.parseInt(name.substring(prefix.length())) : NO_EPOCH;
+        if (firstOfPart <= epoch) {
+          first = Math.max(first, firstOfPart);
+        }
+      }
+      part = first == NO_EPOCH ? Integer.toString(partition) : prefix + first;
+      epochOfPart = epoch;
+    }
+    return part;
+  }
+
+  /** Continues at an offset from which the log has other records than those that were read. */
+  void truncateTo(long offset) {
+    truncatedAfterEpoch = read.leaderEpoch().orElse(NO_EPOCH);
+    read = read.at(offset, Optional.empty());
+    highestRead = offset;
+  }
+
+  /**
+   * Continues at the first offset that Kafka retains.
+   *
+   * @return how many of the deleted offsets were never read
+   */
+  long skipTo(long offset) {
+    long unread = Math.max(0, offset - highestRead);
+    read = read.at(offset, Optional.empty());
+    highestRead = Math.max(highestRead, offset);
+    uncommitted = true;
+    return unread;
+  }
+
+  /** Returns whether the partition must be read again, because it was counted into other counts. */
+  boolean countInto(long countsId) {
+    boolean again = read.isOfOtherCountsThan(countsId);
+    if (read.countsId() != countsId) {
+      read = read.in(countsId);
+      settled = settled.in(countsId);
+      uncommitted = true;
+    }
+    return again;
+  }
+
+  /** Goes back to what is certainly counted. */
+  void rewind() {
+    read = settled;
+  }
+
+  /** Marks everything read as counted. Returns what to commit, or null if nothing is new. */
+  @Nullable Checkpoint settle() {
+    // Until the cluster knows the new part, the old commit lets the next reader detect the
+    // truncation.
+    if (truncatedAfterEpoch != null) {
+      return null;
+    }
+    settled = read;
+    return uncommitted ? settled : null;
+  }
+
+  void committed() {
+    uncommitted = false;
+  }
+}

@@ -1,0 +1,72 @@
+package org.tallyring.kafka;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ExecutionException;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.DescribeTopicsOptions;
+import org.apache.kafka.clients.admin.TopicDescription;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.apache.kafka.common.KafkaException;
+import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.GroupAuthorizationException;
+import org.apache.kafka.common.errors.InterruptException;
+
+/** Queries the brokers about a topic, for what a consumer does not report. */
+final class TopicAdmin implements AutoCloseable {
+
+  private final Admin admin;
+  private final String topic;
+
+  TopicAdmin(TopicSettings settings) {
+    admin = Admin.create(settings.connection());
+    topic = settings.topic();
+  }
+
+  /** The topic's id, which changes when the topic is recreated. */
+  String topicId(Duration timeout) {
+    DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs((int) timeout.toMillis());
+    TopicDescription description =
+        await(admin.describeTopics(List.of(topic), options).allTopicNames()).get(topic);
+    return (description == null ? Uuid.ZERO_UUID : description.topicId()).toString();
+  }
+
+  /** Whether Kafka's ACLs let this client use a group. */
+  boolean isAuthorizedFor(String group) {
+    try {
+      await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+      return true;
+    } catch (GroupAuthorizationException denied) {
+      return false;
+    }
+  }
+
+  /** The commits of a group for all topics; none if this client may not read them. */
+  Map<TopicPartition, OffsetAndMetadata> commits(String group) {
+    try {
+      return await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+    } catch (GroupAuthorizationException denied) {
+      return Map.of();
+    }
+  }
+
+  private <T> T await(KafkaFuture<T> result) {
+    try {
+      return result.get();
+    } catch (ExecutionException failure) {
+      throw failure.getCause() instanceof KafkaException cause
+          ? cause
+          : new KafkaException("a request about topic " + topic + " failed", failure);
+    } catch (InterruptedException interrupted) {
+      throw new InterruptException(interrupted);
+    }
+  }
+
+  @Override
+  public void close() {
+    admin.close(Duration.ZERO);
+  }
+}

@@ -1,0 +1,31 @@
+package org.tallyring.kafka;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.Optional;
+import org.apache.kafka.clients.consumer.OffsetAndMetadata;
+import org.junit.jupiter.api.Test;
+
+final class CheckpointTest {
+
+  @Test
+  void survivesACommit() {
+    Checkpoint checkpoint = new Checkpoint(2_000, Optional.of(3), 7, Long.MAX_VALUE, "a-b_c");
+
+    assertThat(Checkpoint.of(checkpoint.toCommit(), false)).isEqualTo(checkpoint);
+  }
+
+  @Test
+  void readsACommitWithoutATopicId() {
+    assertThat(Checkpoint.of(new OffsetAndMetadata(9, "counts=5 from=7"), true))
+        .isEqualTo(new Checkpoint(9, Optional.empty(), 7, 5, null));
+  }
+
+  @Test
+  void aForeignCommitStartsWhereTheSettingsSay() {
+    OffsetAndMetadata foreign = new OffsetAndMetadata(7, "counts=99999999999999999999 from=1");
+
+    assertThat(Checkpoint.of(foreign, true).first()).isZero();
+    assertThat(Checkpoint.of(foreign, false).first()).isEqualTo(7);
+  }
+}

@@ -1,0 +1,89 @@
+package org.tallyring.shardserver.engine.deduplication;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
+
+/**
+ * Up to where a range has counted a part of a source.
+ *
+ * <p>After a restore, a range has keys of several earlier ranges. Each of those had its own
+ * position, which is kept until this range has passed it.
+ */
+public final class PartPosition {
+
+  private record Earlier(
+      String namespace, KeyHash hash, RangeTable table, int rangeId, long position) {
+
+    boolean covers(byte[] keys, int start, int length) {
+      return table.rangeOf(hash.hash(keys, start, length)) == rangeId;
+    }
+  }
+
+  private long position = SourcePositions.NOTHING;
+  private final List<Earlier> earlier = new ArrayList<>(0);
+
+  PartPosition() {}
+
+  /** The highest position that holds for all keys of the range. */
+  long ofAllKeys() {
+    return position;
+  }
+
+  /** The highest position that was counted for a key. */
+  public long of(byte[] keys, int start, int length) {
+    long highest = position;
+    for (Earlier each : earlier) {
+      if (each.position > highest && each.covers(keys, start, length)) {
+        highest = each.position;
+      }
+    }
+    return highest;
+  }
+
+  /** Marks everything up to a position as counted. */
+  public void advance(long to) {
+    if (to > position) {
+      position = to;
+      if (!earlier.isEmpty()) {
+        earlier.removeIf(each -> each.position <= to);
+      }
+    }
+  }
+
+  /** The number of positions that this holds. */
+  int size() {
+    return 1 + earlier.size();
+  }
+
+  /** Completes a template once for each position. */
+  void store(SnapshotSourcePosition.Builder template, Consumer<SnapshotSourcePosition> stored) {
+    stored.accept(template.setPosition(position).build());
+    for (Earlier each : earlier) {
+      stored.accept(
+          template
+              .setPosition(each.position)
+              .setRangeCount(each.table.rangeCount())
+              .setRangeId(each.rangeId)
+              .setNamespace(each.namespace)
+              .build());
+    }
+  }
+
+  void restore(SnapshotSourcePosition stored) {
+    if (stored.getRangeCount() == 0) {
+      advance(stored.getPosition());
+    } else if (stored.getPosition() > position) {
+      earlier.add(
+          new Earlier(
+              stored.getNamespace(),
+              new KeyHash(stored.getNamespace()),
+              new RangeTable(stored.getRangeCount()),
+              stored.getRangeId(),
+              stored.getPosition()));
+    }
+  }
+}

@@ -1,0 +1,34 @@
+package org.tallyring.shardserver.grpc.record;
+
+import com.dynatrace.hash4j.hashing.HashStream64;
+import com.dynatrace.hash4j.hashing.Hashing;
+import java.util.List;
+import java.util.TreeMap;
+import org.tallyring.proto.v1.Increment;
+
+/**
+ * Hashes the increments of a request, to tell a retry from a reused request id. Ranges store the
+ * hash, so it must not change between releases.
+ */
+final class RequestFingerprint {
+
+  private RequestFingerprint() {}
+
+  /** Never 0. Serialized bytes would not do, because the order of labels in them is arbitrary. */
+  static long of(List<Increment> increments) {
+    HashStream64 hash = Hashing.xxh3_64().hashStream();
+    for (Increment increment : increments) {
+      hash.putByteArray(increment.getKey().toByteArray())
+          .putString(increment.getMetric())
+          .putLong(increment.hasDelta() ? increment.getDelta() : 1)
+          .putBoolean(increment.hasEventTimeMillis())
+          .putLong(increment.getEventTimeMillis())
+          .putByteArray(increment.getEventId().toByteArray())
+          .putByteArray(increment.getUser().toByteArray())
+          .putInt(increment.getLabelsCount());
+      new TreeMap<>(increment.getLabelsMap())
+          .forEach((label, value) -> hash.putString(label).putString(value));
+    }
+    return hash.getAsLong() | 1;
+  }
+}

@@ -1,0 +1,39 @@
+package org.tallyring.shardserver.server;
+
+/** The state of a process, as {@code /healthz} reports it. */
+public interface Health {
+
+  /** Whether {@code /healthz} returns 200. */
+  boolean isServing();
+
+  /** The state in words. */
+  String sentence();
+
+  /** A process that does not do its work. */
+  record Failing(String reason) implements Health {
+
+    @Override
+    public boolean isServing() {
+      return false;
+    }
+
+    @Override
+    public String sentence() {
+      return "not serving: " + reason;
+    }
+  }
+
+  /** A process that works, but needs attention. */
+  record Degraded(String reason) implements Health {
+
+    @Override
+    public boolean isServing() {
+      return true;
+    }
+
+    @Override
+    public String sentence() {
+      return "degraded: " + reason;
+    }
+  }
+}
