@@ -255,6 +255,36 @@ tests:
               summary: "At this pace a:1 will refuse new keys within a week."
               runbook: docs/operations.md#tallyringmemorywillrunshort
 
+  - name: TallyringWritesFail
+    interval: 15s
+    input_series:
+      - series: 'tallyring_unserved_ranges{cluster="c",shard="shard-1"}'
+        values: '0x20 64x20'
+    alert_rule_test:
+      - {eval_time: 2m, alertname: TallyringWritesFail, exp_alerts: []}
+      - eval_time: 6m
+        alertname: TallyringWritesFail
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "critical"}
+            exp_annotations:
+              summary: "64 ranges of c take no writes."
+              runbook: docs/operations.md#tallyringwritesfail
+
+  - name: TallyringWebhookBacklog
+    interval: 15s
+    input_series:
+      - series: 'tallyring_webhook_backlog{cluster="c",shard="shard-1"}'
+        values: '3x100'
+    alert_rule_test:
+      - {eval_time: 2m, alertname: TallyringWebhookBacklog, exp_alerts: []}
+      - eval_time: 20m
+        alertname: TallyringWebhookBacklog
+        exp_alerts:
+          - exp_labels: {cluster: "c", severity: "warning"}
+            exp_annotations:
+              summary: "3 webhook messages of c wait."
+              runbook: docs/operations.md#tallyringwebhookbacklog
+
   - name: TallyringWebhookFails
     interval: 15s
     input_series:

@@ -44,6 +44,14 @@ groups:
           summary: "Some ranges are served by no shard."
           runbook: docs/operations.md#tallyringrangesnotserved
 
+      - alert: TallyringWritesFail
+        expr: max by (cluster) (tallyring_unserved_ranges) > 0
+        for: 15s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} ranges of {{ $labels.cluster }} take no writes."
+          runbook: docs/operations.md#tallyringwritesfail
+
       - alert: TallyringOutOfTouch
         expr: tallyring_coordination_connected == 0
         for: 10s
@@ -102,6 +110,14 @@ groups:
         annotations:
           summary: "A webhook of {{ $labels.cluster }} takes no messages."
           runbook: docs/operations.md#tallyringwebhookfails
+
+      - alert: TallyringWebhookBacklog
+        expr: sum by (cluster) (tallyring_webhook_backlog) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} webhook messages of {{ $labels.cluster }} wait."
+          runbook: docs/operations.md#tallyringwebhookbacklog
 
       - alert: TallyringStateIsWrong
         expr: increase(tallyring_verify_mismatch_total[1d]) > 0

@@ -38,6 +38,18 @@ public record ClusterHealth(State state, int rangesServed, int rangesTotal, Stri
     if (served == 0) {
       return new ClusterHealth(State.DOWN, served, total, figures);
     }
+    int writable =
+        (int)
+            response.getTopology().getRangesList().stream()
+                .filter(range -> range.getServing() && !range.getUnwritable())
+                .count();
+    if (writable < served) {
+      return new ClusterHealth(
+          State.DEGRADED,
+          writable,
+          total,
+          figures + ", but " + (served - writable) + " of them take no writes");
+    }
     if (response.getTopology().getOutOfTouch()) {
       return new ClusterHealth(
           State.DEGRADED,

@@ -42,9 +42,8 @@ final class ChaosIT {
     try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load =
-            Workload.on(
-                cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND)) {
-      ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed);
+            Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);
+        ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
       ALWAYS.forEach(run::happen);
       run.happen(BY_CHANCE, Duration.ofSeconds(1), Integer.MAX_VALUE);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();

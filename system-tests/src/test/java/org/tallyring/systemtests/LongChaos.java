@@ -63,8 +63,8 @@ final class LongChaos {
     }
     try (ProcessCluster cluster = ProcessCluster.startWithEnsemble(processes, directories);
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
-        Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate)) {
-      ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed);
+        Workload load = Workload.on(cluster, NAMESPACE, journal, traffic(seed), seed, rate);
+        ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, disks, seed)) {
       run.calm(calm);
       long end = System.nanoTime() + duration.toNanos();
       while (System.nanoTime() < end && run.faults() < count) {

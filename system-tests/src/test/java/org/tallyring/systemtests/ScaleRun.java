@@ -45,8 +45,8 @@ final class ScaleRun {
     try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load =
-            Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, rate)) {
-      ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed);
+            Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, rate);
+        ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
       run.calm(Duration.ofSeconds(1));
       run.calmDown();
       Map<Integer, String> owners = owners(cluster);

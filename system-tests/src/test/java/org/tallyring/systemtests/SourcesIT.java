@@ -31,7 +31,7 @@ import org.tallyring.systemtests.process.TallyProcess;
  * Logs that are read while readers, the cluster and the log's own server are killed: each record
  * counts once. {@code -Dsources.faults=N} makes it longer.
  */
-final class SourcesIT {
+final class SourcesIT extends TopicCases {
 
   private static final int FAULTS = Integer.getInteger("sources.faults", 6);
   private static final int RECORDS_BETWEEN = 2_000;
@@ -44,9 +44,23 @@ final class SourcesIT {
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
 
+  @SuppressWarnings("NullAway.Init")
+  private static KafkaBroker broker;
+
   @BeforeAll
-  static void startCluster() {
+  static void startCluster() throws IOException {
     cluster = Standalone.start(processes);
+    broker = KafkaBroker.start(processes);
+  }
+
+  @Override
+  Standalone cluster() {
+    return cluster;
+  }
+
+  @Override
+  KafkaBroker broker() {
+    return broker;
   }
 
   @AfterAll
@@ -114,7 +128,6 @@ final class SourcesIT {
     long seed = Long.getLong("sources.seed", new Random().nextLong());
     Random random = new Random(seed);
     Figures.print("sources: %d faults, seed %d", FAULTS, seed);
-    KafkaBroker broker = KafkaBroker.start(processes);
     String group = "first";
     Readers readers = new Readers(broker);
     readers.add(group);
@@ -154,6 +167,7 @@ final class SourcesIT {
       producer.flush();
     }
     assertCounts("topic", "clicks", broker.keys());
+    readers.running.forEach(TallyProcess::kill9);
   }
 
   @Test
@@ -161,7 +175,7 @@ final class SourcesIT {
     Path log = processes.directory().resolve("access.log");
     Map<String, Long> written = new HashMap<>();
     write(log, written, 0);
-    TallyProcess reader = follow(log);
+    TallyProcess reader = follow(log, "log");
     assertCounts("log", "get", Map.copyOf(written));
     snapshot("create", "first-lines", "--namespace", "log");
     for (int rotation = 1; rotation <= 3; rotation++) {
@@ -176,7 +190,7 @@ final class SourcesIT {
       }
       write(log, written, 10 * rotation);
       if (rotation == 2) {
-        reader = follow(log);
+        reader = follow(log, "log");
       }
       Map<String, Long> soFar = Map.copyOf(written);
       assertCounts("log", "get", soFar);
@@ -187,13 +201,45 @@ final class SourcesIT {
     assertThat(reader.terminate()).isZero();
   }
 
-  private static TallyProcess follow(Path log) {
+  @Test
+  void theLastLinesBeforeACopytruncateAreReadFromTheCopy() throws IOException {
+    Path log = processes.directory().resolve("copied.log");
+    Map<String, Long> written = new HashMap<>();
+    write(log, written, 0);
+    TallyProcess reader = follow(log, "copied");
+    assertCounts("copied", "get", Map.copyOf(written));
+
+    reader.pause();
+    for (int rotation = 1; rotation <= 2; rotation++) {
+      write(log, written, rotation);
+      Files.copy(log, log.resolveSibling("copied.log-" + rotation));
+      Files.writeString(log, "");
+    }
+    write(log, written, 3);
+    write(log, written, 4);
+    reader.resume();
+
+    assertCounts("copied", "get", Map.copyOf(written));
+    assertThat(reader.terminate()).isZero();
+  }
+
+  @Test
+  void aPipeIsWarnedOf() throws IOException {
+    TallyProcess replay =
+        cluster.tally().begin("replay", "--source", "web", "--preview", "--format", "items", "-");
+    replay.stdin().close();
+
+    assertThat(cluster.tally().outcome(replay, LIMIT).stderr())
+        .contains("Give the files one by one");
+  }
+
+  private static TallyProcess follow(Path log, String namespace) {
     return cluster
         .tally()
         .begin(
             "replay",
             "--namespace",
-            "log",
+            namespace,
             "--create",
             "--source",
             "web",

@@ -51,6 +51,13 @@ public record TopologySnapshot(
     return addresses.containsKey(shardId);
   }
 
+  /** How many ranges have no live owner that can write to them. */
+  public long unwritableRanges() {
+    return topology.getRangesList().stream()
+        .filter(range -> !range.getServing() || range.getUnwritable())
+        .count();
+  }
+
   /**
    * Where the range of a key is served, as far as is known: what is sent there needs no forwarding.
    *

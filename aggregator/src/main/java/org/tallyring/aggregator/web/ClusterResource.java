@@ -119,7 +119,9 @@ final class ClusterResource {
     return health(context);
   }
 
-  /** Whether answers can be given: the topology is known and collections bring something. */
+  /**
+   * Returns 200 while any query can be served, so that a write outage leaves it in a load balancer.
+   */
   @Get("/healthz")
   public HttpResponse health(ServiceRequestContext context) {
     new Parameters(context, List.of());
@@ -127,10 +129,20 @@ final class ClusterResource {
     // With what is outdated as well: without ZooKeeper no aggregator can do better.
     boolean serving = !coverage.isEmpty();
     ObjectNode document = Json.object();
-    document.put("status", serving ? "serving" : "not_serving");
-    document.put("shards", cluster.picture().addresses().size());
+    TopologySnapshot topology = cluster.picture();
+    long unwritable = topology.unwritableRanges();
+    // Without ZooKeeper, shards cannot report an outage.
+    boolean degraded =
+        unwritable > 0
+            || topology.topology().getOutOfTouch()
+            || coverage.rangesIncluded() < coverage.rangesTotal();
+    document.put("status", !serving ? "not_serving" : degraded ? "degraded" : "serving");
+    document.put("shards", topology.addresses().size());
     document.put("ranges_total", coverage.rangesTotal());
     document.put("ranges_included", coverage.rangesIncluded());
+    if (unwritable > 0) {
+      document.put("ranges_unwritable", unwritable);
+    }
     if (coverage.rangesOutdated() > 0) {
       document.put("ranges_outdated", coverage.rangesOutdated());
     }

@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.annotation.Param;
 import com.linecorp.armeria.server.annotation.Put;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.event.EventText;
@@ -22,6 +23,7 @@ import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.SetWebhookResponse;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
 
 /** Where a namespace's threshold events are sent. */
@@ -63,8 +65,14 @@ final class WebhooksResource {
       @Param("webhook") String name,
       AggregatedHttpRequest request) {
     Parameters parameters = new Parameters(context, List.of());
-    RequestBody body = RequestBody.of(request, List.of("url", "rules", "new_secret"));
-    Webhook.Builder webhook = Webhook.newBuilder().setName(name).setUrl(body.required("url"));
+    RequestBody body =
+        RequestBody.of(request, List.of("url", "rules", "format", "new_secret", "overlap"));
+    Webhook.Builder webhook =
+        Webhook.newBuilder()
+            .setName(name)
+            .setUrl(body.required("url"))
+            .setFormat(format(body.text("format")));
+    Long overlap = body.millis("overlap");
     JsonNode rules = body.value("rules");
     if (rules != null) {
       if (!rules.isArray()) {
@@ -79,6 +87,7 @@ final class WebhooksResource {
                 .setNamespace(namespace)
                 .setWebhook(webhook)
                 .setNewSecret(body.flag("new_secret"))
+                .setSecretOverlapMillis(overlap == null ? 0 : overlap)
                 .build(),
             SetWebhookResponse::getNamespace,
             NamespacesResource.timeout(context))
@@ -91,6 +100,14 @@ final class WebhooksResource {
                             .put("name", name)
                             .put("url", webhook.getUrl())
                             .put("secret", answer.getSecret())));
+  }
+
+  private static WebhookFormat format(@Nullable String name) {
+    return switch (name == null ? "standard" : name) {
+      case "standard" -> WebhookFormat.WEBHOOK_FORMAT_UNSPECIFIED;
+      case "slack" -> WebhookFormat.WEBHOOK_FORMAT_SLACK;
+      default -> throw RequestBody.bad("format", name + " (expected: standard or slack)");
+    };
   }
 
   /** Removes a webhook. */
@@ -113,6 +130,9 @@ final class WebhooksResource {
     row.put("name", state.getWebhook().getName()).put("url", state.getWebhook().getUrl());
     ArrayNode rules = row.putArray("rules");
     state.getWebhook().getRulesList().forEach(rules::add);
+    if (state.getWebhook().getFormat() == WebhookFormat.WEBHOOK_FORMAT_SLACK) {
+      row.put("format", "slack");
+    }
     row.put("delivered", state.getDelivered()).put("given_up", state.getGivenUp());
     if (state.getFailingSinceMillis() > 0) {
       row.put("failing_since", EventText.time(state.getFailingSinceMillis()))

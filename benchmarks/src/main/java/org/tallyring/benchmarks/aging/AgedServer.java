@@ -46,10 +46,6 @@ final class AgedServer implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
-  String zooKeeperAddress() {
-    return "127.0.0.1:" + (port + 20);
-  }
-
   /** Starts the server, and returns the seconds until it was ready. */
   double start() throws IOException, InterruptedException {
     long started = System.nanoTime();

@@ -66,7 +66,10 @@ public final class AgingRun implements Callable<Integer> {
   @Option(names = "--data", description = "Where to create the server's temporary directory.")
   private @Nullable Path data;
 
-  @Option(names = "--keep", description = "Keep that directory, to run a standalone on it later.")
+  @Option(
+      names = "--keep",
+      description =
+          "Keep that directory for a standalone, and skip the failover, which converts it.")
   private boolean keep;
 
   @Option(names = "--tally", hidden = true)
@@ -115,6 +118,15 @@ public final class AgingRun implements Callable<Integer> {
       try (TallyringClient client = connect(server)) {
         timeQueries(client, counts, table, differences);
         differences.addAll(check(server, client, counts));
+      }
+    }
+    if (!keep) {
+      server.kill();
+      try (Failover failover = new Failover(tally, directory)) {
+        Runtime.getRuntime().addShutdownHook(new Thread(failover::close));
+        report(
+            "failover beyond the session timeout: %.1f s",
+            failover.measure(NAMESPACE, PROBE_METRIC));
       }
     }
     report("rejected: %d, differences: %d", rejected.get(), differences.size());

@@ -2,17 +2,20 @@ package org.tallyring.cli.alert;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
+import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.DeleteWebhookRequest;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -80,6 +83,20 @@ public final class WebhookCommand {
     @Option(names = "--new-secret", description = "Sign with another secret from now on.")
     private boolean newSecret;
 
+    @Option(
+        names = "--overlap",
+        paramLabel = "SPAN",
+        description =
+            "With --new-secret: also sign with the previous secret for this long, up to 30d, so that receivers can switch. Default: 0s.")
+    private String overlap = "0s";
+
+    @Option(
+        names = "--format",
+        paramLabel = "FORMAT",
+        description =
+            "The request body: standard (the event as JSON) or slack (a sentence, for an incoming webhook). Default: standard.")
+    private String format = "standard";
+
     Put(Console console) {
       super(console);
     }
@@ -93,13 +110,23 @@ public final class WebhookCommand {
                   Webhook.newBuilder()
                       .setName(NameChecks.checked("name", name))
                       .setUrl(url)
-                      .addAllRules(rules))
+                      .addAllRules(rules)
+                      .setFormat(format()))
+              .setSecretOverlapMillis(DurationText.parse("--overlap", overlap).toMillis())
               .setNewSecret(newSecret)
               .build();
       String secret = ask(stub -> stub.setWebhook(request)).getSecret();
       Listing listing = new Listing("webhooks", "name", "url", "secret");
       listing.add(name, url, secret);
       listing.print(output.format(), console.out());
+    }
+
+    private WebhookFormat format() {
+      return switch (format) {
+        case "standard" -> WebhookFormat.WEBHOOK_FORMAT_UNSPECIFIED;
+        case "slack" -> WebhookFormat.WEBHOOK_FORMAT_SLACK;
+        default -> throw CliException.usage("--format", format, "standard or slack");
+      };
     }
   }
 

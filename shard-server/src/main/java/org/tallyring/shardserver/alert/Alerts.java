@@ -29,6 +29,9 @@ public final class Alerts implements AutoCloseable {
 
   private static final long RETRY_MILLIS = 2_000;
 
+  /** The webhooks of a range, and the ownership term whose events they read. */
+  private record Served(EventSource source, RangeWebhooks webhooks) {}
+
   private final String cluster;
   private final String shardId;
   private final IntFunction<Optional<EventSource>> ranges;
@@ -36,10 +39,11 @@ public final class Alerts implements AutoCloseable {
   private final ScheduledExecutorService executor;
   private final InstantSource clock;
   private final DeliveryMeters meters;
-  private final Map<Integer, RangeWebhooks> posts = new HashMap<>();
+  private final Map<Integer, Served> served = new HashMap<>();
   private @Nullable ClusterView view;
   private @Nullable ByteString signingKey;
   private boolean askingForKey;
+  private boolean checkScheduled;
 
   /** Made when the first webhook is seen. */
   private @Nullable HttpSender sender;
@@ -103,17 +107,30 @@ public final class Alerts implements AutoCloseable {
       boolean isOurs = record.getServing() && record.getOwner().equals(shardId);
       Optional<EventSource> source =
           isOurs && !targets.isEmpty() ? ranges.apply(rangeId) : Optional.empty();
-      RangeWebhooks post = posts.get(rangeId);
-      if (source.isEmpty()) {
-        if (post != null) {
-          post.close();
-          posts.remove(rangeId);
-        }
-      } else {
-        int id = rangeId;
-        posts.computeIfAbsent(rangeId, added -> post(id, source.get())).serve(targets);
+      Served before = served.get(rangeId);
+      // A range that is reopened here keeps its owner, but its old term has no more events.
+      if (before != null && !before.source.equals(source.orElse(null))) {
+        before.webhooks.close();
+        served.remove(rangeId);
+      }
+      if (source.isPresent()) {
+        served
+            .computeIfAbsent(rangeId, id -> new Served(source.get(), webhooks(id, source.get())))
+            .webhooks
+            .serve(targets);
       }
     }
+    meters.backlog(served.values().stream().mapToLong(range -> range.webhooks.backlog()).sum());
+    if (anyWebhook && !checkScheduled) {
+      checkScheduled = true;
+      var unused = executor.schedule(this::check, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+    }
+  }
+
+  /** No view announces a change of the backlog, and a view may come before its range is held. */
+  private void check() {
+    checkScheduled = false;
+    reconcile();
   }
 
   private void askForKey() {
@@ -145,16 +162,16 @@ public final class Alerts implements AutoCloseable {
           targets.add(
               new WebhookTarget(
                   namespace.getName(),
-                  namespace.getUid(),
+                  WebhookSecret.originUid(namespace.getUid(), webhook),
                   webhook,
-                  WebhookSecret.of(key, namespace.getUid(), webhook)));
+                  key));
         }
       }
     }
     return targets;
   }
 
-  private RangeWebhooks post(int rangeId, EventSource source) {
+  private RangeWebhooks webhooks(int rangeId, EventSource source) {
     HttpSender known = sender;
     HttpSender used = known == null ? new HttpSender(clock, shardId + "-webhooks") : known;
     sender = used;
@@ -173,8 +190,8 @@ public final class Alerts implements AutoCloseable {
     run(
         () -> {
           closed = true;
-          posts.values().forEach(RangeWebhooks::close);
-          posts.clear();
+          served.values().forEach(range -> range.webhooks.close());
+          served.clear();
           if (sender != null) {
             sender.close();
           }

@@ -1,7 +1,9 @@
 package org.tallyring.shardserver.alert;
 
 import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
+import java.util.concurrent.atomic.AtomicLong;
 
 /** What became of the messages to webhooks that a shard has sent. */
 final class DeliveryMeters {
@@ -9,11 +11,16 @@ final class DeliveryMeters {
   private final Counter delivered;
   private final Counter failed;
   private final Counter givenUp;
+  private final AtomicLong backlog = new AtomicLong();
 
   DeliveryMeters(MeterRegistry registry, String shardId) {
     delivered = counter(registry, shardId, "delivered");
     failed = counter(registry, shardId, "failed");
     givenUp = counter(registry, shardId, "given_up");
+    Gauge.builder("tallyring.webhook.backlog", backlog, AtomicLong::get)
+        .description("Messages that wait for delivery to webhooks")
+        .tags("shard", shardId)
+        .register(registry);
   }
 
   private static Counter counter(MeterRegistry registry, String shardId, String outcome) {
@@ -21,6 +28,10 @@ final class DeliveryMeters {
         .description("Messages to webhooks; one that failed is sent again until it is given up")
         .tags("shard", shardId, "outcome", outcome)
         .register(registry);
+  }
+
+  void backlog(long messages) {
+    backlog.set(messages);
   }
 
   void delivered() {

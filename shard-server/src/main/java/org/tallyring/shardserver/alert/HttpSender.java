@@ -7,14 +7,19 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.ResponseInfo;
 import java.net.http.HttpTimeoutException;
+import java.time.DateTimeException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.time.ZonedDateTime;
+import java.time.format.DateTimeFormatter;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.v1.Webhook;
 
 /**
  * Sends messages over HTTP, signed, with the headers of Standard Webhooks. Redirects are not
@@ -24,6 +29,9 @@ final class HttpSender implements WebhookSender, AutoCloseable {
 
   private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
   private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
+  private static final Duration BODY_LIMIT = Duration.ofSeconds(1);
+
+  private static final int GONE = 410;
 
   private final InstantSource clock;
   private final ExecutorService threads;
@@ -48,35 +56,83 @@ final class HttpSender implements WebhookSender, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<Void> send(
-      Webhook webhook, WebhookSecret secret, WebhookMessage message) {
-    URI address = URI.create(webhook.getUrl());
+  public CompletableFuture<Void> send(WebhookTarget target, WebhookMessage message) {
+    URI address = URI.create(target.webhook().getUrl());
     return CompletableFuture.runAsync(() -> requireReceiver(address), threads)
-        .thenCompose(
-            allowed ->
-                http.sendAsync(
-                    request(address, secret, message), HttpResponse.BodyHandlers.discarding()))
+        .thenCompose(allowed -> exchange(request(address, target, message)))
         .handle(
             (response, failure) -> {
               if (failure != null) {
                 throw new NotTakenException(reason(Errors.unwrap(failure)));
               }
+              if (response.statusCode() == GONE) {
+                throw new NotTakenException(
+                    "status 410: nothing is sent until the webhook is set again",
+                    Duration.ZERO,
+                    true);
+              }
               if (response.statusCode() < 200 || response.statusCode() > 299) {
-                throw new NotTakenException("status " + response.statusCode());
+                throw new NotTakenException(
+                    "status " + response.statusCode(), retryAfter(response), false);
               }
               return null;
             });
   }
 
-  private HttpRequest request(URI address, WebhookSecret secret, WebhookMessage message) {
-    long now = clock.instant().getEpochSecond();
+  /**
+   * Returns the status and headers. A request's timeout ends with them, so the body gets its own.
+   * It is read only so that the connection can be reused.
+   */
+  private CompletableFuture<ResponseInfo> exchange(HttpRequest request) {
+    CompletableFuture<ResponseInfo> head = new CompletableFuture<>();
+    CompletableFuture<?> whole =
+        http.sendAsync(
+            request,
+            info -> {
+              head.complete(info);
+              return HttpResponse.BodySubscribers.discarding();
+            });
+    var unused =
+        whole.whenComplete(
+            (response, failure) -> {
+              if (failure != null) {
+                head.completeExceptionally(failure);
+              }
+            });
+    return head.thenCompose(
+        info ->
+            whole
+                .copy()
+                .orTimeout(BODY_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .handle(
+                    (response, failure) -> {
+                      whole.cancel(true);
+                      return info;
+                    }));
+  }
+
+  private Duration retryAfter(ResponseInfo response) {
+    String value = response.headers().firstValue("retry-after").orElse("0").strip();
+    try {
+      return value.matches("[0-9]{1,9}")
+          ? Duration.ofSeconds(Long.parseLong(value))
+          : Duration.between(
+              clock.instant(),
+              ZonedDateTime.parse(value, DateTimeFormatter.RFC_1123_DATE_TIME).toInstant());
+    } catch (DateTimeException malformed) {
+      return Duration.ZERO;
+    }
+  }
+
+  private HttpRequest request(URI address, WebhookTarget target, WebhookMessage message) {
+    Instant now = clock.instant();
     return HttpRequest.newBuilder(address)
         .timeout(ANSWER_LIMIT)
         .header("content-type", "application/json")
         .header("user-agent", "tallyring")
         .header("webhook-id", message.id())
-        .header("webhook-timestamp", Long.toString(now))
-        .header("webhook-signature", secret.sign(message.id(), now, message.body()))
+        .header("webhook-timestamp", Long.toString(now.getEpochSecond()))
+        .header("webhook-signature", target.signatures(message, now))
         .POST(HttpRequest.BodyPublishers.ofByteArray(message.body()))
         .build();
   }

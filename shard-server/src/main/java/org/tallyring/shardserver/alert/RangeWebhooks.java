@@ -13,8 +13,8 @@ import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
 /**
- * The couriers of one range that this shard owns, and how far they are as stored. Everything runs
- * on one executor that does one thing at a time.
+ * The dispatchers of one range that this shard owns, and how far they are as stored. Everything
+ * runs on one executor that does one thing at a time.
  */
 final class RangeWebhooks {
 
@@ -23,8 +23,8 @@ final class RangeWebhooks {
 
   private static final long RETRY_MILLIS = 2_000;
 
-  /** Makes couriers for the range. */
-  interface Couriers {
+  /** Makes dispatchers for the range. */
+  interface Dispatchers {
 
     /**
      * One that has not begun.
@@ -38,8 +38,8 @@ final class RangeWebhooks {
   private final int rangeId;
   private final DeliveryStore store;
   private final ScheduledExecutorService executor;
-  private final Couriers couriers;
-  private final List<WebhookDispatcher> underWay = new ArrayList<>();
+  private final Dispatchers dispatchers;
+  private final List<WebhookDispatcher> running = new ArrayList<>();
   private List<WebhookTarget> targets = List.of();
   private @Nullable Versioned<RangeDeliveries> stored;
   private boolean loading;
@@ -47,11 +47,19 @@ final class RangeWebhooks {
   private boolean closed;
 
   RangeWebhooks(
-      int rangeId, DeliveryStore store, ScheduledExecutorService executor, Couriers couriers) {
+      int rangeId,
+      DeliveryStore store,
+      ScheduledExecutorService executor,
+      Dispatchers dispatchers) {
     this.rangeId = rangeId;
     this.store = store;
     this.executor = executor;
-    this.couriers = couriers;
+    this.dispatchers = dispatchers;
+  }
+
+  /** How many messages wait for all webhooks. */
+  int backlog() {
+    return running.stream().mapToInt(WebhookDispatcher::backlog).sum();
   }
 
   /** Serves these webhooks from now on. */
@@ -88,24 +96,24 @@ final class RangeWebhooks {
     }
     Map<String, WebhookDelivery> progress = new HashMap<>();
     known.value().getWebhooksList().forEach(each -> progress.put(nameOf(each), each));
-    for (WebhookDispatcher courier : List.copyOf(underWay)) {
-      if (targets.stream().noneMatch(target -> target.isAs(courier.target()))) {
-        courier.end();
-        underWay.remove(courier);
-        progress.put(nameOf(courier.progress()), courier.progress());
+    for (WebhookDispatcher dispatcher : List.copyOf(running)) {
+      if (targets.stream().noneMatch(target -> target.isAs(dispatcher.target()))) {
+        dispatcher.end();
+        running.remove(dispatcher);
+        progress.put(nameOf(dispatcher.progress()), dispatcher.progress());
       }
     }
     for (WebhookTarget target : targets) {
-      if (underWay.stream().noneMatch(courier -> target.isAs(courier.target()))) {
+      if (running.stream().noneMatch(dispatcher -> target.isAs(dispatcher.target()))) {
         WebhookDelivery none =
             WebhookDelivery.newBuilder()
-                .setNamespaceUid(target.namespaceUid())
+                .setNamespaceUid(target.originUid())
                 .setWebhook(target.webhook().getName())
                 .build();
-        WebhookDispatcher courier =
-            couriers.to(target, progress.getOrDefault(nameOf(none), none), this::saveSoon);
-        underWay.add(courier);
-        courier.begin();
+        WebhookDispatcher dispatcher =
+            dispatchers.to(target, progress.getOrDefault(nameOf(none), none), this::saveSoon);
+        running.add(dispatcher);
+        dispatcher.begin();
       }
     }
   }
@@ -123,8 +131,8 @@ final class RangeWebhooks {
 
   private RangeDeliveries progress() {
     RangeDeliveries.Builder progress = RangeDeliveries.newBuilder();
-    for (WebhookDispatcher courier : underWay) {
-      WebhookDelivery each = courier.progress();
+    for (WebhookDispatcher dispatcher : running) {
+      WebhookDelivery each = dispatcher.progress();
       if (each.getNumber() > 0 || each.getGivenUp() > 0 || !each.getFailure().isEmpty()) {
         progress.addWebhooks(each);
       }
@@ -167,7 +175,7 @@ final class RangeWebhooks {
   /** Another shard has the range now. */
   void close() {
     closed = true;
-    underWay.forEach(WebhookDispatcher::end);
-    underWay.clear();
+    running.forEach(WebhookDispatcher::end);
+    running.clear();
   }
 }

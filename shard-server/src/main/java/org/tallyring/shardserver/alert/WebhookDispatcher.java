@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.alert;
 
+import com.google.common.collect.Ordering;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -14,6 +15,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
+import org.tallyring.shardserver.alert.WebhookSender.NotTakenException;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.ownership.EventSource;
@@ -27,8 +29,8 @@ import org.tallyring.shardserver.ownership.EventSource;
  */
 final class WebhookDispatcher {
 
-  /** After so long an event is nobody's news any more. */
-  static final Duration PATIENCE = Duration.ofHours(24);
+  /** A message of this age is given up after its next failure. */
+  static final Duration MAX_AGE = Duration.ofHours(24);
 
   private static final long FIRST_PAUSE_MILLIS = 1_000;
   private static final long LONGEST_PAUSE_MILLIS = 300_000;
@@ -36,7 +38,13 @@ final class WebhookDispatcher {
   /** How often it looks whether a range that did not serve does again. */
   private static final long RANGE_PAUSE_MILLIS = 1_000;
 
+  private static final Duration LONGEST_RETRY_AFTER = Duration.ofHours(1);
+
   private static final int EVENTS_AT_ONCE = 64;
+
+  /** As many as a range retains. Further events wait there. */
+  private static final int MOST_WAITING = 1_024;
+
   private static final Set<EventKind> KINDS = EnumSet.of(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
 
   private final WebhookTarget target;
@@ -56,16 +64,19 @@ final class WebhookDispatcher {
   /** Up to where the range was read; all before it that is not waiting is settled. */
   private long readUpTo;
 
-  private boolean busy;
+  private boolean reading;
 
-  /** The range has told of something while this was busy. */
+  /** Whether a message is in flight, or waits for its retry. */
+  private boolean sending;
+
+  /** Whether the range may have events that were not read yet. */
   private boolean news;
 
   private int attempts;
   private boolean ended;
 
   /**
-   * A courier that has not begun.
+   * A dispatcher that has not begun.
    *
    * @param progress how far the webhook is, as stored
    * @param save stores what {@link #progress} says, soon
@@ -102,6 +113,11 @@ final class WebhookDispatcher {
     return progress.build();
   }
 
+  /** How many messages wait, up to {@value #MOST_WAITING}. */
+  int backlog() {
+    return waiting.size();
+  }
+
   void begin() {
     source.listen(listener, 0);
     read();
@@ -125,11 +141,11 @@ final class WebhookDispatcher {
   }
 
   private void read() {
-    if (busy || ended) {
-      news = busy;
+    if (reading || ended || waiting.size() >= MOST_WAITING) {
+      news = true;
       return;
     }
-    busy = true;
+    reading = true;
     news = false;
     source
         .events(
@@ -139,7 +155,7 @@ final class WebhookDispatcher {
   }
 
   private void took(@Nullable EventPage page) {
-    busy = false;
+    reading = false;
     if (ended) {
       return;
     }
@@ -147,33 +163,37 @@ final class WebhookDispatcher {
       executor.schedule(this::read, RANGE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
       return;
     }
-    if (page.missed() > 0 && progress.getNumber() > 0) {
+    if (page.missed() > 0 && readUpTo > 0) {
       progress.setGivenUp(progress.getGivenUp() + page.missed());
       meters.givenUp(page.missed());
       save.run();
     }
     page.events().stream().filter(target::wants).forEach(waiting::add);
     readUpTo = page.number();
-    if (waiting.isEmpty() && (page.more() || news)) {
+    send();
+    if (page.more() || news) {
       read();
-    } else {
-      send();
     }
   }
 
   private void send() {
     Event event = waiting.peek();
-    if (event == null || busy || ended) {
+    if (event == null || sending || ended || isGone()) {
       return;
     }
-    busy = true;
+    sending = true;
     sender
-        .send(target.webhook(), target.secret(), WebhookMessage.of(cluster, event))
+        .send(target, WebhookMessage.of(cluster, target.webhook(), event))
         .whenComplete((taken, failure) -> executor.execute(() -> settled(event, failure)));
   }
 
+  /** Whether the receiver has answered 410, and the webhook was not set again since. */
+  private boolean isGone() {
+    return progress.hasGoneRevision()
+        && progress.getGoneRevision() == target.webhook().getRevision();
+  }
+
   private void settled(Event event, @Nullable Throwable failure) {
-    busy = false;
     if (ended) {
       return;
     }
@@ -184,14 +204,26 @@ final class WebhookDispatcher {
       return;
     }
     long now = clock.millis();
-    if (now - event.getJournalTimeMillis() > PATIENCE.toMillis()) {
+    if (now - event.getJournalTimeMillis() > MAX_AGE.toMillis()) {
       progress.setGivenUp(progress.getGivenUp() + 1);
       meters.givenUp(1);
       goOn(event);
       return;
     }
     meters.failed();
-    String why = String.valueOf(Errors.unwrap(failure).getMessage());
+    Throwable cause = Errors.unwrap(failure);
+    long pause = pauseMillis();
+    if (cause instanceof NotTakenException rejection) {
+      pause =
+          Math.max(
+              pause,
+              Ordering.natural().min(rejection.retryAfter(), LONGEST_RETRY_AFTER).toMillis());
+      if (rejection.isGone()) {
+        progress.setGoneRevision(target.webhook().getRevision());
+        save.run();
+      }
+    }
+    String why = String.valueOf(cause.getMessage());
     if (!why.equals(progress.getFailure())) {
       if (progress.getFailingSinceMillis() == 0) {
         progress.setFailingSinceMillis(now);
@@ -199,18 +231,27 @@ final class WebhookDispatcher {
       progress.setFailure(why);
       save.run();
     }
-    executor.schedule(this::send, pauseMillis(), TimeUnit.MILLISECONDS);
+    executor.schedule(this::retry, pause, TimeUnit.MILLISECONDS);
+  }
+
+  private void retry() {
+    sending = false;
+    send();
   }
 
   private void goOn(Event event) {
     waiting.remove();
+    sending = false;
     attempts = 0;
-    progress.setNumber(event.getNumber()).clearFailure().clearFailingSinceMillis();
+    progress
+        .setNumber(event.getNumber())
+        .clearFailure()
+        .clearFailingSinceMillis()
+        .clearGoneRevision();
     save.run();
-    if (waiting.isEmpty()) {
+    send();
+    if (news) {
       read();
-    } else {
-      send();
     }
   }
 

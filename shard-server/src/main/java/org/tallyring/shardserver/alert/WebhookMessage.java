@@ -3,9 +3,14 @@ package org.tallyring.shardserver.alert;
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.HexFormat;
+import java.util.Locale;
 import java.util.Map;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.Event;
+import org.tallyring.proto.v1.ThresholdExceeded;
+import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.WebhookFormat;
 
 /**
  * An event as it is sent.
@@ -18,18 +23,45 @@ record WebhookMessage(String id, byte[] body) {
   private static final ObjectMapper JSON = new ObjectMapper();
 
   /** The message about an event of a range of a cluster. */
-  static WebhookMessage of(String cluster, Event event) {
+  static WebhookMessage of(String cluster, Webhook webhook, Event event) {
+    String salt =
+        webhook.getIdSalt() == 0 ? "" : "-" + HexFormat.of().toHexDigits(webhook.getIdSalt());
+    ObjectNode document =
+        webhook.getFormat() == WebhookFormat.WEBHOOK_FORMAT_SLACK ? slack(event) : standard(event);
+    try {
+      return new WebhookMessage(
+          cluster + "-" + event.getRangeId() + "-" + event.getNumber() + salt,
+          JSON.writeValueAsBytes(document));
+    } catch (JsonProcessingException impossible) {
+      throw new IllegalStateException("a tree in memory could not be written", impossible);
+    }
+  }
+
+  private static ObjectNode standard(Event event) {
     Map<String, Object> fields = EventText.fields(event);
     ObjectNode document = JSON.createObjectNode();
     document.put("type", String.valueOf(fields.remove("kind")));
     document.put("timestamp", EventText.time(event.getJournalTimeMillis()));
     document.set("data", JSON.valueToTree(fields));
-    try {
-      return new WebhookMessage(
-          cluster + "-" + event.getRangeId() + "-" + event.getNumber(),
-          JSON.writeValueAsBytes(document));
-    } catch (JsonProcessingException impossible) {
-      throw new IllegalStateException("a tree in memory could not be written", impossible);
-    }
+    return document;
+  }
+
+  private static ObjectNode slack(Event event) {
+    ThresholdExceeded crossing = event.getThresholdExceeded();
+    String text =
+        String.format(
+            Locale.ROOT,
+            "%s: %s reached %d %s in %s (limit %d)",
+            crossing.getRule(),
+            event.getKey().toStringUtf8(),
+            crossing.getCount(),
+            event.getMetric(),
+            event.getNamespace(),
+            crossing.getLimit());
+    // A key must not become a mention, a link or formatting.
+    return JSON.createObjectNode()
+        .put("text", text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;"))
+        .put("mrkdwn", false)
+        .put("unfurl_links", false);
   }
 }

@@ -25,8 +25,20 @@ public final class WebhookSecret {
 
   /** The secret of a webhook of a namespace. */
   public static WebhookSecret of(ByteString signingKey, long namespaceUid, Webhook webhook) {
-    String name = namespaceUid + "/" + webhook.getName() + "/" + webhook.getSecretNumber();
+    String name =
+        originUid(namespaceUid, webhook)
+            + "/"
+            + webhook.getName()
+            + "/"
+            + webhook.getSecretNumber();
     return new WebhookSecret(hmac(signingKey.toByteArray(), name.getBytes(StandardCharsets.UTF_8)));
+  }
+
+  /**
+   * The uid that a webhook's secret and delivery progress belong to. A restore does not change it.
+   */
+  public static long originUid(long namespaceUid, Webhook webhook) {
+    return webhook.getOriginUid() == 0 ? namespaceUid : webhook.getOriginUid();
   }
 
   /** The secret as receivers are configured with it. */

@@ -167,7 +167,7 @@ final class ShardServices implements AutoCloseable {
                     snapshots,
                     new SnapshotCreation(table, snapshots, namespaces, ownerCalls, clock),
                     new SnapshotRestoration(
-                        table, snapshots, coordination.namespaces(), ownerCalls),
+                        table, snapshots, coordination.namespaces(), ownerCalls, clock),
                     snapshotCalls),
                 bookies,
                 guard,

@@ -46,13 +46,15 @@ final class TopologyMessages {
     gone(view).forEach((id, state) -> picture.addGoneShards(gone(id, state)));
     for (int rangeId = 0; rangeId < view.config().getRangeCount(); rangeId++) {
       RangeRecord record = view.ranges().get(rangeId);
+      Member owner = view.members().get(record.getOwner());
       picture.addRanges(
           RangeOwnership.newBuilder()
               .setRangeId(rangeId)
               .setOwner(record.getOwner())
               .setEpoch(record.getEpoch())
               .setAssigned(view.assigned(rangeId))
-              .setServing(record.getServing() && view.members().containsKey(record.getOwner())));
+              .setServing(record.getServing() && owner != null)
+              .setUnwritable(owner != null && owner.getUnwritableRangesList().contains(rangeId)));
     }
     return picture.build();
   }

@@ -126,6 +126,11 @@ public final class OwnedRange implements EventSource {
     return tenure.isDegraded();
   }
 
+  /** Whether the range takes writes at the moment. */
+  public boolean isWritable() {
+    return tenure.isWritable() && memory.takesIncrements();
+  }
+
   /**
    * Sends a batch in. It counts towards the shard's bytes in flight from here to its answer: were
    * it admitted only on the loop, what waits there for its turn would have no bound.

@@ -21,6 +21,7 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.memory.StateReservation;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * The life of one range on this shard: from following or taking its journal to giving it up or
@@ -32,6 +33,9 @@ import org.tallyring.topology.range.RangeTable;
 final class OwnershipTerm {
 
   private static final Logger log = LoggerFactory.getLogger(OwnershipTerm.class);
+
+  /** Clients retry well within this time, so an older rejection says nothing about now. */
+  private static final long RETRY_MILLIS = 2_000;
 
   private final int rangeId;
   private final RangeTable table;
@@ -49,6 +53,9 @@ final class OwnershipTerm {
   private final EventListeners eventListeners = new EventListeners();
 
   private volatile RangeState state = RangeState.RECOVERING;
+
+  /** When the last write was rejected because a flush is behind; 0 if it was admitted. */
+  private volatile long heldBackAtMillis;
 
   /** Null before the journal is open. */
   private volatile @Nullable ServedRange served;
@@ -133,6 +140,12 @@ final class OwnershipTerm {
   boolean isDegraded() {
     ServedRange open = served;
     return open != null && open.journal().health().state() == JournalHealth.State.DEGRADED;
+  }
+
+  /** Whether the range takes writes at the moment. From any thread. */
+  boolean isWritable() {
+    return state == RangeState.SERVING
+        && Elapsed.atLeast(RETRY_MILLIS, heldBackAtMillis, clock.millis());
   }
 
   /**
@@ -315,7 +328,9 @@ final class OwnershipTerm {
 
   /** Whether writes must wait for a flush. On the loop. */
   boolean holdsWritesBack(ServedRange open) {
-    return snapshots.holdsWritesBack(open);
+    boolean holds = snapshots.holdsWritesBack(open);
+    heldBackAtMillis = holds ? clock.millis() : 0;
+    return holds;
   }
 
   /**

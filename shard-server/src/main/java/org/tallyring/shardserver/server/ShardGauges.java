@@ -45,7 +45,7 @@ final class ShardGauges {
         shard,
         server,
         "tallyring.unserved.ranges",
-        "Ranges of the cluster that nobody serves, as far as the shard knows",
+        "Ranges of the cluster that take no writes, as far as the shard knows",
         ShardServer::unservedRanges);
     TimeGauge.builder(
             "tallyring.clock.error",

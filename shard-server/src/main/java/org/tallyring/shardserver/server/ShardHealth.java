@@ -9,6 +9,9 @@ public enum ShardHealth implements Health {
   /** It takes increments, but must refuse reads, and nothing moves. */
   OUT_OF_TOUCH(
       "degraded: no ZooKeeper session; increments are taken, reads refused, nothing moves"),
+  /** It serves reads, but has rejected writes for seconds. */
+  REJECTS_WRITES(
+      "degraded: writes are rejected, because the heap is full or a flush to the bookies is stuck"),
   /** It serves every range, but its clock is off. */
   WRONG_CLOCK("degraded: the clock is more than a second off those of the other shards"),
   /** Some range that it is assigned is not served, or it is assigned none. */

@@ -76,6 +76,7 @@ public final class ShardServer implements AutoCloseable {
   private final UsageSampler accounts;
   private final Alerts alerts;
   private final ClockSkewMonitor clocks;
+  private final WriteOutages outages;
 
   /** Null before the start. */
   private volatile @Nullable MemberLifecycle life;
@@ -112,6 +113,10 @@ public final class ShardServer implements AutoCloseable {
             clock,
             scheduler,
             meters);
+    this.outages =
+        new WriteOutages(
+            settings.shardId(),
+            rangeId -> ranges.find(rangeId).map(OwnedRange::isWritable).orElse(false));
     this.accounts = new UsageSampler(ranges, meters, scheduler);
     RangeListing listing =
         new RangeListing(settings.shardId(), coordination.watch(), ranges, peers);
@@ -243,7 +248,10 @@ public final class ShardServer implements AutoCloseable {
                         .setReadsCompactBatches(true)
                         .setWarning(settings.security().warning(settings.host()).orElse(""))
                         .build()),
-            this::withCertificate);
+            member ->
+                withCertificate(member).toBuilder()
+                    .addAllUnwritableRanges(outages.unwritable())
+                    .build());
     life = beginning;
     coordination.watch().listen(this::changed);
     coordination.listenToSession(beginning::onSession);
@@ -251,6 +259,8 @@ public final class ShardServer implements AutoCloseable {
     controller.start();
     accounts.start();
     clocks.start(scheduler);
+    var unused =
+        scheduler.scheduleWithFixedDelay(() -> checkWrites(beginning), 1, 1, TimeUnit.SECONDS);
     followFiles();
     log.info("{} listens on {}:{}", settings.shardId(), settings.host(), port);
   }
@@ -261,6 +271,25 @@ public final class ShardServer implements AutoCloseable {
         .certificateEnd()
         .map(end -> member.toBuilder().setCertificateEndMillis(end.toEpochMilli()).build())
         .orElse(member);
+  }
+
+  /**
+   * Publishes write outages in the shard's registration, from which clients and aggregators learn
+   * of them.
+   */
+  private void checkWrites(MemberLifecycle registration) {
+    ClusterView view = coordination.watch().view();
+    if (outages.check(view)) {
+      if (outages.unwritable().isEmpty()) {
+        log.info("{}: writes to all its ranges again", settings.shardId());
+      } else {
+        log.warn(
+            "{}: cannot write to {} ranges. Check the bookies and the shard's memory",
+            settings.shardId(),
+            outages.unwritable().size());
+      }
+      registration.follow(view);
+    }
   }
 
   private void readFilesAgain() {
@@ -330,6 +359,9 @@ public final class ShardServer implements AutoCloseable {
     if (!servesItsShare(coordination.watch().view())) {
       return ShardHealth.NOT_SERVING;
     }
+    if (!outages.unwritable().isEmpty()) {
+      return ShardHealth.REJECTS_WRITES;
+    }
     if (!isInTouch()) {
       return ShardHealth.OUT_OF_TOUCH;
     }
@@ -358,9 +390,9 @@ public final class ShardServer implements AutoCloseable {
     return ranges.all().stream().filter(OwnedRange::isDegraded).count();
   }
 
-  /** How many ranges of the cluster nobody serves, as far as this shard knows. */
+  /** How many ranges of the cluster take no writes, as far as this shard knows. */
   long unservedRanges() {
-    return coordination.watch().view().unserved();
+    return outages.inCluster(coordination.watch().view());
   }
 
   /** Answers an aggregator of this process as the call of that name does. */

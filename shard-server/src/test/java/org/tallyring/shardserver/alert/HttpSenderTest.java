@@ -9,9 +9,11 @@ import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -20,11 +22,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.shardserver.alert.WebhookSender.NotTakenException;
 
 class HttpSenderTest {
 
   private static final WebhookMessage MESSAGE =
       new WebhookMessage("main-3-17", "{\"type\":\"x\"}".getBytes(StandardCharsets.UTF_8));
+
+  /** The status with which the receiver announces a body and never sends it. */
+  private static final int STALLS = 200;
 
   private final AtomicInteger status = new AtomicInteger(204);
   private final List<Map<String, List<String>>> received = new CopyOnWriteArrayList<>();
@@ -42,6 +48,12 @@ class HttpSenderTest {
         exchange -> {
           received.add(Map.copyOf(exchange.getRequestHeaders()));
           exchange.getResponseHeaders().set("location", "/elsewhere");
+          exchange.getResponseHeaders().set("retry-after", "120");
+          if (status.get() == STALLS) {
+            exchange.sendResponseHeaders(STALLS, 10);
+            exchange.getResponseBody().flush();
+            return;
+          }
           exchange.sendResponseHeaders(status.get(), -1);
           exchange.close();
         });
@@ -59,9 +71,46 @@ class HttpSenderTest {
     sender.close();
   }
 
+  private CompletableFuture<Void> send(Webhook to) {
+    return sender.send(new WebhookTarget("shop", 7, to, ByteString.copyFromUtf8("key")), MESSAGE);
+  }
+
+  @Test
+  void aBodyThatNeverComesDoesNotBlockTheNextMessage() {
+    status.set(STALLS);
+
+    assertThat(send(webhook)).succeedsWithin(Duration.ofSeconds(30));
+  }
+
+  @Test
+  void aRejectionCarriesRetryAfter() {
+    status.set(429);
+
+    assertThatThrownBy(() -> send(webhook).join())
+        .cause()
+        .isInstanceOfSatisfying(
+            NotTakenException.class, rejection -> assertThat(rejection.retryAfter()).hasMinutes(2));
+  }
+
+  @Test
+  void thePreviousSecretSignsUntilTheOverlapEnds() {
+    Webhook rotated = webhook.toBuilder().setSecretNumber(1).build();
+    String previous = secret.sign("main-3-17", 1_700_000_000, MESSAGE.body());
+    String current =
+        WebhookSecret.of(ByteString.copyFromUtf8("key"), 7, rotated)
+            .sign("main-3-17", 1_700_000_000, MESSAGE.body());
+
+    send(rotated.toBuilder().setPreviousSecretUntilMillis(1_700_000_000_001L).build()).join();
+    send(rotated.toBuilder().setPreviousSecretUntilMillis(1_700_000_000_000L).build()).join();
+
+    assertThat(received)
+        .extracting(headers -> headers.get("Webhook-signature"))
+        .containsExactly(List.of(current + " " + previous), List.of(current));
+  }
+
   @Test
   void aMessageCarriesItsIdItsTimeAndItsSignature() {
-    sender.send(webhook, secret, MESSAGE).join();
+    send(webhook).join();
 
     assertThat(received).hasSize(1);
     assertThat(received.get(0))
@@ -75,16 +124,14 @@ class HttpSenderTest {
   @CsvSource({"500, status 500", "302, status 302", "410, status 410"})
   void whatIsNotAcceptedWasNotTakenAndNoRedirectIsFollowed(int answer, String why) {
     status.set(answer);
-    assertThatThrownBy(() -> sender.send(webhook, secret, MESSAGE).join())
-        .hasMessageContaining(why);
+    assertThatThrownBy(() -> send(webhook).join()).hasMessageContaining(why);
     assertThat(received).hasSize(1);
   }
 
   @Test
   void nobodyThereIsSaidInWords() {
     receiver.stop(0);
-    assertThatThrownBy(() -> sender.send(webhook, secret, MESSAGE).join())
-        .hasMessageContaining("cannot connect");
+    assertThatThrownBy(() -> send(webhook).join()).hasMessageContaining("cannot connect");
   }
 
   /** Only looked at, never called. */

@@ -31,13 +31,17 @@ class RangeWebhooksTest {
   private final DeliveryStore store = new InMemoryCluster().connect(8, Runnable::run).deliveries();
   private final List<String> taken = new ArrayList<>();
   private @Nullable String refusal;
+  private Duration retryAfter = Duration.ZERO;
+  private int attempts;
   private long nowMillis = Crossings.START.toEpochMilli();
 
   private final WebhookSender receiver =
-      (webhook, secret, message) -> {
+      (target, message) -> {
+        attempts++;
         String why = refusal;
         if (why != null) {
-          return CompletableFuture.failedFuture(new NotTakenException(why));
+          return CompletableFuture.failedFuture(
+              new NotTakenException(why, retryAfter, why.equals("gone")));
         }
         taken.add(message.id());
         return CompletableFuture.completedFuture(null);
@@ -67,10 +71,7 @@ class RangeWebhooksTest {
         .map(
             webhook ->
                 new WebhookTarget(
-                    Crossings.NAMESPACE,
-                    Crossings.UID,
-                    webhook,
-                    WebhookSecret.of(ByteString.copyFromUtf8("key"), Crossings.UID, webhook)))
+                    Crossings.NAMESPACE, Crossings.UID, webhook, ByteString.copyFromUtf8("key")))
         .toList();
   }
 
@@ -124,13 +125,51 @@ class RangeWebhooksTest {
     owner.serve(targets(PAGER));
     refusal = "cannot connect";
     range.cross(1);
-    pass(WebhookDispatcher.PATIENCE.plusMinutes(10));
+    pass(WebhookDispatcher.MAX_AGE.plusMinutes(10));
     assertThat(stored().getGivenUp()).isEqualTo(1);
 
     refusal = null;
     range.cross(1, nowMillis);
     pass(Duration.ofSeconds(1));
     assertThat(taken).containsExactly(range.ids("main").get(1));
+  }
+
+  @Test
+  void newAlertsWaitForTheBackoffAndForRetryAfter() {
+    RangeWebhooks owner = owner();
+    owner.serve(targets(PAGER));
+    refusal = "status 429";
+    retryAfter = Duration.ofMinutes(10);
+    for (int second = 0; second < 100; second++) {
+      range.cross(1);
+      pass(Duration.ofSeconds(1));
+    }
+    assertThat(attempts).isEqualTo(1);
+    assertThat(owner.backlog()).isEqualTo(100);
+
+    refusal = null;
+    pass(Duration.ofMinutes(9));
+    assertThat(taken).containsExactlyElementsOf(range.ids("main"));
+    assertThat(owner.backlog()).isZero();
+  }
+
+  @Test
+  void aReceiverThatIsGoneGetsNothingUntilTheWebhookIsSetAgain() {
+    RangeWebhooks first = owner();
+    first.serve(targets(PAGER));
+    refusal = "gone";
+    range.cross(2);
+    pass(Duration.ofHours(1));
+    first.close();
+    refusal = null;
+    RangeWebhooks second = owner();
+    second.serve(targets(PAGER));
+    pass(Duration.ofHours(1));
+    assertThat(attempts).isEqualTo(1);
+
+    second.serve(targets(PAGER.toBuilder().setRevision(1).build()));
+    pass(Duration.ofSeconds(1));
+    assertThat(taken).containsExactlyElementsOf(range.ids("main"));
   }
 
   @Test

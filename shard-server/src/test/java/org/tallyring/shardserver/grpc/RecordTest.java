@@ -22,20 +22,26 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceBlockingStub;
+import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.RecordSummary;
 import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.shardserver.ownership.RangeSettings;
+import org.tallyring.topology.hash.KeyHash;
 
 final class RecordTest {
 
@@ -92,6 +98,60 @@ final class RecordTest {
     assertThat(counters.record(request).getApplied()).isEqualTo(1);
     assertThat(counters.record(request).getApplied()).isEqualTo(1);
     assertThat(entries()).isEqualTo(2);
+  }
+
+  @Test
+  void aRequestIdWithOtherIncrementsIsAConflictWhereItWasSeen() {
+    counters.record(request(ShardCluster.session(1), increment(key(0)), increment(key(2))));
+
+    RecordResponse response =
+        counters.record(
+            request(
+                    ShardCluster.session(1),
+                    increment(key(0)),
+                    increment(key(1)),
+                    increment(key(2)))
+                .toBuilder()
+                .setOutcomesByRow(true)
+                .build());
+
+    assertThat(response.getOutcomesList())
+        .containsExactly(
+            RowOutcome.ROW_OUTCOME_REJECTED,
+            RowOutcome.ROW_OUTCOME_APPLIED,
+            RowOutcome.ROW_OUTCOME_REJECTED);
+    assertThat(response.getReasons(2)).isEqualTo(ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT);
+    assertThat(response.getError().getCode()).isEqualTo(Code.ALREADY_EXISTS.value());
+  }
+
+  @Test
+  void aRequestIdBelongsToItsNamespace() {
+    AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+        .createNamespace(
+            CreateNamespaceRequest.newBuilder()
+                .setNamespace(NamespaceDefinition.newBuilder().setName("other"))
+                .build());
+    // Both requests go to one range.
+    ByteString shared =
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> ByteString.copyFromUtf8("k" + i))
+            .filter(
+                key ->
+                    Stream.of("default", "other")
+                        .allMatch(
+                            name ->
+                                ShardCluster.TABLE.rangeOf(
+                                        new KeyHash(name).hash(key.toByteArray()))
+                                    == 0))
+            .findFirst()
+            .orElseThrow();
+    RecordRequest first = request(ShardCluster.session(1), increment(shared));
+    RecordRequest second = first.toBuilder().setNamespace("other").build();
+
+    assertThat(counters.record(first).getApplied()).isEqualTo(1);
+    assertThat(counters.record(second).getApplied()).isEqualTo(1);
+    assertThat(counters.record(second).getDuplicate()).isEqualTo(1);
+    assertThat(counters.record(first).getDuplicate()).isEqualTo(1);
   }
 
   @Test

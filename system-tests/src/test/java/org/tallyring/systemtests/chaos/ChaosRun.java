@@ -20,7 +20,7 @@ import org.tallyring.systemtests.driver.Figures;
  * cannot decide is at which moment a fault meets which increment, so a run that failed is repeated
  * with its seed more than once.
  */
-public final class ChaosRun {
+public final class ChaosRun implements AutoCloseable {
 
   /** How a fault went, over all times that it happened. */
   private static final class Row {
@@ -45,6 +45,8 @@ public final class ChaosRun {
   private final long seed;
   private final Random random;
   private final Stage stage;
+  private final AlertCheck alerts;
+  private final OutageCheck health;
   private final Map<Fault, Row> rows = new EnumMap<>(Fault.class);
   private Duration calm = Duration.ZERO;
   private final List<String> wrong = new ArrayList<>();
@@ -74,6 +76,8 @@ public final class ChaosRun {
     random = new Random(seed);
     stage = new Stage(cluster, load, disks, random);
     stage.recover();
+    alerts = new AlertCheck(cluster);
+    health = new OutageCheck(cluster.api(), load::now);
     Figures.print(
         "before the first fault: worst write gap %d ms", load.gaps().takeWorst().millis());
   }
@@ -178,6 +182,7 @@ public final class ChaosRun {
         Oracle.compare(journal, new ClusterCounts(load.client(), cluster.api(), namespace));
     verdict.differences().forEach(difference -> note(when + ": " + difference));
     Replays.differences(cluster.api()).forEach(difference -> note(when + ": " + difference));
+    alerts.differences().forEach(difference -> note(when + ": " + difference));
     lost = Math.max(lost, verdict.lost());
     doubled = Math.max(doubled, verdict.doubled());
     if (verdict.refused() > 0) {
@@ -214,8 +219,20 @@ public final class ChaosRun {
     Figures.print(
         "reads: %d answered, %d not; %d answered by shards that were asked themselves",
         load.answeredReads(), load.unansweredReads(), load.answeredShardReads());
+    List<WriteGaps.Gap> outages = load.gaps().outages();
+    List<WriteGaps.Gap> unreported = health.unreported(outages);
+    unreported.forEach(gap -> note("health did not report a write gap of " + gap.since(0)));
+    Figures.print(
+        "alerts: %d crossings; write outages of a range: %d, not reported by health: %d",
+        alerts.crossings(), outages.size(), unreported.size());
     lastLine(faults() + 1, after.increments());
     return List.copyOf(wrong);
+  }
+
+  @Override
+  public void close() {
+    health.close();
+    alerts.close();
   }
 
   private void lastLine(int faults, long increments) {

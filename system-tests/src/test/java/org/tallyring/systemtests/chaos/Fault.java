@@ -36,6 +36,13 @@ public enum Fault {
         stage.killBookiesButOne();
         stage.hold(Duration.ofSeconds(5));
       }),
+  /** The same for long enough that health must report the outage. */
+  KILL_BOOKIES_BUT_ONE_20S(
+      2,
+      stage -> {
+        stage.killBookiesButOne();
+        stage.hold(Duration.ofSeconds(20));
+      }),
   /** ZooKeeper is killed, all of it. */
   KILL_ZOOKEEPER(
       4,

@@ -1,8 +1,8 @@
 package org.tallyring.systemtests.chaos;
 
 import com.google.protobuf.ByteString;
+import io.grpc.ChannelCredentials;
 import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.stub.StreamObserver;
 import java.util.ArrayList;
@@ -43,9 +43,9 @@ final class ShardReads implements AutoCloseable {
     private final ManagedChannel channel;
     private final AtomicBoolean isAsked = new AtomicBoolean();
 
-    Shard(String address) {
+    Shard(String address, ChannelCredentials credentials) {
       this.address = address;
-      channel = Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()).build();
+      channel = Grpc.newChannelBuilder(address, credentials).build();
     }
   }
 
@@ -58,6 +58,7 @@ final class ShardReads implements AutoCloseable {
    */
   ShardReads(
       List<String> addresses,
+      ChannelCredentials credentials,
       String namespace,
       List<String> keys,
       List<String> metrics,
@@ -66,7 +67,7 @@ final class ShardReads implements AutoCloseable {
     this.keys = keys;
     this.metrics = metrics;
     this.check = check;
-    addresses.forEach(address -> shards.add(new Shard(address)));
+    addresses.forEach(address -> shards.add(new Shard(address, credentials)));
   }
 
   /** Asks every shard that is not being asked, for the next metric. */

@@ -85,10 +85,10 @@ public final class Workload implements AutoCloseable {
       int perSecond) {
     this.journal = journal;
     this.traffic = traffic;
-    List<String> servers = target.servers();
+
     int ranges = target.ranges();
-    clients = List.of(client(servers, namespace, DEADLINE), client(servers, namespace, DEADLINE));
-    reader = client(servers, namespace, READ_DEADLINE);
+    clients = List.of(client(target, namespace, DEADLINE), client(target, namespace, DEADLINE));
+    reader = client(target, namespace, READ_DEADLINE);
     readRandom = new Random(seed);
     perTick = perSecond * TICK_MILLIS / 1_000;
     gaps = new WriteGaps(ranges);
@@ -103,6 +103,7 @@ public final class Workload implements AutoCloseable {
     shardReads =
         new ShardReads(
             target.possibleShards(),
+            target.credentials(),
             namespace,
             traffic.keys().subList(0, READ_KEYS),
             traffic.metrics(),
@@ -135,9 +136,11 @@ public final class Workload implements AutoCloseable {
         .createNamespace(CreateNamespaceRequest.newBuilder().setNamespace(definition).build());
   }
 
-  private static TallyringClient client(List<String> servers, String namespace, Duration deadline) {
-    return TallyringClient.builder()
-        .servers(servers)
+  static TallyringClient client(Target target, String namespace, Duration deadline) {
+    return target
+        .clients()
+        .get()
+        .servers(target.servers())
         .namespace(namespace)
         .deadline(deadline)
         .build();

@@ -1,11 +1,13 @@
 package org.tallyring.systemtests.chaos;
 
+import io.grpc.InsecureChannelCredentials;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
+import org.tallyring.client.TallyringClient;
 
 /**
  * A {@link Workload} as a program, so that it can run with the client library of another release.
@@ -28,7 +30,9 @@ final class WorkloadProgram {
         new Target(
             List.of(arguments[0].split(",")),
             List.of(arguments[1].split(",")),
-            Integer.parseInt(arguments[2]));
+            Integer.parseInt(arguments[2]),
+            TallyringClient::builder,
+            InsecureChannelCredentials.create());
     long seed = Long.parseLong(arguments[5]);
     List<String> wrong;
     try (SentJournal journal = new SentJournal(Path.of(arguments[4]));

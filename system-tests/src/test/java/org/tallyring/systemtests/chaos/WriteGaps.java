@@ -1,6 +1,9 @@
 package org.tallyring.systemtests.chaos;
 
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.stream.IntStream;
 
 /**
@@ -30,7 +33,11 @@ final class WriteGaps {
     }
   }
 
+  /** A gap of this length is an outage, which health must report. */
+  static final Duration OUTAGE = Duration.ofSeconds(15);
+
   private final long[] lastAnswer;
+  private final List<Gap> outages = new ArrayList<>();
   private Gap worst = Gap.NONE;
 
   WriteGaps(int ranges) {
@@ -49,7 +56,15 @@ final class WriteGaps {
     if (now - since > worst.to - worst.from) {
       worst = new Gap(range, since, now);
     }
+    if (now - since > OUTAGE.toNanos()) {
+      outages.add(new Gap(range, since, now));
+    }
     lastAnswer[range] = now;
+  }
+
+  /** All gaps so far that were outages. */
+  synchronized List<Gap> outages() {
+    return List.copyOf(outages);
   }
 
   /** Whether every range has acknowledged a write that was answered after that moment. */

@@ -84,7 +84,7 @@ public final class ClusterLinks implements AutoCloseable {
     proxyOfPort.put(shardPort, clients.port());
   }
 
-  private static InetAddress address(int number) {
+  static InetAddress address(int number) {
     try {
       return InetAddress.getByAddress(new byte[] {127, 0, 0, (byte) (FIRST_ADDRESS + number)});
     } catch (UnknownHostException e) {

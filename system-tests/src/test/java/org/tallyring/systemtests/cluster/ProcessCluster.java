@@ -9,17 +9,17 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
-import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
@@ -79,6 +79,7 @@ public final class ProcessCluster implements AutoCloseable {
   private final @Nullable ClusterLinks links;
   private final Map<String, Path> directories;
   private final int ranges;
+  private final ClusterSecurity security;
   private final EnsemblePorts zookeepers;
   private final Map<String, Role> roles = new LinkedHashMap<>();
   private final Map<String, TallyProcess> running = new LinkedHashMap<>();
@@ -105,7 +106,11 @@ public final class ProcessCluster implements AutoCloseable {
     zookeepers =
         new EnsemblePorts(
             port + (zookeeperServers == 1 ? ZOOKEEPER_OFFSET : ENSEMBLE_OFFSET), zookeeperServers);
-    api = new ClusterApi(address());
+    security =
+        zookeeperServers > 1
+            ? ClusterSecurity.create(processes.directory().resolve("security"), hosts())
+            : ClusterSecurity.NONE;
+    api = new ClusterApi(address(), security.credentials());
     Map<String, Integer> bookiePorts = new LinkedHashMap<>();
     for (int i = 1; i <= BOOKIES; i++) {
       bookiePorts.put("bookie-" + i, bookiePort(i));
@@ -133,8 +138,8 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * The same with three ZooKeeper servers, and links between them; each shard prefers another of
-   * them.
+   * The same, secured, with three ZooKeeper servers and links between them; each shard prefers
+   * another of them.
    */
   public static ProcessCluster startWithEnsemble(
       Processes processes, Map<String, Path> directories) {
@@ -163,6 +168,17 @@ public final class ProcessCluster implements AutoCloseable {
     cluster.define();
     cluster.startAll();
     return cluster;
+  }
+
+  /** Every name and address under which a server is reached. */
+  private List<String> hosts() {
+    Set<String> hosts = new LinkedHashSet<>(List.of("localhost", "127.0.0.1"));
+    hosts.addAll(zookeepers.hosts());
+    IntStream.rangeClosed(1, BOOKIES)
+        .forEach(number -> hosts.add(ClusterLinks.host("bookie-" + number)));
+    IntStream.rangeClosed(1, MOST_SHARDS)
+        .forEach(number -> hosts.add(ClusterLinks.address(number).getHostAddress()));
+    return List.copyOf(hosts);
   }
 
   private void define() {
@@ -204,12 +220,7 @@ public final class ProcessCluster implements AutoCloseable {
     if (links != null && zookeepers.servers() > 1) {
       settings.put("zookeeper.id", number);
       settings.put("zookeeper.servers", zookeepers.peers());
-      // As clusters have it that are secured. Shards and bookies go on without a certificate.
-      SecurityDirectory security = new SecurityDirectory(processes.directory().resolve("security"));
-      security.complete(zookeepers.hosts(), Instant.now());
-      settings.put("tls.cert", security.certificate());
-      settings.put("tls.key", security.key());
-      settings.put("tls.ca", security.authority());
+      // The test asks for the leader in plain text.
       settings.put("tls.optional", true);
       settings.put("tls.servers", "required");
       jvmOptions = List.of(links.zookeeperHostsOption(number));
@@ -257,7 +268,9 @@ public final class ProcessCluster implements AutoCloseable {
   private void define(
       String verb, String name, List<String> jvmOptions, Map<String, Object> settings) {
     StringBuilder text = new StringBuilder();
-    settings.forEach((key, value) -> text.append(key).append(" = ").append(value).append('\n'));
+    Map<String, Object> all = new LinkedHashMap<>(settings);
+    all.putAll(security.settings(verb));
+    all.forEach((key, value) -> text.append(key).append(" = ").append(value).append('\n'));
     Path config = processes.directory().resolve(name + ".conf");
     try {
       Files.writeString(config, text);
@@ -491,6 +504,11 @@ public final class ProcessCluster implements AutoCloseable {
       throw new IllegalStateException("links: none (expected: startWithLinks)");
     }
     return links;
+  }
+
+  /** How to call the cluster. */
+  public ClusterSecurity security() {
+    return security;
   }
 
   /** Calls to the aggregator. */

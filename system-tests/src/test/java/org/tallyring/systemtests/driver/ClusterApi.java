@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.google.protobuf.ByteString;
 import io.grpc.Grpc;
-import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
 import io.grpc.Status;
 import java.io.IOException;
@@ -21,6 +20,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.GetCountsRequest;
@@ -45,8 +45,8 @@ public final class ClusterApi implements AutoCloseable {
 
   private final String address;
   private final ManagedChannel channel;
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final Credentials credentials;
+  private final HttpClient http;
   private final ObjectMapper json = new ObjectMapper();
 
   /**
@@ -55,9 +55,18 @@ public final class ClusterApi implements AutoCloseable {
    * @param address {@code host:port}
    */
   public ClusterApi(String address) {
+    this(address, Credentials.NONE);
+  }
+
+  /** Calls to a server that may need TLS and a token. */
+  public ClusterApi(String address, Credentials credentials) {
     this.address = address;
+    this.credentials = credentials;
+    HttpClient.Builder client = HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1);
+    credentials.context().ifPresent(client::sslContext);
+    http = client.build();
     channel =
-        Grpc.newChannelBuilder(address, InsecureChannelCredentials.create())
+        Grpc.newChannelBuilder(address, credentials.forChannel())
             .maxInboundMessageSize(16 << 20)
             .build();
   }
@@ -85,8 +94,12 @@ public final class ClusterApi implements AutoCloseable {
   }
 
   private HttpRequest.Builder request(String pathAndQuery) {
-    return HttpRequest.newBuilder(URI.create("http://" + address + pathAndQuery))
-        .timeout(Duration.ofSeconds(CALL_SECONDS));
+    String scheme = credentials.isEncrypted() ? "https://" : "http://";
+    HttpRequest.Builder request =
+        HttpRequest.newBuilder(URI.create(scheme + address + pathAndQuery))
+            .timeout(Duration.ofSeconds(CALL_SECONDS));
+    credentials.token().ifPresent(token -> request.header("authorization", "Bearer " + token));
+    return request;
   }
 
   private RestAnswer send(HttpRequest request) {

@@ -3,8 +3,10 @@ package org.tallyring.systemtests.driver;
 import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -59,6 +61,7 @@ public final class KafkaBroker {
             "transaction.state.log.replication.factor=1",
             "transaction.state.log.min.isr=1",
             "group.initial.rebalance.delay.ms=0",
+            "auto.create.topics.enable=false",
             // Half of the heap otherwise, in one piece.
             "log.cleaner.dedupe.buffer.size=4194304"));
     process = launch();
@@ -84,7 +87,7 @@ public final class KafkaBroker {
   }
 
   private void makeTopic() throws ExecutionException, InterruptedException {
-    try (Admin admin = Admin.create(Map.of("bootstrap.servers", address))) {
+    try (Admin admin = admin()) {
       admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1))).all().get();
     }
   }
@@ -92,6 +95,26 @@ public final class KafkaBroker {
   /** Where it listens. */
   public String address() {
     return address;
+  }
+
+  /** A client that manages topics. */
+  public Admin admin() {
+    return Admin.create(Map.of("bootstrap.servers", address));
+  }
+
+  /** Loses the second half of a topic's first partition, as a broker's machine does in a crash. */
+  public void truncate(String topic) throws IOException {
+    process.kill9();
+    Path segment =
+        processes
+            .directory()
+            .resolve("broker")
+            .resolve(topic + "-0")
+            .resolve("00000000000000000000.log");
+    try (FileChannel log = FileChannel.open(segment, StandardOpenOption.WRITE)) {
+      log.truncate(log.size() / 2);
+    }
+    process = launch();
   }
 
   /** Kills it, and starts it again. */

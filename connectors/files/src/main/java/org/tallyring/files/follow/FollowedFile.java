@@ -90,6 +90,9 @@ public final class FollowedFile extends InputStream {
 
   @Override
   public int read(byte[] bytes, int offset, int length) throws IOException {
+    if (length == 0) {
+      return 0;
+    }
     ByteBuffer into = ByteBuffer.wrap(bytes, offset, length);
     long begunAt = System.nanoTime();
     while (true) {

@@ -38,6 +38,21 @@ final class FollowedFileTest {
     }
   }
 
+  @Test
+  void endsWhenTheFileWasTruncatedAndHasGrownPastItsOldLength(@TempDir Path folder)
+      throws IOException {
+    Path log = Files.writeString(folder.resolve("access.log"), "first\n");
+
+    try (FollowedFile file =
+        Objects.requireNonNull(FollowedFile.open(log, () -> false, () -> false))) {
+      assertThat(file.readNBytes(6)).asString(StandardCharsets.UTF_8).isEqualTo("first\n");
+      Files.writeString(log, "second\nthird\n");
+
+      assertThat(file.read()).isEqualTo(-1);
+      assertThat(file.head()).asString(StandardCharsets.UTF_8).isEqualTo("first\n");
+    }
+  }
+
   private static void append(Path file, String text) {
     try {
       Files.writeString(file, text, StandardOpenOption.APPEND);

@@ -15,6 +15,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
@@ -44,7 +45,9 @@ public final class NamespaceEditor {
         TimeZones.complete(wanted).toBuilder()
             .setUid(random.nextLong(Long.MAX_VALUE) + 1)
             .setRevision(1)
-            .clearReplacesUid();
+            .clearReplacesUid()
+            .clearWebhooks()
+            .addAllWebhooks(WebhookVersions.created(wanted.getWebhooksList()));
     if (definition.getMetricsCount() == 0) {
       definition.addMetrics(MetricDefinition.newBuilder().setName(DEFAULT_METRIC));
     }
@@ -139,7 +142,13 @@ public final class NamespaceEditor {
 
   /** What a user wrote of a definition. */
   private static NamespaceDefinition written(NamespaceDefinition definition) {
-    return definition.toBuilder().clearUid().clearRevision().clearReplacesUid().build();
+    return definition.toBuilder()
+        .clearUid()
+        .clearRevision()
+        .clearReplacesUid()
+        .clearWebhooks()
+        .addAllWebhooks(WebhookVersions.written(definition.getWebhooksList()))
+        .build();
   }
 
   /** Deletes a namespace; its counts are dropped by the owners of the ranges. */

@@ -2,17 +2,21 @@ package org.tallyring.shardserver.grpc.namespace;
 
 import java.net.URI;
 import java.net.URISyntaxException;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.WebhookFormat;
 
 /** Whether webhooks make sense. All methods fail with a status that says what does not. */
 final class WebhookChecks {
 
   private static final int MAX_WEBHOOKS = 16;
+  private static final Duration MAX_OVERLAP = Duration.ofDays(30);
   private static final int MAX_URL_LENGTH = 2_000;
   private static final Set<String> SCHEMES = Set.of("http", "https");
 
@@ -34,6 +38,9 @@ final class WebhookChecks {
                 + MAX_URL_LENGTH
                 + " characters");
       }
+      if (webhook.getFormat() == WebhookFormat.UNRECOGNIZED) {
+        throw bad("webhook.format", Integer.toString(webhook.getFormatValue()), "a WebhookFormat");
+      }
       for (String rule : webhook.getRulesList()) {
         if (definition.getRulesList().stream().noneMatch(each -> each.getName().equals(rule))) {
           throw bad("webhook.rules", rule, "names of threshold rules of the namespace");
@@ -42,6 +49,13 @@ final class WebhookChecks {
     }
     if (names.size() > MAX_WEBHOOKS) {
       throw bad("webhooks", Integer.toString(names.size()), "at most " + MAX_WEBHOOKS);
+    }
+  }
+
+  static void checkOverlap(SetWebhookRequest request) {
+    long millis = request.getSecretOverlapMillis();
+    if (millis < 0 || millis > MAX_OVERLAP.toMillis() || (millis > 0 && !request.getNewSecret())) {
+      throw bad("overlap", millis + " ms", "at most 30 days, and only with a new secret");
     }
   }
 

@@ -5,7 +5,6 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
@@ -19,6 +18,7 @@ import org.tallyring.proto.v1.SetWebhookResponse;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookState;
 import org.tallyring.shardserver.alert.WebhookSecret;
+import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.grpc.peer.Calls;
 
@@ -45,6 +45,7 @@ public final class WebhookEditor {
   /** Adds a webhook, or replaces the one of its name. */
   public CompletableFuture<SetWebhookResponse> set(SetWebhookRequest request) {
     Webhook wanted = request.getWebhook();
+    WebhookChecks.checkOverlap(request);
     long now = clock.millis();
     return namespaces
         .change(
@@ -52,7 +53,7 @@ public final class WebhookEditor {
             stored -> {
               int index = indexOf(stored, wanted.getName());
               Webhook before = index < 0 ? null : stored.getWebhooks(index);
-              Webhook next = next(wanted, before, request.getNewSecret(), now);
+              Webhook next = WebhookVersions.set(request, before, now);
               NamespaceDefinition.Builder changed = stored.toBuilder();
               if (before == null) {
                 changed.addWebhooks(next);
@@ -74,14 +75,6 @@ public final class WebhookEditor {
                                 stored.getWebhooks(indexOf(stored, wanted.getName())))
                             .text())
                     .build());
-  }
-
-  private static Webhook next(
-      Webhook wanted, @Nullable Webhook before, boolean newSecret, long nowMillis) {
-    return wanted.toBuilder()
-        .setSecretNumber((before == null ? 0 : before.getSecretNumber()) + (newSecret ? 1 : 0))
-        .setSinceMillis(before == null ? nowMillis : before.getSinceMillis())
-        .build();
   }
 
   /** Removes a webhook. */
@@ -122,7 +115,8 @@ public final class WebhookEditor {
     List<WebhookDelivery> found = new ArrayList<>();
     for (RangeDeliveries range : ranges) {
       for (WebhookDelivery each : range.getWebhooksList()) {
-        if (each.getNamespaceUid() == namespaceUid && each.getWebhook().equals(webhook.getName())) {
+        if (each.getNamespaceUid() == WebhookSecret.originUid(namespaceUid, webhook)
+            && each.getWebhook().equals(webhook.getName())) {
           found.add(each);
         }
       }

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.grpc.snapshot;
 
 import io.grpc.Status.Code;
 import java.security.SecureRandom;
+import java.time.InstantSource;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Random;
@@ -17,6 +18,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
+import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
@@ -51,11 +53,17 @@ public final class SnapshotRestoration {
   private final NamedSnapshots snapshots;
   private final NamespaceStore namespaces;
   private final OwnerCalls owners;
+  private final InstantSource clock;
   private final Random random = new SecureRandom();
 
   /** Deals what a snapshot holds out to the owners of its keys. */
   public SnapshotRestoration(
-      RangeTable table, NamedSnapshots snapshots, NamespaceStore namespaces, OwnerCalls owners) {
+      RangeTable table,
+      NamedSnapshots snapshots,
+      NamespaceStore namespaces,
+      OwnerCalls owners,
+      InstantSource clock) {
+    this.clock = clock;
     this.table = table;
     this.snapshots = snapshots;
     this.namespaces = namespaces;
@@ -104,6 +112,8 @@ public final class SnapshotRestoration {
           .setUid(uid)
           .setRevision(1)
           .setReplacesUid(0)
+          .clearWebhooks()
+          .addAllWebhooks(WebhookVersions.restoredAs(name, ofSnapshot, clock.millis()))
           .build();
     }
     NamespaceDefinition present = stored.value();
@@ -123,6 +133,8 @@ public final class SnapshotRestoration {
         .setUid(uid)
         .setRevision(present.getRevision() + 1)
         .setReplacesUid(present.getUid())
+        .clearWebhooks()
+        .addAllWebhooks(WebhookVersions.restoredInPlace(present))
         .build();
   }
 

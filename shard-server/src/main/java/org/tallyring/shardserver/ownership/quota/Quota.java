@@ -68,12 +68,13 @@ public final class Quota {
     return present;
   }
 
+  /** A debt counts as demand, because producers that wait for its repayment send nothing. */
   private void share(TokenBucket of, long now) {
     of.refill(
         QuotaShares.of(
             of.limit(),
-            asked.perSecond(now),
-            others.stream().mapToLong(NamespaceUse::getRate).toArray()),
+            asked.perSecond(now) + of.debt(now),
+            others.stream().mapToLong(use -> use.getRate() + use.getDebt()).toArray()),
         now);
   }
 
@@ -171,6 +172,7 @@ public final class Quota {
   /** What the others are told, but for the keys. */
   public synchronized NamespaceUse.Builder use() {
     return NamespaceUse.newBuilder()
+        .setDebt(bucket == null ? 0 : bucket.debt(nanoTime.getAsLong()))
         .setRate(asked.perSecond(nanoTime.getAsLong()))
         .setWatchers(watchers)
         .setBytesInFlight(bytes);

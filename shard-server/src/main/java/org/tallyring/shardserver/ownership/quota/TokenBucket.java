@@ -44,6 +44,12 @@ final class TokenBucket {
     return limit;
   }
 
+  /** How many increments were taken beyond what was left, and are yet to be paid off. */
+  long debt(long nowNanos) {
+    pass(nowNanos);
+    return (long) Math.ceil(Math.max(0, -left));
+  }
+
   /** From now on so many are added each second. What is left stays. */
   void refill(double perSecond, long nowNanos) {
     pass(nowNanos);
@@ -56,7 +62,9 @@ final class TokenBucket {
     if (left > 0) {
       return 0;
     }
-    double wait = Math.max(queue, -left / rate);
+    // The rate is a share that changes every second, so a wait computed from it soon is wrong.
+    double repayment = Math.min(-left / rate, Math.max(1, -left / limit));
+    double wait = Math.max(queue, repayment);
     queue = Math.min(wait + increments / rate, Math.max(wait, LONGEST_QUEUE));
     // By then there must be something left, and not nothing.
     return (long) (wait * SECOND) + 1;

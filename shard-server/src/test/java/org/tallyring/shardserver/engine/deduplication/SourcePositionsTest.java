@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Random;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +18,7 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Batches;
+import org.tallyring.shardserver.engine.EngineHistory;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
@@ -85,6 +87,56 @@ class SourcePositionsTest {
         .containsExactly(0);
     assertThat(apply(Batches.batch().row("a", 1).eventId("y"))).isEmpty();
     assertThat(count("a")).isEqualTo(2);
+  }
+
+  private static JournalEntry inFormat3(JournalEntry entry) {
+    return entry.toBuilder().setStorageFormat(EngineHistory.FORMAT).build();
+  }
+
+  private static JournalEntry defining(String... metrics) {
+    NamespaceDefinition.Builder definition =
+        NamespaceDefinition.newBuilder()
+            .setUid(Batches.UID)
+            .setName(Batches.NAMESPACE)
+            .setRevision(metrics.length);
+    Stream.of(metrics).forEach(metric -> definition.addMetricsBuilder().setName(metric));
+    return Batches.definition(definition);
+  }
+
+  private boolean counts(String metric, long position) {
+    return apply(Batches.batch().row(metric, "a", 1, Batches.NOON).readFrom("log", "0", position))
+            .length
+        == 0;
+  }
+
+  @Test
+  void eachMetricHasItsOwnPosition() {
+    engine.apply(inFormat3(defining("orders", "units")));
+
+    assertThat(counts("orders", 5)).isTrue();
+    assertThat(counts("units", 3)).isTrue();
+    engine = RangeEngine.restore(0, engine.snapshot(4096));
+    assertThat(counts("units", 3)).isFalse();
+    assertThat(counts("units", 4)).isTrue();
+    assertThat(counts("orders", 4)).isFalse();
+  }
+
+  @Test
+  void aPositionOfFormat2CoversTheMetricsThatExistedAtTheUpgrade() {
+    engine.apply(defining("orders", "units"));
+    assertThat(counts("orders", 5)).isTrue();
+    engine = RangeEngine.restore(0, engine.snapshot(4096));
+
+    engine.apply(inFormat3(defining("orders", "units", "revenue")));
+    engine = RangeEngine.restore(0, engine.snapshot(4096));
+
+    assertThat(engine.sourcePositions(Batches.UID, "log").get(0).getByMetricList())
+        .extracting(each -> each.getMetric() + "@" + each.getSharedPosition())
+        .containsExactly("orders@5", "units@5");
+    assertThat(counts("orders", 5)).isFalse();
+    assertThat(counts("units", 5)).isFalse();
+    assertThat(counts("revenue", 5)).isTrue();
+    assertThat(counts("units", 6)).isTrue();
   }
 
   @Test

@@ -109,6 +109,35 @@ final class QuotaTest {
     assertThat(offer(3, limits, 9_500, 60)).isEqualTo(60 * 9_500L);
   }
 
+  /** 20 batches of 500 rows at 400/s take 25 s. Producers send nothing while they wait. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3, 4, 5})
+  void largeBatchesWaitNoLongerThanTheLimitRequires(long seed) {
+    NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxRate(400).build();
+    Random random = new Random(seed);
+    List<Quota> shards = IntStream.range(0, 3).mapToObj(i -> new Quota(() -> now)).toList();
+    int[] shardOf = random.ints(20, 0, 3).toArray();
+    long[] dueNanos = new long[shardOf.length];
+    int waiting = shardOf.length;
+    for (int step = 0; waiting > 0; step++, now += SECOND / STEPS) {
+      if (step % STEPS == 0) {
+        tell(shards);
+      }
+      for (int batch = 0; batch < shardOf.length; batch++) {
+        if (dueNanos[batch] <= now) {
+          long wait = shards.get(shardOf[batch]).waitNanos(limits, 500);
+          dueNanos[batch] = wait == 0 ? Long.MAX_VALUE : now + wait;
+          if (wait == 0) {
+            shards.get(shardOf[batch]).take(limits, 500);
+            waiting--;
+          }
+        }
+      }
+    }
+
+    assertThat(now / SECOND).isBetween(15L, 32L);
+  }
+
   @Test
   void keysOfOtherShardsAndRangesCount() {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxKeys(10).build();

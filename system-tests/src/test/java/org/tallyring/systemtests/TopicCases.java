@@ -1,0 +1,249 @@
+package org.tallyring.systemtests;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.stream.IntStream;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.NewPartitions;
+import org.apache.kafka.clients.admin.NewTopic;
+import org.apache.kafka.clients.admin.RecordsToDelete;
+import org.apache.kafka.clients.producer.KafkaProducer;
+import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicPartition;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.tallyring.client.Increment;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.kafka.TopicReader;
+import org.tallyring.kafka.TopicSettings;
+import org.tallyring.kafka.TopicStart;
+import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.driver.KafkaBroker;
+import org.tallyring.systemtests.process.TallyProcess;
+
+/** What can happen to a topic and its readers. Each case has its own topic and namespace. */
+abstract class TopicCases {
+
+  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final List<String> KEYS = IntStream.range(0, 20).mapToObj(i -> "p" + i).toList();
+
+  abstract Standalone cluster();
+
+  abstract KafkaBroker broker();
+
+  /** A reader in this process, of records that are keys. */
+  private final class Reader implements AutoCloseable {
+
+    final TallyringClient client;
+    final TopicReader topic;
+    final CompletableFuture<Void> running;
+
+    Reader(String name, TopicStart start, Map<String, String> properties) {
+      client = TallyringClient.builder().servers(cluster().address()).namespace(name).build();
+      client.namespaces().create(name, List.of("clicks"));
+      topic =
+          TopicReader.open(
+              client,
+              new TopicSettings(broker().address(), name, name, start, properties),
+              message -> Increment.of("clicks", new String(message.value(), ISO_8859_1)));
+      running = CompletableFuture.runAsync(topic::run, task -> new Thread(task, name).start());
+      until(() -> running.isDone() || !topic.progress().isEmpty());
+    }
+
+    @Override
+    public void close() {
+      topic.close();
+      running.join();
+      client.close();
+    }
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().pollDelay(Duration.ZERO).atMost(LIMIT).ignoreExceptions().until(condition);
+  }
+
+  private void createTopic(String topic, int partitions) {
+    try (Admin admin = broker().admin()) {
+      until(
+          () ->
+              admin.createTopics(List.of(new NewTopic(topic, partitions, (short) 1))).all().get()
+                  == null);
+      until(() -> !admin.describeTopics(List.of(topic)).allTopicNames().get().isEmpty());
+    }
+  }
+
+  private void send(String topic, int partition, int records) {
+    send(topic, partition, records, i -> KEYS.get(i % KEYS.size()));
+  }
+
+  private void send(String topic, int partition, int records, IntFunction<String> value) {
+    try (KafkaProducer<String, String> producer = broker().producer(Map.of("batch.size", "1024"))) {
+      long now = System.currentTimeMillis();
+      for (int i = 0; i < records; i++) {
+        var unused =
+            producer.send(
+                new ProducerRecord<>(topic, partition, now - records + i, null, value.apply(i)));
+      }
+    }
+  }
+
+  private long total(String namespace, String metric) {
+    return cluster().api().counts(namespace, metric, KEYS).values().stream()
+        .mapToLong(Long::longValue)
+        .sum();
+  }
+
+  private void awaitTotal(String namespace, String metric, long expected) {
+    await()
+        .pollDelay(Duration.ZERO)
+        .atMost(LIMIT)
+        .ignoreExceptions()
+        .untilAsserted(() -> assertThat(total(namespace, metric)).isEqualTo(expected));
+  }
+
+  private TallyProcess command(String topic, String namespace, String... more) {
+    List<String> options =
+        new ArrayList<>(
+            List.of(
+                "--bootstrap",
+                broker().address(),
+                "--topic",
+                topic,
+                "--namespace",
+                namespace,
+                "--create",
+                "--key",
+                "product"));
+    options.addAll(List.of(more));
+    return cluster().tally().begin("kafka", options.toArray(String[]::new));
+  }
+
+  private static String order(int i) {
+    return "{\"product\":\""
+        + KEYS.get(i % KEYS.size())
+        + "\",\"qty\":3,\"id\":\"o"
+        + i / 2
+        + "\"}";
+  }
+
+  @Test
+  void theStartAppliesOnceAndDeletedRecordsAreReported() throws Exception {
+    createTopic("late", 2);
+    send("late", 0, 50);
+    new Reader("late", TopicStart.END, Map.of()).close();
+
+    send("late", 0, 100);
+    send("late", 1, 100);
+    try (Admin admin = broker().admin()) {
+      admin.createPartitions(Map.of("late", NewPartitions.increaseTo(3))).all().get();
+      admin
+          .deleteRecords(Map.of(new TopicPartition("late", 0), RecordsToDelete.beforeOffset(60)))
+          .all()
+          .get();
+    }
+    send("late", 2, 100);
+
+    try (Reader reader = new Reader("late", TopicStart.END, Map.of())) {
+      awaitTotal("late", "clicks", 290);
+      assertThat(reader.topic.lost()).isEqualTo(10);
+    }
+    assertThat(total("late", "clicks")).isEqualTo(290);
+  }
+
+  @Test
+  void aRecreatedTopicIsReadFromItsBeginningWithTheConsumerProtocol() throws Exception {
+    createTopic("again", 1);
+    try (Reader reader = new Reader("again", TopicStart.END, Map.of("group.protocol", "consumer"));
+        Admin admin = broker().admin()) {
+      send("again", 0, 300);
+      awaitTotal("again", "clicks", 300);
+      admin.deleteTopics(List.of("again")).all().get();
+      createTopic("again", 1);
+      send("again", 0, 500);
+
+      awaitTotal("again", "clicks", 800);
+      assertThat(reader.topic.duplicates()).isZero();
+    }
+    assertThat(total("again", "clicks")).isEqualTo(800);
+  }
+
+  @Test
+  @Tag("long")
+  void recordsAtTheOffsetsOfATruncatedLogAreCountedOnce() throws Exception {
+    createTopic("cut", 1);
+    send("cut", 0, 1_000);
+    try (Reader reader = new Reader("cut", TopicStart.BEGINNING, Map.of())) {
+      awaitTotal("cut", "clicks", 1_000);
+      broker().truncate("cut");
+      send("cut", 0, 300);
+
+      awaitTotal("cut", "clicks", 1_300);
+      assertThat(reader.topic.duplicates()).isZero();
+    }
+    try (Admin admin = broker().admin()) {
+      admin.deleteConsumerGroups(List.of("cut")).all().get();
+    }
+    try (Reader reader = new Reader("cut", TopicStart.BEGINNING, Map.of())) {
+      until(() -> reader.topic.progress().get(0).lag() == 0);
+    }
+    assertThat(total("cut", "clicks")).isEqualTo(1_300);
+  }
+
+  @Test
+  void namespacesAndMetricsCountATopicIndependently() {
+    createTopic("orders", 2);
+    String frame = "\0\0\0\0\1";
+    send("orders", 0, 100, TopicCases::order);
+    send("orders", 1, 100, i -> frame + order(i));
+    send("orders", 1, 1, i -> frame + "\6avro");
+    // Each event twice, with two timestamps.
+    createTopic("retried", 1);
+    send("retried", 0, 100, i -> order(i / 2 * 2));
+
+    Map<String, TallyProcess> readers = new HashMap<>();
+    readers.put("orders", command("orders", "eu", "--metric", "orders"));
+    readers.put("other", command("orders", "us", "--metric", "orders"));
+    readers.put("retried", command("retried", "retried", "--event-id", "id"));
+    awaitTotal("eu", "orders", 200);
+    TallyProcess units = command("orders", "eu", "--metric", "units", "--delta", "qty");
+
+    awaitTotal("us", "orders", 200);
+    awaitTotal("eu", "units", 600);
+    awaitTotal("retried", "clicks", 50);
+    readers.values().forEach(TallyProcess::terminate);
+    until(() -> units.stderr().contains("Avro and Protobuf"));
+    units.terminate();
+    assertThat(units.stdout()).isEqualTo("counted 200, left out 1\n");
+    assertThat(readers.values())
+        .noneMatch(reader -> reader.stderr().contains("known with another"));
+  }
+
+  @Test
+  @Tag("long")
+  void aReaderInTheFormerDefaultGroupIsResumed() {
+    createTopic("upgraded", 1);
+    send("upgraded", 0, 40, TopicCases::order);
+    TallyProcess former = command("upgraded", "upgraded", "--group", "tallyring", "--from", "end");
+    until(() -> former.stderr().contains("Ctrl-C ends it"));
+    send("upgraded", 0, 100, TopicCases::order);
+    awaitTotal("upgraded", "clicks", 100);
+    former.terminate();
+    send("upgraded", 0, 100, TopicCases::order);
+
+    TallyProcess upgraded = command("upgraded", "upgraded", "--from", "end");
+
+    awaitTotal("upgraded", "clicks", 200);
+    upgraded.terminate();
+    assertThat(upgraded.stdout()).isEqualTo("counted 100, left out 0\n");
+  }
+}

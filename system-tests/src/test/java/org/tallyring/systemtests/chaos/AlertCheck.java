@@ -1,0 +1,119 @@
+package org.tallyring.systemtests.chaos;
+
+import static org.awaitility.Awaitility.await;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.awaitility.core.ConditionTimeoutException;
+import org.tallyring.client.Increment;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.proto.v1.CreateNamespaceRequest;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SetWebhookRequest;
+import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.driver.AlertReceiver;
+
+/**
+ * Lets new keys cross a threshold all the time, and checks that a webhook receives each crossing.
+ */
+final class AlertCheck implements AutoCloseable {
+
+  private static final String NAMESPACE = "alerts";
+  private static final String METRIC = "clicks";
+  private static final long PERIOD_MILLIS = 200;
+  private static final Duration DELIVERY_LIMIT = Duration.ofSeconds(45);
+
+  private final AlertReceiver receiver = new AlertReceiver();
+  private final TallyringClient client;
+  private final Set<String> crossed = ConcurrentHashMap.newKeySet();
+  private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
+
+  AlertCheck(ProcessCluster cluster) {
+    cluster
+        .api()
+        .admin()
+        .createNamespace(
+            CreateNamespaceRequest.newBuilder()
+                .setNamespace(
+                    NamespaceDefinition.newBuilder()
+                        .setName(NAMESPACE)
+                        .addMetrics(MetricDefinition.newBuilder().setName(METRIC))
+                        .addRules(
+                            ThresholdRule.newBuilder()
+                                .setName("first")
+                                .setMetric(METRIC)
+                                .setWindow(Window.WINDOW_ALL)
+                                .setLimit(1)))
+                .build());
+    receiver.expectSecret(
+        cluster
+            .api()
+            .admin()
+            .setWebhook(
+                SetWebhookRequest.newBuilder()
+                    .setNamespace(NAMESPACE)
+                    .setWebhook(Webhook.newBuilder().setName("pager").setUrl(receiver.url()))
+                    .build())
+            .getSecret());
+    client = Workload.client(Target.of(cluster), NAMESPACE, Duration.ofMinutes(5));
+    AtomicLong next = new AtomicLong();
+    var unused =
+        ticks.scheduleAtFixedRate(
+            () -> cross("key-" + next.incrementAndGet()),
+            PERIOD_MILLIS,
+            PERIOD_MILLIS,
+            TimeUnit.MILLISECONDS);
+  }
+
+  private void cross(String key) {
+    var unused = client.recordAsync(Increment.of(METRIC, key)).thenRun(() -> crossed.add(key));
+  }
+
+  /** How many crossings were acknowledged. */
+  int crossings() {
+    return crossed.size();
+  }
+
+  /** Waits for the alerts of all crossings so far, and returns what is wrong with them. */
+  List<String> differences() {
+    client.flush();
+    Set<String> missing = new HashSet<>(crossed);
+    List<String> differences = new ArrayList<>();
+    try {
+      await()
+          .pollDelay(Duration.ZERO)
+          .pollInSameThread()
+          .atMost(DELIVERY_LIMIT)
+          .until(
+              () -> {
+                missing.removeAll(Set.copyOf(receiver.keys().values()));
+                return missing.isEmpty();
+              });
+    } catch (ConditionTimeoutException late) {
+      differences.add(missing.size() + " of " + crossings() + " alerts did not arrive");
+    }
+    differences.addAll(receiver.complaints());
+    return differences;
+  }
+
+  @Override
+  public void close() {
+    ticks.shutdownNow();
+    // After a failed run, its increments may never be acknowledged.
+    var unused = CompletableFuture.runAsync(client::close);
+    receiver.close();
+  }
+}

@@ -1,0 +1,74 @@
+package org.tallyring.systemtests.cluster;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.proto.credential.CertificateFiles;
+import org.tallyring.proto.credential.Credentials;
+import org.tallyring.proto.credential.ShownToken;
+
+/** TLS on every port of a cluster, tokens for callers and a login to ZooKeeper; or none of them. */
+public final class ClusterSecurity {
+
+  /** Of a cluster that anyone may call in plain text. */
+  public static final ClusterSecurity NONE = new ClusterSecurity(null);
+
+  private final @Nullable SecurityDirectory files;
+
+  private ClusterSecurity(@Nullable SecurityDirectory files) {
+    this.files = files;
+  }
+
+  static ClusterSecurity create(Path directory, List<String> hosts) {
+    SecurityDirectory files = new SecurityDirectory(directory);
+    files.complete(hosts, Instant.now());
+    try {
+      files.addZookeeperLogin();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return new ClusterSecurity(files);
+  }
+
+  /** The settings of a process, by its subcommand. */
+  Map<String, Object> settings(String command) {
+    Map<String, Object> settings = new LinkedHashMap<>();
+    if (files != null) {
+      settings.put("tls.cert", files.certificate());
+      settings.put("tls.key", files.key());
+      settings.put("tls.ca", files.authority());
+      if (command.equals("shard-server") || command.equals("aggregator")) {
+        settings.put("auth.callers", files.callers());
+      }
+      if (command.equals("shard-server")) {
+        settings.put("tls.storage", true);
+        settings.put("zookeeper.login", files.zookeeperLogin());
+      }
+    }
+    return settings;
+  }
+
+  /** An admin's. */
+  public Credentials credentials() {
+    return files == null
+        ? Credentials.NONE
+        : Credentials.of(
+            CertificateFiles.open(null, null, files.authority()),
+            ShownToken.in(files.adminToken()));
+  }
+
+  /** An admin's client. */
+  public TallyringClient.Builder client() {
+    TallyringClient.Builder client = TallyringClient.builder();
+    return files == null
+        ? client
+        : client.tls(files.authority()).token(ShownToken.in(files.adminToken()).text());
+  }
+}
