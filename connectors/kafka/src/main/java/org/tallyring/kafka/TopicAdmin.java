@@ -3,8 +3,10 @@ package org.tallyring.kafka;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.clients.admin.AdminClientConfig;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
@@ -14,15 +16,20 @@ import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.errors.GroupAuthorizationException;
 import org.apache.kafka.common.errors.InterruptException;
+import org.apache.kafka.common.errors.TimeoutException;
+import org.jspecify.annotations.Nullable;
 
 /** Queries the brokers about a topic, for what a consumer does not report. */
 final class TopicAdmin implements AutoCloseable {
 
-  private final Admin admin;
+  private final Properties connection;
   private final String topic;
+  private @Nullable Admin admin;
 
   TopicAdmin(TopicSettings settings) {
-    admin = Admin.create(settings.connection());
+    connection = settings.connection();
+    // Its own rebootstrap spins on a core while no broker answers. A new client is made instead.
+    connection.put(AdminClientConfig.METADATA_RECOVERY_STRATEGY_CONFIG, "none");
     topic = settings.topic();
   }
 
@@ -30,14 +37,14 @@ final class TopicAdmin implements AutoCloseable {
   String topicId(Duration timeout) {
     DescribeTopicsOptions options = new DescribeTopicsOptions().timeoutMs((int) timeout.toMillis());
     TopicDescription description =
-        await(admin.describeTopics(List.of(topic), options).allTopicNames()).get(topic);
+        await(admin().describeTopics(List.of(topic), options).allTopicNames()).get(topic);
     return (description == null ? Uuid.ZERO_UUID : description.topicId()).toString();
   }
 
   /** Whether Kafka's ACLs let this client use a group. */
   boolean isAuthorizedFor(String group) {
     try {
-      await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+      await(admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
       return true;
     } catch (GroupAuthorizationException denied) {
       return false;
@@ -47,16 +54,26 @@ final class TopicAdmin implements AutoCloseable {
   /** The commits of a group for all topics; none if this client may not read them. */
   Map<TopicPartition, OffsetAndMetadata> commits(String group) {
     try {
-      return await(admin.listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
+      return await(admin().listConsumerGroupOffsets(group).partitionsToOffsetAndMetadata());
     } catch (GroupAuthorizationException denied) {
       return Map.of();
     }
+  }
+
+  private Admin admin() {
+    if (admin == null) {
+      admin = Admin.create(connection);
+    }
+    return admin;
   }
 
   private <T> T await(KafkaFuture<T> result) {
     try {
       return result.get();
     } catch (ExecutionException failure) {
+      if (failure.getCause() instanceof TimeoutException) {
+        close();
+      }
       throw failure.getCause() instanceof KafkaException cause
           ? cause
           : new KafkaException("a request about topic " + topic + " failed", failure);
@@ -67,6 +84,9 @@ final class TopicAdmin implements AutoCloseable {
 
   @Override
   public void close() {
-    admin.close(Duration.ZERO);
+    if (admin != null) {
+      admin.close(Duration.ZERO);
+      admin = null;
+    }
   }
 }

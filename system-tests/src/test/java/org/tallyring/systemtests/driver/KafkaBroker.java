@@ -99,7 +99,7 @@ public final class KafkaBroker {
 
   /** A client that manages topics. */
   public Admin admin() {
-    return Admin.create(Map.of("bootstrap.servers", address));
+    return Admin.create(Map.of("bootstrap.servers", address, "metadata.recovery.strategy", "none"));
   }
 
   /** Loses the second half of a topic's first partition, as a broker's machine does in a crash. */
