@@ -3,16 +3,30 @@ package org.tallyring.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.cert.X509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.openssl.jcajce.JcaPEMWriter;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
+import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.failure.ExitCode;
 
 final class InitSecurityTest {
@@ -24,6 +38,10 @@ final class InitSecurityTest {
   private Map<String, String> madeFor(String hosts) throws IOException {
     Shell.Outcome outcome = shell.run("init", "security", directory.toString(), "--hosts", hosts);
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
+    return files();
+  }
+
+  private Map<String, String> files() throws IOException {
     Map<String, String> files = new HashMap<>();
     try (Stream<Path> all = Files.list(directory)) {
       for (Path file : all.toList()) {
@@ -63,5 +81,106 @@ final class InitSecurityTest {
         .filteredOn(caller -> caller.name().equals("metrics"))
         .singleElement()
         .satisfies(caller -> assertThat(Grant.text(caller.grants())).isEqualTo("read:*"));
+  }
+
+  @Test
+  void anExternalCertificateThatExpiresSoonIsReportedAndNotReplaced() throws Exception {
+    Map<String, String> own = writeExternalFiles(Duration.ofDays(10));
+
+    Shell.Outcome outcome = init("security", "--hosts", "shard-1");
+
+    assertThat(files())
+        .containsAllEntriesOf(own)
+        .containsKey("callers")
+        .doesNotContainKey("ca.key");
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
+    assertThat(outcome.err()).contains("server.pem expires at", "is not valid for shard-1");
+    assertThat(outcome.out()).doesNotContain("has all that a cluster needs");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"ca.pem", "server.pem", "server.key", "ca.pem,server.pem,server.key"})
+  void unusableExternalFilesAreLeftUnchanged(String present) throws Exception {
+    for (String name : writeExternalFiles(Duration.ofDays(-1)).keySet()) {
+      if (!present.contains(name)) {
+        Files.delete(directory.resolve(name));
+      }
+    }
+    Map<String, String> before = files();
+
+    for (String command : List.of("security", "certificate")) {
+      assertThat(init(command, "--hosts", "shard-1").exitCode()).isEqualTo(ExitCode.FAILED);
+      assertThat(files()).isEqualTo(before);
+    }
+  }
+
+  @Test
+  void anExternalCertificateNextToAGeneratedCaKeyIsNotReplaced() throws Exception {
+    madeFor("shard-1");
+    Map<String, String> own = writeExternalFiles(Duration.ofDays(10));
+
+    assertThat(madeFor("shard-2")).containsAllEntriesOf(own);
+  }
+
+  @Test
+  void aGeneratedCaIsNotReplacedWhileItsKeyIsStoredElsewhere() throws IOException {
+    new SecurityDirectory(directory).renew(List.of("a"), Instant.now().minus(Duration.ofDays(810)));
+    Files.delete(directory.resolve("ca.key"));
+    Map<String, String> before = files();
+
+    assertThat(madeFor("a")).containsAllEntriesOf(before);
+  }
+
+  @Test
+  void anExternalTokenIsNotReplaced() throws IOException {
+    Files.writeString(directory.resolve("admin.token"), "own");
+
+    assertThat(init("security", "--hosts", "a").err())
+        .contains("admin.token was not created by Tallyring");
+    assertThat(files()).isEqualTo(Map.of("admin.token", "own"));
+  }
+
+  @Test
+  void renewalRemovesHostsOnlyOnRequest() throws IOException {
+    madeFor("a,::1");
+    madeFor("b");
+
+    assertThat(init("certificate", "--hosts", "c,::1").out())
+        .contains("hosts: localhost, 127.0.0.1, a, 0:0:0:0:0:0:0:1, b, c" + System.lineSeparator());
+    assertThat(init("certificate", "--hosts", "c", "--remove-hosts", "a,::1").out())
+        .contains("hosts: localhost, 127.0.0.1, b, c" + System.lineSeparator());
+    assertThat(init("certificate", "--hosts", "c", "--remove-hosts", "a").err())
+        .contains("--remove-hosts: a (expected: a host that is in the certificate");
+  }
+
+  private Shell.Outcome init(String command, String... options) {
+    return new Shell()
+        .run(
+            Stream.concat(Stream.of("init", command, directory.toString()), Stream.of(options))
+                .toArray(String[]::new));
+  }
+
+  /** Writes a self-signed certificate with a SEC1 key, as another tool would. */
+  private Map<String, String> writeExternalFiles(Duration left) throws Exception {
+    KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
+    X500Principal name = new X500Principal("CN=tallyring-server");
+    Instant end = Instant.now().plus(left);
+    X509CertificateHolder certificate =
+        new JcaX509v3CertificateBuilder(
+                name,
+                BigInteger.ONE,
+                Date.from(end.minus(Duration.ofDays(90))),
+                Date.from(end),
+                name,
+                pair.getPublic())
+            .build(new JcaContentSignerBuilder("SHA256withECDSA").build(pair.getPrivate()));
+    Map<String, String> written = new HashMap<>();
+    for (String file : List.of("ca.pem", "server.pem", "server.key")) {
+      try (JcaPEMWriter out = new JcaPEMWriter(Files.newBufferedWriter(directory.resolve(file)))) {
+        out.writeObject(file.endsWith(".key") ? pair.getPrivate() : certificate);
+      }
+      written.put(file, Files.readString(directory.resolve(file)));
+    }
+    return written;
   }
 }

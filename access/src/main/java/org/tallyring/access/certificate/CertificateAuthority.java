@@ -1,10 +1,9 @@
 package org.tallyring.access.certificate;
 
-import io.grpc.util.CertificateUtils;
 import java.io.IOException;
-import java.io.InputStream;
 import java.math.BigInteger;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyPair;
@@ -12,29 +11,41 @@ import java.security.KeyPairGenerator;
 import java.security.PrivateKey;
 import java.security.PublicKey;
 import java.security.SecureRandom;
+import java.security.Signature;
 import java.security.cert.CertificateEncodingException;
+import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.security.spec.ECGenParameterSpec;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Date;
+import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.regex.Pattern;
 import javax.security.auth.x500.X500Principal;
 import org.bouncycastle.asn1.x509.BasicConstraints;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
 import org.bouncycastle.asn1.x509.Extension;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.bouncycastle.asn1.x509.KeyUsage;
 import org.bouncycastle.cert.X509v3CertificateBuilder;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
+import org.bouncycastle.cert.jcajce.JcaX509ExtensionUtils;
 import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * An authority for one cluster, in the files {@value #CERTIFICATE} and {@value #KEY} of a folder.
+ * Issues the certificates of one cluster. The certificate authority (CA) is stored in the files
+ * {@value #CERTIFICATE} and {@value #KEY} of a directory. It never replaces a certificate or key
+ * that Tallyring did not create.
  */
 public final class CertificateAuthority {
 
@@ -44,7 +55,8 @@ public final class CertificateAuthority {
   /** Its key, which nobody needs but who makes further certificates. */
   public static final String KEY = "ca.key";
 
-  private static final X500Principal NAME = new X500Principal("CN=Tallyring cluster authority");
+  private static final String NAME = "CN=Tallyring cluster authority";
+  private static final String SIGNATURE = "SHA256withECDSA";
   private static final Duration OWN_LIFE = Duration.ofDays(3_650);
 
   /** The most that some systems accept of an authority that their users have added. */
@@ -55,65 +67,228 @@ public final class CertificateAuthority {
 
   private static final int SERIAL_BITS = 120;
 
+  private static final Set<Object> HOST_TYPES = Set.of(GeneralName.dNSName, GeneralName.iPAddress);
+
   private static final Pattern ADDRESS = Pattern.compile("[0-9.]+|[0-9a-fA-F]*:[0-9a-fA-F:.]*");
 
+  private final Path directory;
   private final PrivateKey key;
+  private final X509Certificate root;
 
-  private CertificateAuthority(PrivateKey key) {
+  private CertificateAuthority(Path directory, PrivateKey key, X509Certificate root) {
+    this.directory = directory;
     this.key = key;
+    this.root = root;
   }
 
   /**
-   * The authority of a folder; a new one if there is none.
+   * Opens the CA of a directory, or creates one if neither of its files exists.
    *
-   * @throws IOException if its files cannot be read or written
+   * @throws IOException if its files cannot be read or written, or are not a CA created by
+   *     Tallyring
    */
   public static CertificateAuthority in(Path folder, Instant now) throws IOException {
+    Path certificate = folder.resolve(CERTIFICATE);
     Path key = folder.resolve(KEY);
-    if (Files.exists(key)) {
-      try (InputStream stored = Files.newInputStream(key)) {
-        return new CertificateAuthority(CertificateUtils.getPrivateKey(stored));
-      } catch (GeneralSecurityException | RuntimeException e) {
-        throw new IOException(key + ": not a private key in PKCS #8", e);
-      }
+    if (exists(certificate) || exists(key)) {
+      return find(folder)
+          .orElseThrow(
+              () ->
+                  new IOException(
+                      certificate
+                          + " and "
+                          + key
+                          + " are not the certificate and key of a CA that Tallyring created, and were"
+                          + " left unchanged; restore the missing file, get the server certificate from your own CA, or use an empty directory"));
     }
     KeyPair pair = newPair();
-    X509Certificate certificate =
-        sign(
-            pair.getPrivate(),
-            NAME,
-            pair.getPublic(),
-            now,
-            OWN_LIFE,
-            List.of(),
-            new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign));
+    // Both CAs are trusted while one replaces the other, and OpenSSL selects an issuer by name.
+    X500Principal name =
+        new X500Principal(NAME + ",OU=" + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
+    X509Certificate root = selfSigned(name, pair, now.minus(EARLIER), now.plus(OWN_LIFE));
     PemFile.writeSecret(key, pair.getPrivate());
-    PemFile.write(folder.resolve(CERTIFICATE), certificate);
-    return new CertificateAuthority(pair.getPrivate());
+    PemFile.write(certificate, root);
+    return new CertificateAuthority(folder, pair.getPrivate(), root);
   }
 
   /**
-   * Makes a certificate that servers and clients can show, and writes it with its key. Servers that
-   * have them in use take the new ones by themselves.
+   * Opens the CA of a directory; empty unless Tallyring created it and its key is present.
    *
-   * @param name who shows it
-   * @param hosts the names and addresses under which it is reached
-   * @throws IOException if the files cannot be written
+   * @throws IOException if its files cannot be read
+   */
+  public static Optional<CertificateAuthority> find(Path directory) throws IOException {
+    List<X509Certificate> trusted = PemFile.certificates(directory.resolve(CERTIFICATE));
+    return PemFile.key(directory.resolve(KEY))
+        .flatMap(
+            key ->
+                trusted.stream()
+                    .filter(root -> isGenerated(root) && isPair(root, key))
+                    .findFirst()
+                    .map(root -> new CertificateAuthority(directory, key, root)));
+  }
+
+  /** Returns when the CA expires. No certificate that it issues is valid for longer. */
+  public Instant expiry() {
+    return root.getNotAfter().toInstant();
+  }
+
+  /**
+   * Returns whether each of the two files is missing or was created by Tallyring.
+   *
+   * @throws IOException if they cannot be read
+   */
+  public static boolean isReplaceable(Path certificate, Path secret) throws IOException {
+    if (!exists(certificate)) {
+      return !exists(secret);
+    }
+    List<X509Certificate> chain = PemFile.certificates(certificate);
+    return !chain.isEmpty()
+        && isGenerated(chain.get(0))
+        && (!exists(secret)
+            || PemFile.key(secret).filter(key -> isPair(chain.get(0), key)).isPresent());
+  }
+
+  /** A dangling link also is the operator's file. */
+  private static boolean exists(Path file) {
+    return Files.exists(file, LinkOption.NOFOLLOW_LINKS);
+  }
+
+  private static boolean isGenerated(X509Certificate certificate) {
+    String issuer = certificate.getIssuerX500Principal().getName();
+    return issuer.equals(NAME) || issuer.startsWith(NAME + ",OU=");
+  }
+
+  private static boolean isPair(X509Certificate certificate, PrivateKey key) {
+    try {
+      Signature signature = Signature.getInstance(SIGNATURE);
+      signature.initSign(key);
+      byte[] signed = signature.sign();
+      signature.initVerify(certificate.getPublicKey());
+      return signature.verify(signed);
+    } catch (GeneralSecurityException otherAlgorithm) {
+      return false;
+    }
+  }
+
+  /**
+   * Issues a certificate for TLS servers and clients, and writes it with its key. Running servers
+   * reload both automatically.
+   *
+   * @param name its common name
+   * @param hosts its subject alternative names: DNS names and IP addresses
+   * @throws IOException if the files cannot be written or were not created by Tallyring, or the CA
+   *     has expired
    */
   public void issue(String name, List<String> hosts, Instant now, Path certificate, Path secret)
       throws IOException {
+    requireReplaceable(certificate, secret);
+    if (!now.isBefore(expiry())) {
+      throw new IOException(
+          "the CA in "
+              + directory
+              + " expired at "
+              + expiry()
+              + "; see \"Replacing the CA\" in docs/security.md");
+    }
     KeyPair pair = newPair();
-    X509Certificate made =
-        sign(
-            key,
-            new X500Principal("CN=" + name),
-            pair.getPublic(),
-            now,
-            ISSUED_LIFE,
-            hosts,
-            new KeyUsage(KeyUsage.digitalSignature));
+    // The expiry alert watches the server certificate, and so also covers the CA.
+    Instant end = Collections.min(List.of(now.plus(ISSUED_LIFE), expiry()));
+    X509v3CertificateBuilder builder =
+        builder(
+                root.getSubjectX500Principal(),
+                new X500Principal("CN=" + name),
+                pair.getPublic(),
+                now.minus(EARLIER),
+                end)
+            .addExtension(
+                Extension.authorityKeyIdentifier,
+                false,
+                extensions().createAuthorityKeyIdentifier(root.getPublicKey()))
+            .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
+            .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
+            // Servers present the same certificate when they call each other.
+            .addExtension(
+                Extension.extendedKeyUsage,
+                false,
+                new ExtendedKeyUsage(
+                    new KeyPurposeId[] {
+                      KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
+                    }));
+    if (!hosts.isEmpty()) {
+      builder.addExtension(
+          Extension.subjectAlternativeName,
+          false,
+          new GeneralNames(
+              hosts.stream()
+                  .map(CertificateAuthority::nameOf)
+                  .distinct()
+                  .toArray(GeneralName[]::new)));
+    }
+    X509Certificate issued = sign(builder, key);
+    addMissingKeyIdentifier();
+    PemFile.write(certificate, issued);
     PemFile.writeSecret(secret, pair.getPrivate());
-    PemFile.write(certificate, made);
+  }
+
+  /**
+   * Checks {@link #isReplaceable}.
+   *
+   * @throws IOException if the files must not be replaced
+   */
+  public static void requireReplaceable(Path certificate, Path secret) throws IOException {
+    if (!isReplaceable(certificate, secret)) {
+      throw new IOException(
+          certificate
+              + " and "
+              + secret
+              + " are not a certificate and key that Tallyring created, and were left unchanged;"
+              + " renew them with your own CA, or move them away to have new ones generated");
+    }
+  }
+
+  /**
+   * Strict verifiers reject a CA certificate without a subject key identifier. The replacement has
+   * the same name, key and validity, so clients that have the previous file keep working.
+   */
+  private void addMissingKeyIdentifier() throws IOException {
+    Path file = directory.resolve(CERTIFICATE);
+    if (root.getExtensionValue(Extension.subjectKeyIdentifier.getId()) == null
+        && PemFile.certificates(file).equals(List.of(root))) {
+      PemFile.write(
+          file,
+          selfSigned(
+              root.getSubjectX500Principal(),
+              new KeyPair(root.getPublicKey(), key),
+              root.getNotBefore().toInstant(),
+              expiry()));
+    }
+  }
+
+  /**
+   * Returns the DNS names and IP addresses of the first certificate in a file, valid or not; none
+   * if there is no certificate.
+   *
+   * @throws IOException if the file cannot be read
+   */
+  public static List<String> hostsOf(Path certificate) throws IOException {
+    List<X509Certificate> chain = PemFile.certificates(certificate);
+    try {
+      Collection<List<?>> names =
+          chain.isEmpty() ? null : chain.get(0).getSubjectAlternativeNames();
+      return names == null
+          ? List.of()
+          : names.stream()
+              .filter(name -> HOST_TYPES.contains(name.get(0)))
+              .map(name -> String.valueOf(name.get(1)))
+              .toList();
+    } catch (CertificateParsingException e) {
+      throw new IOException("cannot read the subject alternative names of " + certificate, e);
+    }
+  }
+
+  /** Returns whether two strings are the same DNS name, or spell the same IP address. */
+  public static boolean isSameHost(String one, String other) {
+    return one.equalsIgnoreCase(other) || nameOf(one).equals(nameOf(other));
   }
 
   /** Whether a certificate is for all of these names and addresses. */
@@ -141,36 +316,42 @@ public final class CertificateAuthority {
     }
   }
 
-  private static X509Certificate sign(
-      PrivateKey authority,
-      X500Principal subject,
-      PublicKey publicKey,
-      Instant now,
-      Duration life,
-      List<String> hosts,
-      KeyUsage usage)
+  private static X509Certificate selfSigned(
+      X500Principal name, KeyPair pair, Instant start, Instant end) throws IOException {
+    return sign(
+        builder(name, name, pair.getPublic(), start, end)
+            .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))
+            .addExtension(
+                Extension.keyUsage, true, new KeyUsage(KeyUsage.keyCertSign | KeyUsage.cRLSign)),
+        pair.getPrivate());
+  }
+
+  private static X509v3CertificateBuilder builder(
+      X500Principal issuer, X500Principal subject, PublicKey key, Instant start, Instant end)
       throws IOException {
-    X509v3CertificateBuilder builder =
-        new JcaX509v3CertificateBuilder(
-            NAME,
+    return new JcaX509v3CertificateBuilder(
+            issuer,
             new BigInteger(SERIAL_BITS, new SecureRandom()),
-            Date.from(now.minus(EARLIER)),
-            Date.from(now.plus(life)),
+            Date.from(start),
+            Date.from(end),
             subject,
-            publicKey);
-    builder.addExtension(
-        Extension.basicConstraints, true, new BasicConstraints(subject.equals(NAME)));
-    builder.addExtension(Extension.keyUsage, true, usage);
-    if (!hosts.isEmpty()) {
-      builder.addExtension(
-          Extension.subjectAlternativeName,
-          false,
-          new GeneralNames(
-              hosts.stream().map(CertificateAuthority::nameOf).toArray(GeneralName[]::new)));
-    }
+            key)
+        .addExtension(
+            Extension.subjectKeyIdentifier, false, extensions().createSubjectKeyIdentifier(key));
+  }
+
+  private static JcaX509ExtensionUtils extensions() {
     try {
-      return PemFile.certificate(
-          builder.build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority)));
+      return new JcaX509ExtensionUtils();
+    } catch (GeneralSecurityException impossible) {
+      throw new IllegalStateException("every JDK has SHA-1", impossible);
+    }
+  }
+
+  private static X509Certificate sign(X509v3CertificateBuilder builder, PrivateKey key)
+      throws IOException {
+    try {
+      return PemFile.certificate(builder.build(new JcaContentSignerBuilder(SIGNATURE).build(key)));
     } catch (OperatorCreationException | GeneralSecurityException e) {
       throw new IOException("certificate: cannot be signed", e);
     }

@@ -1,5 +1,6 @@
 package org.tallyring.access.certificate;
 
+import io.grpc.util.CertificateUtils;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -12,14 +13,42 @@ import java.security.PrivateKey;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.Base64;
+import java.util.List;
+import java.util.Optional;
 import org.bouncycastle.cert.X509CertificateHolder;
 
-/** Writes certificates and keys in PEM, so that a reader finds the old or the new one. */
+/** Reads certificates and keys in PEM, and writes them atomically. */
 final class PemFile {
 
   private static final int LINE = 64;
 
   private PemFile() {}
+
+  /** Returns the certificates in a file; none if it is missing or has other content. */
+  static List<X509Certificate> certificates(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      return List.of();
+    }
+    byte[] content = Files.readAllBytes(file);
+    try {
+      return List.of(CertificateUtils.getX509Certificates(new ByteArrayInputStream(content)));
+    } catch (GeneralSecurityException otherContent) {
+      return List.of();
+    }
+  }
+
+  /** Returns the PKCS #8 key in a file; empty if it is missing or has other content. */
+  static Optional<PrivateKey> key(Path file) throws IOException {
+    if (!Files.exists(file)) {
+      return Optional.empty();
+    }
+    byte[] content = Files.readAllBytes(file);
+    try {
+      return Optional.of(CertificateUtils.getPrivateKey(new ByteArrayInputStream(content)));
+    } catch (GeneralSecurityException | IllegalArgumentException otherContent) {
+      return Optional.empty();
+    }
+  }
 
   static X509Certificate certificate(X509CertificateHolder made)
       throws IOException, GeneralSecurityException {
@@ -43,9 +72,8 @@ final class PemFile {
 
   private static void write(Path file, String what, byte[] content, String permissions)
       throws IOException {
-    Path written = file.resolveSibling(file.getFileName() + ".new");
-    Files.deleteIfExists(written);
-    Files.createFile(written);
+    // A fixed name such as server.pem.new could be a file that the operator has staged.
+    Path written = Files.createTempFile(file.toAbsolutePath().getParent(), ".tallyring-", ".tmp");
     if (Files.getFileStore(written).supportsFileAttributeView("posix")) {
       Files.setPosixFilePermissions(written, PosixFilePermissions.fromString(permissions));
     }
@@ -59,6 +87,6 @@ final class PemFile {
             + "\n-----END "
             + what
             + "-----\n");
-    Files.move(written, file, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(written, file, StandardCopyOption.ATOMIC_MOVE);
   }
 }

@@ -17,7 +17,7 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "certificate",
     description = {
-      "Makes a new certificate for the servers of a cluster, by the authority in its folder.",
+      "Issues a new server certificate from the cluster's CA, and keeps the hosts of the current one.",
       "Copy server.pem and server.key to all hosts; the servers take them within 5 s."
     },
     footer = {
@@ -39,8 +39,17 @@ final class InitCertificateCommand implements Callable<Integer> {
       paramLabel = "A,B",
       split = ",",
       required = true,
-      description = "The names and addresses under which the servers are reached.")
+      description =
+          "DNS names and IP addresses of the servers, added to those of the current certificate.")
   private List<String> hosts = new ArrayList<>();
+
+  @Option(
+      names = "--remove-hosts",
+      paramLabel = "A,B",
+      split = ",",
+      description =
+          "DNS names and IP addresses of the current certificate to omit from the new one.")
+  private List<String> removed = new ArrayList<>();
 
   InitCertificateCommand(Console console) {
     this.console = console;
@@ -49,13 +58,20 @@ final class InitCertificateCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     SecurityDirectory folder = new SecurityDirectory(directory);
+    List<String> names;
+    List<String> warnings;
     try {
-      folder.renew(hosts, Instant.now());
+      folder.renew(hosts, removed, Instant.now());
+      names = folder.hosts();
+      warnings = folder.warnings(hosts, Instant.now());
     } catch (IOException | IllegalArgumentException e) {
       throw CliException.failed("cannot make a certificate: " + e.getMessage(), e);
     }
     console.out().println("wrote " + folder.certificate() + " and " + folder.key());
+    console.out().println("hosts: " + String.join(", ", names));
     console.out().flush();
+    warnings.forEach(warning -> console.err().println("warning: " + warning));
+    console.err().flush();
     return ExitCode.DONE;
   }
 }

@@ -23,7 +23,8 @@ import picocli.CommandLine.Parameters;
       "Makes what a cluster encrypts with and knows its callers by, as far as it is missing:",
       "an authority, a certificate for all servers, the file of callers with a first token, one for"
           + " who reads metrics, and with what shards log in to ZooKeeper.",
-      "What is there stays, but for a certificate that ends within 30 days or lacks a host."
+      "Renews a generated certificate that expires within 30 days or lacks a host, and keeps its hosts.",
+      "Never replaces a file that Tallyring did not create."
     },
     footer = {
       "",
@@ -66,6 +67,7 @@ final class InitSecurityCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
+    List<String> warnings;
     try {
       KubernetesSecret kept =
           secret == null ? null : KubernetesSecret.ofThisPod(secret, System.getenv());
@@ -77,13 +79,22 @@ final class InitSecurityCommand implements Callable<Integer> {
           Stream.concat(Stream.of("localhost", "127.0.0.1"), hosts.stream()).distinct().toList(),
           Instant.now());
       folder.addZookeeperLogin();
+      warnings = folder.warnings(hosts, Instant.now());
       if (kept != null) {
         kept.writeFrom(directory);
       }
     } catch (IOException e) {
       throw CliException.failed("cannot make what " + directory + " should have: " + e, e);
     }
-    console.out().println(directory + " has all that a cluster needs");
+    warnings.forEach(warning -> console.err().println("warning: " + warning));
+    console.err().flush();
+    console
+        .out()
+        .println(
+            directory
+                + (warnings.isEmpty()
+                    ? " has all that a cluster needs"
+                    : " is set up, with warnings"));
     console.out().flush();
     return ExitCode.DONE;
   }

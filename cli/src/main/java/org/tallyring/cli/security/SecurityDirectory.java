@@ -8,8 +8,11 @@ import java.security.SecureRandom;
 import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.tallyring.access.CallerFile;
 import org.tallyring.access.Grant;
 import org.tallyring.access.certificate.CertificateAuthority;
@@ -38,6 +41,9 @@ public record SecurityDirectory(Path path) {
   private static final String FOR_SERVERS = "rw-r-----";
 
   private static final int PASSWORD_BYTES = 16;
+
+  /** Starts every token that {@link CallerFile} generates. */
+  private static final String TOKEN_PREFIX = "tallyring_";
 
   /** A certificate that ends sooner is replaced. */
   private static final Duration LEFT_AT_LEAST = Duration.ofDays(30);
@@ -83,17 +89,21 @@ public record SecurityDirectory(Path path) {
   }
 
   /**
-   * Makes what is missing, and a new certificate if the present one ends soon or lacks a host.
+   * Creates the missing files, and renews a generated certificate that expires soon or lacks a
+   * host. Files that Tallyring did not create are never replaced.
    *
    * @param hosts the names and addresses of the servers
-   * @throws CliException if a file cannot be read or written
+   * @throws CliException if a file cannot be read or written, or the certificate is unusable and
+   *     cannot be renewed here
    */
   public void complete(List<String> hosts, Instant now) {
     try {
       Files.createDirectories(path);
-      if (!isCertificateGood(hosts, now)) {
-        renew(hosts, now);
+      if (!Files.exists(callers())) {
+        requireGeneratedToken(adminToken());
+        requireGeneratedToken(metricsToken());
       }
+      completeCertificate(hosts, now);
       if (!Files.exists(callers())) {
         CallerFile file = new CallerFile(callers());
         file.addCertificate(SERVER, Grant.parse("roles", "peer"), SERVER);
@@ -103,8 +113,95 @@ public record SecurityDirectory(Path path) {
             metricsToken(), file.add(WATCHER, Grant.parse("roles", "read:*"), null), FOR_OWNER);
       }
     } catch (IOException | IllegalArgumentException e) {
-      throw CliException.failed("cannot make what " + path + " should have: " + e.getMessage(), e);
+      throw CliException.failed("cannot set up " + path + ": " + e.getMessage(), e);
     }
+  }
+
+  private void requireGeneratedToken(Path file) throws IOException {
+    if (Files.exists(file) && !Files.readString(file).startsWith(TOKEN_PREFIX)) {
+      throw new IOException(
+          file
+              + " was not created by Tallyring and was left unchanged; add the file "
+              + callers()
+              + ", or move the token away to have a new one generated");
+    }
+  }
+
+  private void completeCertificate(List<String> hosts, Instant now) throws IOException {
+    if (Stream.of(authority(), certificate(), key()).noneMatch(Files::exists)) {
+      renew(hosts, now);
+      return;
+    }
+    // Checked first, because ca.key of an external CA need not be readable.
+    Optional<CertificateAuthority> issuer =
+        CertificateAuthority.isReplaceable(certificate(), key())
+            ? CertificateAuthority.find(path)
+            : Optional.empty();
+    X509Certificate current;
+    try {
+      current = serverCertificate();
+    } catch (IllegalArgumentException unusable) {
+      if (issuer.isEmpty()) {
+        throw new IOException(
+            unusable.getMessage()
+                + ". No file was changed, because Tallyring only renews certificates that it"
+                + " created and whose ca.key is present. Provide a valid ca.pem, server.pem and"
+                + " server.key, or use an empty directory",
+            unusable);
+      }
+      renew(hosts, now);
+      return;
+    }
+    if (issuer.isPresent()) {
+      boolean canExtend = issuer.get().expiry().isAfter(current.getNotAfter().toInstant());
+      if ((expiresSoon(current, now) && canExtend) || !CertificateAuthority.isFor(hosts, current)) {
+        renew(hosts, now);
+      }
+    }
+  }
+
+  /**
+   * Returns the problems that remain after {@link #complete} and that the operator has to fix.
+   *
+   * @throws IOException if the certificate cannot be read
+   */
+  public List<String> warnings(List<String> hosts, Instant now) throws IOException {
+    List<String> warnings = new ArrayList<>();
+    X509Certificate current = serverCertificate();
+    if (expiresSoon(current, now)) {
+      warnings.add(
+          certificate()
+              + " expires at "
+              + current.getNotAfter().toInstant()
+              + " and cannot be renewed here; renew it with its CA, or see \"Replacing the CA\" in docs/security.md");
+    }
+    List<String> names = hosts();
+    List<String> missing = hosts.stream().filter(host -> !covers(names, host)).toList();
+    if (!missing.isEmpty()) {
+      warnings.add(
+          certificate()
+              + " is not valid for "
+              + String.join(", ", missing)
+              + "; get a certificate with these names from its CA");
+    }
+    return warnings;
+  }
+
+  private static boolean covers(List<String> names, String host) {
+    return contains(names, host) || contains(names, host.replaceFirst("^[^.]+\\.", "*."));
+  }
+
+  private static boolean contains(List<String> names, String host) {
+    return names.stream().anyMatch(name -> CertificateAuthority.isSameHost(name, host));
+  }
+
+  /**
+   * Returns the DNS names and IP addresses in the server certificate; none if it is missing.
+   *
+   * @throws IOException if it cannot be read
+   */
+  public List<String> hosts() throws IOException {
+    return CertificateAuthority.hostsOf(certificate());
   }
 
   /**
@@ -122,29 +219,42 @@ public record SecurityDirectory(Path path) {
   }
 
   /**
-   * Makes a new certificate for the servers, which take it by themselves.
+   * Issues a new server certificate for the hosts of the current one and for {@code hosts}.
    *
-   * @throws IOException if it cannot be written
+   * @throws IOException if it cannot be written, or Tallyring did not create the current files
    */
   public void renew(List<String> hosts, Instant now) throws IOException {
-    Files.createDirectories(path);
-    CertificateAuthority.in(path, now).issue(SERVER, hosts, now, certificate(), key());
+    renew(hosts, List.of(), now);
   }
 
-  private boolean isCertificateGood(List<String> hosts, Instant now) {
-    try {
-      X509Certificate shown =
-          CertificateFiles.open(certificate(), key(), authority()).own().orElseThrow();
-      return shown.getNotAfter().toInstant().minus(LEFT_AT_LEAST).isAfter(now)
-          && (isOfOthers() || CertificateAuthority.isFor(hosts, shown));
-    } catch (IllegalArgumentException missingOrOver) {
-      return false;
+  /**
+   * As {@link #renew(List, Instant)}, without the hosts in {@code removed}.
+   *
+   * @throws IOException if it cannot be written, or Tallyring did not create the current files
+   */
+  public void renew(List<String> hosts, List<String> removed, Instant now) throws IOException {
+    // Before a CA is created, so that a rejected command changes nothing.
+    CertificateAuthority.requireReplaceable(certificate(), key());
+    List<String> current = hosts();
+    for (String host : removed) {
+      if (!contains(current, host) || contains(hosts, host)) {
+        throw CliException.usage(
+            "--remove-hosts", host, "a host that is in the certificate and not in --hosts");
+      }
     }
+    List<String> all =
+        Stream.concat(current.stream().filter(host -> !contains(removed, host)), hosts.stream())
+            .toList();
+    Files.createDirectories(path);
+    CertificateAuthority.in(path, now).issue(SERVER, all, now, certificate(), key());
   }
 
-  /** Whether somebody brought certificates of his own, and knows for which hosts they are. */
-  private boolean isOfOthers() {
-    return !Files.exists(path.resolve(CertificateAuthority.KEY));
+  private X509Certificate serverCertificate() {
+    return CertificateFiles.open(certificate(), key(), authority()).own().orElseThrow();
+  }
+
+  private static boolean expiresSoon(X509Certificate certificate, Instant now) {
+    return !certificate.getNotAfter().toInstant().minus(LEFT_AT_LEAST).isAfter(now);
   }
 
   private static void writeSecret(Path file, String secret, String permissions) throws IOException {

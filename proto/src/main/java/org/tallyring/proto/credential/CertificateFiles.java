@@ -168,7 +168,7 @@ public final class CertificateFiles {
         authorities == null ? null : Pem.certificates("ca", authorities, contents.authorities);
     if (keys != null && certificate != null && key != null) {
       X509Certificate[] chain = Pem.certificates("certificate", certificate, contents.certificate);
-      PrivateKey secret = Pem.key(key, contents.key);
+      PrivateKey secret = Pem.key(key, contents.key, chain[0]);
       Pem.requireUsable(certificate, chain[0], secret);
       keys.updateIdentityCredentials(chain, secret);
       own = chain[0];
