@@ -33,6 +33,12 @@ public final class ZooKeeperTls implements Supplier<SSLContext> {
     use(certificates);
     System.setProperty("zookeeper.client.secure", "true");
     System.setProperty("zookeeper.clientCnxnSocket", "org.apache.zookeeper.ClientCnxnSocketNetty");
+    // To name the server's SASL principal, the client looks up the reverse name of an IP address,
+    // even without a SASL login. It then verifies the certificate against that name instead of the
+    // configured address. Tallyring logs in with the digest scheme, which needs no SASL.
+    if (System.getProperty("java.security.auth.login.config") == null) {
+      System.getProperties().putIfAbsent("zookeeper.sasl.client", "false");
+    }
   }
 
   @Override

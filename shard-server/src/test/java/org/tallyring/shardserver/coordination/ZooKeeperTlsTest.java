@@ -19,6 +19,8 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
+import org.apache.zookeeper.ZooKeeper;
+import org.apache.zookeeper.client.ZKClientConfig;
 import org.apache.zookeeper.common.QuorumX509Util;
 import org.apache.zookeeper.server.quorum.UnifiedServerSocket;
 import org.junit.jupiter.api.AfterEach;
@@ -59,11 +61,15 @@ final class ZooKeeperTlsTest {
   }
 
   private void issue() throws IOException {
+    issue("localhost");
+  }
+
+  private void issue(String host) throws IOException {
     Instant now = Instant.now();
     CertificateAuthority.in(folder, now)
         .issue(
             "server",
-            List.of("localhost"),
+            List.of(host),
             now,
             folder.resolve("server.pem"),
             folder.resolve("server.key"));
@@ -110,6 +116,31 @@ final class ZooKeeperTlsTest {
     assertThatThrownBy(() -> meet(sockets.createSSLSocket(), "127.0.0.1"))
         .isInstanceOf(SSLException.class)
         .hasMessageContaining("127.0.0.1");
+  }
+
+  /** The reverse name of 127.0.0.1 is localhost, which this certificate does not have. */
+  @Test
+  void aClientVerifiesTheConfiguredAddressAndNotItsReverseName() throws Exception {
+    issue("127.0.0.1");
+    files.readAgain();
+    ZKClientConfig config;
+    try {
+      ZooKeeperTls.useInClients(files);
+      config = new ZKClientConfig();
+    } finally {
+      // The other tests in this JVM connect without TLS.
+      List.of("zookeeper.client.secure", "zookeeper.clientCnxnSocket", "zookeeper.sasl.client")
+          .forEach(System::clearProperty);
+    }
+
+    ZooKeeper client =
+        new ZooKeeper("127.0.0.1:" + server.getLocalPort(), 30_000, event -> {}, config);
+    try (ServerSocket listening = server;
+        Socket accepted = listening.accept()) {
+      assertThat(accepted.getInputStream().read()).as("first byte after the handshake").isZero();
+    } finally {
+      client.close();
+    }
   }
 
   @Test
