@@ -1,20 +1,25 @@
 package org.tallyring.access;
 
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
 import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
 import com.nimbusds.jose.JWSAlgorithm;
 import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.source.ImmutableJWKSet;
 import com.nimbusds.jose.proc.BadJOSEException;
+import com.nimbusds.jose.proc.DefaultJOSEObjectTypeVerifier;
 import com.nimbusds.jose.proc.JWSVerificationKeySelector;
 import com.nimbusds.jose.proc.SecurityContext;
 import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import com.nimbusds.jwt.proc.BadJWTException;
 import com.nimbusds.jwt.proc.DefaultJWTClaimsVerifier;
 import com.nimbusds.jwt.proc.DefaultJWTProcessor;
-import java.io.IOException;
-import java.nio.file.Path;
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import java.text.ParseException;
 import java.time.Duration;
-import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -25,29 +30,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.tallyring.topology.window.Elapsed;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Callers by signed tokens (JWT). The issuer's keys are fetched in the background, so that no call
- * waits for another server. Thread-safe.
+ * Authenticates callers by JWT. A token that the known keys verify never waits for the issuer.
+ * Thread-safe.
  */
 final class JwtVerifier {
 
   private static final Logger log = LoggerFactory.getLogger(JwtVerifier.class);
 
-  private static final int FETCH_MILLIS = 5_000;
-  private static final int KEYS_AT_MOST_BYTES = 1 << 20;
+  /** Verifying a signature takes longer than the rest of a small call. */
+  private static final int CACHED_TOKENS = 10_000;
 
-  /** An issuer adds a key some time before he uses it. */
-  private static final Duration FETCH_EVERY = Duration.ofMinutes(5);
-
-  /** A check takes longer than all the rest of a small call. */
-  private static final int REMEMBERED = 10_000;
+  private static final Duration CACHE_IDLE_TIME = Duration.ofMinutes(10);
+  private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
   /** Only public keys: whoever can check a token must not be able to make one. */
   private static final Set<JWSAlgorithm> ALGORITHMS = new HashSet<>();
@@ -59,45 +60,50 @@ final class JwtVerifier {
 
   private final JwtSettings settings;
   private final InstantSource clock;
-  private final Map<String, Caller> known = new ConcurrentHashMap<>();
-  private volatile DefaultJWTProcessor<SecurityContext> processor;
-  private volatile Instant fetched;
-  private volatile boolean fetching;
+  private final IssuerKeys issuer;
+  private volatile Generation current;
+
+  /** A key set with the tokens that it verified, so that no cached token outlives its key. */
+  private record Generation(
+      JWKSet keys, DefaultJWTProcessor<SecurityContext> processor, Cache<String, Caller> callers) {}
 
   /**
    * Fetches the keys.
    *
-   * @throws IllegalArgumentException if there are none at the address
+   * @throws IllegalArgumentException if their address is invalid, or is a file without keys
    */
   JwtVerifier(JwtSettings settings, InstantSource clock) {
     this.settings = settings;
     this.clock = clock;
-    processor = processor(fetch());
-    fetched = clock.instant();
+    current = generation(new JWKSet());
+    issuer = new IssuerKeys(settings.keys(), clock, this::use);
   }
 
-  private JWKSet fetch() {
-    try {
-      String scheme = settings.keys().getScheme();
-      JWKSet keys =
-          scheme == null || scheme.equals("file")
-              ? JWKSet.load(Path.of(settings.keys().getPath()).toFile())
-              : JWKSet.load(
-                  settings.keys().toURL(), FETCH_MILLIS, FETCH_MILLIS, KEYS_AT_MOST_BYTES);
-      if (keys.isEmpty()) {
-        throw new IllegalArgumentException(
-            "keys: " + settings.keys() + " (expected: one at least)");
-      }
-      return keys;
-    } catch (IOException | ParseException e) {
-      throw new IllegalArgumentException(
-          "keys: " + settings.keys() + " (expected: an issuer's public keys, a JWKS; " + e + ")",
-          e);
+  private void use(JWKSet keys) {
+    if (!keys.equals(current.keys())) {
+      current = generation(keys);
     }
+  }
+
+  private Generation generation(JWKSet keys) {
+    return new Generation(
+        keys,
+        processor(keys),
+        Caffeine.newBuilder()
+            .maximumSize(CACHED_TOKENS)
+            .expireAfterAccess(CACHE_IDLE_TIME)
+            .build());
   }
 
   private DefaultJWTProcessor<SecurityContext> processor(JWKSet keys) {
     DefaultJWTProcessor<SecurityContext> made = new DefaultJWTProcessor<>();
+    // RFC 9068 gives access tokens their own type.
+    made.setJWSTypeVerifier(
+        new DefaultJOSEObjectTypeVerifier<>(
+            JOSEObjectType.JWT,
+            new JOSEObjectType("at+jwt"),
+            new JOSEObjectType("application/at+jwt"),
+            null));
     made.setJWSKeySelector(
         new JWSVerificationKeySelector<>(ALGORITHMS, new ImmutableJWKSet<>(keys)));
     JWTClaimsSet.Builder exact = new JWTClaimsSet.Builder();
@@ -117,43 +123,64 @@ final class JwtVerifier {
     return made;
   }
 
-  /** Fetches the keys again when it is time. Does not wait for them. */
+  /** Fetches the keys again when that is due. Does not wait for them. */
   void readAgain() {
-    if (!fetching
-        && Elapsed.atLeast(FETCH_EVERY.toMillis(), fetched.toEpochMilli(), clock.millis())) {
-      fetching = true;
-      CompletableFuture.runAsync(this::renew);
-    }
+    issuer.refreshIfDue();
   }
 
-  private void renew() {
-    try {
-      processor = processor(fetch());
-      known.clear();
-    } catch (IllegalArgumentException e) {
-      log.warn("{}; the keys fetched before stay in use", e.getMessage());
-    } finally {
-      fetched = clock.instant();
-      fetching = false;
-    }
-  }
-
-  /** Who shows a token; empty if it is not a valid one. */
+  /**
+   * Returns the caller of a token; empty if the token is invalid.
+   *
+   * @throws StatusRuntimeException UNAVAILABLE if no known key verifies the token and the issuer's
+   *     current keys cannot be fetched in time, so that clients retry
+   */
   Optional<Caller> find(String token) {
-    Caller caller = known.get(token);
-    if (caller == null) {
-      try {
-        caller = read(processor.process(token, null));
-      } catch (ParseException | BadJOSEException | JOSEException invalid) {
-        log.debug("A token was not taken", invalid);
-        return Optional.empty();
-      }
-      if (known.size() >= REMEMBERED) {
-        known.clear();
-      }
-      known.put(token, caller);
+    Generation known = current;
+    Caller caller = known.callers().getIfPresent(token);
+    if (caller != null) {
+      return Optional.of(caller);
     }
-    return Optional.of(caller);
+    try {
+      SignedJWT jwt = SignedJWT.parse(token);
+      try {
+        return Optional.of(verify(known, token, jwt));
+      } catch (BadJOSEException e) {
+        if (!isKeyUnknown(known, jwt, e)) {
+          throw e;
+        }
+      }
+      boolean upToDate = issuer.refresh();
+      Generation refreshed = current;
+      if (!refreshed.keys().equals(known.keys())) {
+        return Optional.of(verify(refreshed, token, jwt));
+      }
+      if (!upToDate) {
+        throw Errors.retryable(
+            Status.Code.UNAVAILABLE,
+            ErrorReason.ERROR_REASON_NOT_READY,
+            "cannot verify the JWT: its key is unknown and the issuer's keys have not arrived; retry",
+            RETRY_AFTER);
+      }
+    } catch (ParseException | BadJOSEException | JOSEException invalid) {
+      log.debug("A JWT was rejected", invalid);
+    }
+    return Optional.empty();
+  }
+
+  private Caller verify(Generation generation, String token, SignedJWT jwt)
+      throws BadJOSEException, JOSEException {
+    Caller caller = read(generation.processor().process(jwt, null));
+    generation.callers().put(token, caller);
+    return caller;
+  }
+
+  /** Without a key id, a rotated key only shows as a wrong signature. */
+  private static boolean isKeyUnknown(Generation known, SignedJWT jwt, BadJOSEException rejection) {
+    String id = jwt.getHeader().getKeyID();
+    return ALGORITHMS.contains(jwt.getHeader().getAlgorithm())
+        && (id == null
+            ? !(rejection instanceof BadJWTException)
+            : known.keys().getKeyByKeyId(id) == null);
   }
 
   private Caller read(JWTClaimsSet claims) {
