@@ -128,8 +128,8 @@ public final class ExportCommand implements Callable<Integer> {
   @Option(
       names = "--spreadsheet",
       description =
-          "Write csv for a spreadsheet: it says that it is UTF-8, and keys that begin with =, +, -"
-              + " or @ get a ' in front, so that they stay text.")
+          "Write CSV for a spreadsheet: add a UTF-8 byte order mark, and put a ' before =, +, - or"
+              + " @ at the start of a key and after a semicolon, tab or line break in it.")
   private boolean spreadsheet;
 
   @Option(

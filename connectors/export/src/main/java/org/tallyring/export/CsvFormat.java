@@ -6,8 +6,11 @@ import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.Writer;
 import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.regex.Pattern;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVPrinter;
+import org.apache.commons.csv.QuoteMode;
 import org.tallyring.proto.v1.RankedRow;
 
 /**
@@ -21,6 +24,18 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
 
   private static final CSVFormat FORMAT =
       CSVFormat.DEFAULT.builder().setRecordSeparator('\n').get();
+
+  private static final CSVFormat QUOTED = FORMAT.builder().setQuoteMode(QuoteMode.ALL).get();
+
+  /** Spreadsheets also split at semicolons and tabs, depending on the locale. */
+  private static final Pattern OTHER_SEPARATOR = Pattern.compile("[;\\t]");
+
+  /**
+   * Matches where a cell could start with a formula. Quoting is not enough: a spreadsheet that does
+   * not split at commas finds the quote in the middle of a cell, and ignores it.
+   */
+  private static final Pattern FORMULA_START =
+      Pattern.compile("(?:^|(?<=[;\\t\\r\\n]))(?=[ \"]*+[=+@-])");
 
   private static final char BYTE_ORDER_MARK = '\uFEFF';
 
@@ -42,16 +57,15 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
     return new Rows() {
       @Override
       public void write(RankedRow row) throws IOException {
-        csv.printRecord(
-            namespace,
-            window.metric(),
-            window.kind(),
-            window.start(),
-            window.end(),
-            row.getRank(),
-            text(row.getKey().toStringUtf8()),
-            row.getCount(),
-            revision);
+        FORMAT.print(namespace, writer, true);
+        for (Object value :
+            List.of(window.metric(), window.kind(), window.start(), window.end(), row.getRank())) {
+          FORMAT.print(value, writer, false);
+        }
+        printKey(row.getKey().toStringUtf8(), writer);
+        FORMAT.print(row.getCount(), writer, false);
+        FORMAT.print(revision, writer, false);
+        FORMAT.println(writer);
       }
 
       @Override
@@ -61,7 +75,12 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
     };
   }
 
-  private String text(String key) {
-    return forSpreadsheets && "=+-@".indexOf(key.charAt(0)) >= 0 ? "'" + key : key;
+  private void printKey(String key, Writer writer) throws IOException {
+    if (forSpreadsheets) {
+      CSVFormat format = OTHER_SEPARATOR.matcher(key).find() ? QUOTED : FORMAT;
+      format.print(FORMULA_START.matcher(key).replaceAll("'"), writer, false);
+    } else {
+      FORMAT.print(key, writer, false);
+    }
   }
 }

@@ -66,7 +66,7 @@ public final class DirectoryTarget implements Target {
                   + " is being written by another export (expected: one at a time; --window and"
                   + " --metric take several, separated by commas)");
         }
-        Path manifest = folder.resolve("manifest-" + format.extension() + ".json");
+        Path manifest = manifestIn(folder, format);
         return new DirectoryTarget(
             folder, subject.namespace(), format, lock, Manifest.read(manifest, subject, calendar));
       } catch (IOException | RuntimeException e) {
@@ -76,6 +76,20 @@ public final class DirectoryTarget implements Target {
     } catch (IOException e) {
       throw failure(folder, e);
     }
+  }
+
+  /** Returns the manifest's path, and moves a manifest with the unprefixed name there. */
+  private static Path manifestIn(Path folder, FileFormat format) throws IOException {
+    Path plain = folder.resolve("manifest-" + format.extension() + ".json");
+    if (!(format instanceof ParquetFormat)) {
+      return plain;
+    }
+    // Arrow and Spark read every file of a dataset as Parquet, unless it starts with _ or a dot.
+    Path hidden = folder.resolve("_" + plain.getFileName());
+    if (Files.exists(plain)) {
+      Files.move(plain, hidden, StandardCopyOption.ATOMIC_MOVE);
+    }
+    return hidden;
   }
 
   private static boolean isLocked(FileChannel lock) throws IOException {

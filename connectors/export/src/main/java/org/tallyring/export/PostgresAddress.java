@@ -10,6 +10,8 @@ import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Properties;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
@@ -32,12 +34,12 @@ record PostgresAddress(String url, Properties properties) {
    *
    * @param passwordFile has the password in its first line; null if it is elsewhere: in the
    *     address, in {@code environment} or where the driver finds it
-   * @param environment the value of PGPASSWORD
+   * @param environment the variables of the process, such as PGPASSWORD and PGSSLMODE
    * @throws CliException if it is none
    */
   static PostgresAddress of(
-      String text, @Nullable Path passwordFile, @Nullable String environment) {
-    Properties properties = new Properties();
+      String text, @Nullable Path passwordFile, Map<String, String> environment) {
+    Map<String, String> parameters = new HashMap<>();
     URI uri;
     try {
       uri = new URI(text.startsWith(JDBC) ? text.substring(JDBC.length()) : text);
@@ -53,24 +55,25 @@ record PostgresAddress(String url, Properties properties) {
     int at = place.lastIndexOf('@');
     if (at >= 0) {
       String[] user = place.substring(0, at).split(":", 2);
-      properties.setProperty(USER, decoded(user[0]));
+      parameters.put(USER, decoded(user[0]));
       if (user.length == 2) {
-        properties.setProperty(PASSWORD, decoded(user[1]));
+        parameters.put(PASSWORD, decoded(user[1]));
       }
     }
     if (uri.getRawQuery() != null) {
       for (String parameter : uri.getRawQuery().split("&", -1)) {
         String[] pair = parameter.split("=", 2);
-        properties.setProperty(pair[0], pair.length == 2 ? decoded(pair[1]) : "");
+        if (!parameter.isEmpty()) {
+          parameters.put(pair[0], pair.length == 2 ? decoded(pair[1]) : "");
+        }
       }
     }
     if (passwordFile != null) {
-      properties.setProperty(PASSWORD, firstLine(passwordFile));
-    } else if (environment != null && !properties.containsKey(PASSWORD)) {
-      properties.setProperty(PASSWORD, environment);
+      parameters.put(PASSWORD, firstLine(passwordFile));
     }
     return new PostgresAddress(
-        "jdbc:postgresql://" + place.substring(at + 1) + uri.getRawPath(), properties);
+        "jdbc:postgresql://" + place.substring(at + 1) + uri.getRawPath(),
+        LibpqParameters.translate(parameters, environment));
   }
 
   private static String decoded(String text) {

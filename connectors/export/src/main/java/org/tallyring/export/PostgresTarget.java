@@ -28,6 +28,8 @@ public final class PostgresTarget implements Target {
   /** The states of users who bring a wrong password, one that may not do it, or none. */
   private static final Set<String> REFUSED = Set.of("28P01", "28000", "08004");
 
+  private static final int VALIDATION_TIMEOUT_SECONDS = 10;
+
   private static final String TABLES =
       """
       create table if not exists tally_counts (
@@ -100,9 +102,9 @@ public final class PostgresTarget implements Target {
       """;
 
   private final PostgresAddress address;
-  private final Connection connection;
   private final Subject subject;
   private final NavigableMap<MetricWindow, Long> revisions = new TreeMap<>();
+  private Connection connection;
 
   private PostgresTarget(
       PostgresAddress address, Connection connection, Subject subject, Calendar calendar)
@@ -123,7 +125,7 @@ public final class PostgresTarget implements Target {
    * @param rows which rows are written; windows that were written with others are written anew
    */
   public static Opener at(String to, @Nullable Path passwordFile, String namespace, String rows) {
-    PostgresAddress address = PostgresAddress.of(to, passwordFile, System.getenv("PGPASSWORD"));
+    PostgresAddress address = PostgresAddress.of(to, passwordFile, System.getenv());
     return (namespaceUid, calendar) -> {
       try {
         Connection connection = address.connect();
@@ -148,7 +150,8 @@ public final class PostgresTarget implements Target {
             + ": "
             + e.getMessage()
             + (refused
-                ? " (expected: the user's password, from --password-file, PGPASSWORD or ~/.pgpass)"
+                ? " (expected: the user's password, from --password-file, PGPASSWORD or ~/.pgpass,"
+                    + " and a server that meets sslmode and channel_binding)"
                 : " (expected: a database that can be written to); start it again when it can, it"
                     + " goes on where it was"),
         e);
@@ -190,6 +193,7 @@ public final class PostgresTarget implements Target {
 
   @Override
   public @Nullable Writing begin(MetricWindow window, long revision) {
+    reconnectIfDropped();
     try (PreparedStatement statement = connection.prepareStatement(BEGIN)) {
       setWindow(statement, window);
       statement.setLong(5, revision);
@@ -200,6 +204,19 @@ public final class PostgresTarget implements Target {
         return null;
       }
       return new TransactionWriting(window, revision);
+    } catch (SQLException e) {
+      throw failure(address, e);
+    }
+  }
+
+  /** Servers, poolers and firewalls drop idle connections, and --follow is idle for hours. */
+  private void reconnectIfDropped() {
+    try {
+      if (!connection.isValid(VALIDATION_TIMEOUT_SECONDS)) {
+        connection.close();
+        connection = address.connect();
+        connection.setAutoCommit(false);
+      }
     } catch (SQLException e) {
       throw failure(address, e);
     }

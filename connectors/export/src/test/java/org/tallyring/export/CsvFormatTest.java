@@ -36,6 +36,12 @@ final class CsvFormatTest {
         .containsExactly("'=1+1", "'+1", "'-5", "'@a", "a=1");
   }
 
+  @Test
+  void aSpreadsheetThatSplitsAtSemicolonsOrTabsFindsNoFormula() throws IOException {
+    assertThat(written(new CsvFormat(true), "a;=1+1", "a\t@b", " =1", "a;b", "a\n=1"))
+        .contains(",\"a;'=1+1\",", ",\"a\t'@b\",", ",' =1,", ",\"a;b\",", ",\"a\n'=1\",");
+  }
+
   private static String written(FileFormat format, String... keys) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (FileFormat.Rows rows =

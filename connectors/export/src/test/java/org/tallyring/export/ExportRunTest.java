@@ -216,4 +216,23 @@ final class ExportRunTest {
         .isInstanceOf(CliException.class)
         .hasMessageContaining("has the namespace shop (expected: a folder for each namespace)");
   }
+
+  @Test
+  void aParquetDirectoryIsADatasetAndResumesFromAnUnprefixedManifest() throws IOException {
+    Files.writeString(
+        folder.resolve("manifest-parquet.json"),
+        """
+        {"subject": {"namespace": "shop", "namespaceUid": 1, "rows": "all"},
+         "revisions": {"clicks/hour/2023-11-14T21": 7}}
+        """);
+
+    for (int run = 0; run < 2; run++) {
+      try (Target target =
+          DirectoryTarget.at(folder, new ParquetFormat(), "shop", "all").open(1, Calendar.UTC)) {
+        assertThat(target.revisions().values()).containsExactly(7L);
+      }
+    }
+
+    assertThat(folder.toFile().list()).containsOnly(".lock", "_manifest-parquet.json");
+  }
 }

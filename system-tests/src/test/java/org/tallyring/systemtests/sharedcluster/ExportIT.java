@@ -95,7 +95,7 @@ final class ExportIT {
   private static long begin;
 
   @BeforeAll
-  static void export() throws IOException {
+  static void export() throws IOException, SQLException {
     postgres = PostgresServer.isInstalled() ? PostgresServer.begin(processes) : null;
     cluster = Standalone.shared(processes);
     begin = Instant.now().getEpochSecond() / HOUR * HOUR - (HOURS + 48) * HOUR;
@@ -118,6 +118,7 @@ final class ExportIT {
 
     Map<Format, TallyProcess> exports = begin(EnumSet.allOf(Format.class), "--follow");
     exports.values().forEach(export -> export.awaitOutput("WRITTEN", LIMIT));
+    dropIdleConnections();
     correct(begin + 7 * HOUR);
     String corrected = "hour " + Instant.ofEpochSecond(begin + 7 * HOUR) + ", revision";
     exports.values().forEach(export -> export.awaitOutput(corrected, LIMIT));
@@ -164,6 +165,18 @@ final class ExportIT {
       return first.next();
     } catch (SQLException noTableYet) {
       return false;
+    }
+  }
+
+  /** As idle_session_timeout or a connection pooler does while --follow waits. */
+  private static void dropIdleConnections() throws SQLException {
+    if (postgres == null) {
+      return;
+    }
+    try (Connection connection = postgres.connect();
+        Statement statement = connection.createStatement()) {
+      statement.execute(
+          "select pg_terminate_backend(pid) from pg_stat_activity where state = 'idle'");
     }
   }
 
