@@ -20,6 +20,9 @@ security:
   # A secret of the namespace with the files of `tally init security`. Empty: one is made before the first
   # start, RELEASE-security, and gets its next certificate when the release is upgraded.
   existingSecret: ""
+  # A secret with tls.crt, tls.key and ca.crt, as cert-manager writes it, to use instead of the generated
+  # certificate. Callers and tokens stay in the secret above. See "cert-manager" in docs/security.md.
+  tlsSecret: ""
   # Further names under which the aggregators are reached, for example of a load balancer.
   hosts: []
   # What making it asks of its node, and what it may have.

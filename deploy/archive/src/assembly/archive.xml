@@ -38,6 +38,17 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <!-- Under deploy/, where the links in docs/ point. -->
+      <directory>..</directory>
+      <outputDirectory>deploy</outputDirectory>
+      <includes>
+        <include>prometheus/**</include>
+        <include>grafana/**</include>
+      </includes>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>target/completion</directory>
       <outputDirectory>completion</outputDirectory>
       <fileMode>0644</fileMode>

@@ -7,7 +7,8 @@ The pod of a process. Called with a dict:
   settings  what this chart tells it, by the names of its configuration
   ports     its ports by their names: metrics, or http if that has all
   data      whether it keeps something on a volume
-  stop      how many seconds it may take to stop
+  stop      how many seconds it may take to stop, including preStop
+  preStop   optional: how many seconds it keeps serving before it receives SIGTERM
 */}}
 {{- define "tallyring.pod" -}}
 metadata:
@@ -61,6 +62,14 @@ spec:
         - name: {{ $name }}
           containerPort: {{ $number }}
         {{- end }}
+      {{- with .preStop }}
+      # Kubernetes removes the pod from its Service concurrently with stopping it, so new connections still
+      # arrive for a moment. The built-in sleep action needs Kubernetes 1.30.
+      lifecycle:
+        preStop:
+          exec:
+            command: [sleep, {{ . | quote }}]
+      {{- end }}
       # It listens when it has found those that it needs, and gives up by itself if it does not.
       startupProbe:
         httpGet: {path: /livez, port: {{ include "tallyring.probed" . }}, scheme: {{ include "tallyring.probedBy" . }}}
@@ -96,10 +105,11 @@ spec:
       emptyDir: {}
     {{- if include "tallyring.secure" .root }}
     - name: security
-      secret:
-        secretName: {{ include "tallyring.secret" .root }}
+      projected:
         # For the group of the process.
         defaultMode: 0440
+        sources:
+          {{- include "tallyring.securitySources" . | trim | nindent 10 }}
     {{- end }}
 {{- end }}
 
@@ -170,11 +180,11 @@ securityContext:
   {{- end }}
 {{- end }}
 {{- if and (eq .role "aggregator") (include "tallyring.secure" .root) }}
-# As whom tally asks that is run in this container.
+# Read-only credentials for tally commands run with kubectl exec.
 - name: TALLY_CA
   value: {{ include "tallyring.securityFolder" .root }}/ca.pem
 - name: TALLY_TOKEN_FILE
-  value: {{ include "tallyring.securityFolder" .root }}/admin.token
+  value: {{ include "tallyring.securityFolder" .root }}/metrics.token
 {{- end }}
 {{- range $name, $value := $settings }}
 - name: TALLY_{{ $name | upper | replace "." "_" | replace "-" "_" }}

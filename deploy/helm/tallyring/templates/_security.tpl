@@ -1,4 +1,4 @@
-{{/* What a cluster encrypts with and knows its callers by. Called with the root context, but for the last. */}}
+{{/* What a cluster encrypts with and knows its callers by. Called with the root context, but for the last two. */}}
 
 {{/*
 "true" if the cluster has it. Unless the values say so, a release that was installed without goes on without:
@@ -70,4 +70,46 @@ tls.storage: "true"
 zookeeper.login: {{ $folder }}/zookeeper.login
 {{- end }}
 {{- end -}}
+{{- end }}
+
+{{/*
+The sources of a pod's security volume. A pod gets only the files that its settings name, so ca.key and
+admin.token stay out of it, and a file that the values add, such as a JWKS, is mounted. Called as the pod is.
+*/}}
+{{- define "tallyring.securitySources" -}}
+{{- $folder := printf "%s/" (include "tallyring.securityFolder" .root) -}}
+{{- $settings := include "tallyring.securitySettings" . | fromYaml -}}
+{{- range $name, $value := .values.settings }}{{ $_ := set $settings $name $value }}{{ end -}}
+{{- $files := list -}}
+{{- range $value := values $settings -}}
+{{- if contains $folder (toString $value) }}{{ $files = append $files (splitList $folder $value | last) }}{{ end -}}
+{{- end -}}
+{{- $tlsKeys := dict "server.pem" "tls.crt" "server.key" "tls.key" "ca.pem" "ca.crt" -}}
+{{- $tls := list -}}
+{{- $others := list -}}
+{{- range $file := $files | uniq | sortAlpha -}}
+{{- if and $.root.Values.security.tlsSecret (hasKey $tlsKeys $file) -}}
+{{- $tls = append $tls (dict "key" (get $tlsKeys $file) "path" $file) -}}
+{{- else -}}
+{{- $others = append $others (dict "key" $file "path" $file) -}}
+{{- end -}}
+{{- end -}}
+{{- /* A source without items would mount the whole secret. */ -}}
+{{- with $tls }}
+- secret:
+    name: {{ $.root.Values.security.tlsSecret | quote }}
+    items: {{ toJson . }}
+{{- end }}
+{{- with $others }}
+- secret:
+    name: {{ include "tallyring.secret" $.root | quote }}
+    items: {{ toJson . }}
+{{- end }}
+{{- if and (eq .role "aggregator") (not (has "metrics.token" $files)) }}
+# Only kubectl exec uses it, and security.existingSecret need not have it.
+- secret:
+    name: {{ include "tallyring.secret" .root | quote }}
+    optional: true
+    items: [{key: metrics.token, path: metrics.token}]
+{{- end }}
 {{- end }}

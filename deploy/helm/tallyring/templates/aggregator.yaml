@@ -5,7 +5,8 @@
   "values" .Values.aggregator
   "ports" (dict "http" 7070)
   "data" false
-  "stop" 30
+  "preStop" 10
+  "stop" 45
   "settings" (dict
     "aggregator.host" "0.0.0.0"
     "aggregator.seeds" (printf "%s:7071" (include "tallyring.seeds" .))) }}

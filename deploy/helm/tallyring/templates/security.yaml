@@ -1,43 +1,19 @@
 {{- if and (include "tallyring.secure" .) (not .Values.security.existingSecret) }}
 {{- $security := dict "root" . "role" "security" "values" .Values.security }}
+{{- $pod := include "tallyring.securityPod" $security }}
 # Makes the secret that all pods wait for if it is missing, and a new certificate when the present one ends soon.
 # The secret is no part of the release: it stays as the volumes do, and has the login to what is in them.
 apiVersion: batch/v1
 kind: Job
 metadata:
-  # A job cannot be changed, so there is one for each upgrade.
-  name: {{ include "tallyring.name" $security }}-{{ .Release.Revision }}
+  # A Job is immutable, so its name changes with its pod. The revision makes each helm upgrade run it; under
+  # helm template the revision is always 1.
+  name: {{ include "tallyring.name" $security }}-{{ printf "%v %s" .Release.Revision $pod | sha256sum | trunc 8 }}
   labels:
     {{- include "tallyring.labels" $security | nindent 4 }}
 spec:
   template:
-    metadata:
-      labels:
-        {{- include "tallyring.selector" $security | nindent 8 }}
-    spec:
-      restartPolicy: OnFailure
-      serviceAccountName: {{ include "tallyring.name" $security }}
-      enableServiceLinks: false
-      {{- include "tallyring.place" $security | nindent 6 }}
-      containers:
-        - name: security
-          {{- include "tallyring.program" $security | nindent 10 }}
-          args:
-            - init
-            - security
-            - /tmp/security
-            - --hosts
-            - {{ include "tallyring.hosts" . | quote }}
-            - --kubernetes-secret
-            - {{ include "tallyring.secret" . }}
-          resources:
-            {{- toYaml .Values.security.resources | nindent 12 }}
-          volumeMounts:
-            - name: tmp
-              mountPath: /tmp
-      volumes:
-        - name: tmp
-          emptyDir: {medium: Memory}
+    {{- $pod | nindent 4 }}
 ---
 apiVersion: v1
 kind: ServiceAccount

@@ -66,6 +66,31 @@ final class Chart {
         .orElseThrow();
   }
 
+  /** The Job that creates the security files. */
+  JsonNode job() {
+    return objects.stream()
+        .filter(object -> object.path("kind").asText().equals("Job"))
+        .findFirst()
+        .orElseThrow();
+  }
+
+  /** The secret files that a role's pod mounts, each as {@code SECRET/KEY} by its file name. */
+  Map<String, String> secretFiles(String role) {
+    Map<String, String> files = new TreeMap<>();
+    JsonNode set = object(role.equals("aggregator") ? "Deployment" : "StatefulSet", role);
+    for (JsonNode secret : set.at("/spec/template/spec/volumes").findValues("secret")) {
+      if (secret.path("items").isEmpty()) {
+        throw new AssertionError(role + " mounts a whole secret: " + secret);
+      }
+      for (JsonNode item : secret.path("items")) {
+        files.put(
+            item.path("path").asText(),
+            secret.path("name").asText() + "/" + item.path("key").asText());
+      }
+    }
+    return files;
+  }
+
   /** The descriptions of the pods that serve. */
   List<JsonNode> pods() {
     return objects.stream()
@@ -109,8 +134,10 @@ final class Chart {
     Map<String, String> names = new TreeMap<>();
     for (JsonNode volume : pod.path("volumes")) {
       for (JsonNode mount : pod.at("/containers/0/volumeMounts")) {
-        if (volume.has("secret") && mount.path("name").equals(volume.path("name"))) {
-          names.put(mount.path("mountPath").asText(), volume.at("/secret/secretName").asText());
+        if (volume.has("projected") && mount.path("name").equals(volume.path("name"))) {
+          names.put(
+              mount.path("mountPath").asText(),
+              volume.at("/projected/sources/0/secret/name").asText());
         }
       }
     }

@@ -45,7 +45,7 @@ final class ChartTest {
         "image.repository=registry.example/tallyring image.tag=v1 image.pullSecrets[0]=registry",
         "bookie.storage.className=fast shard.settings.journal\\.roll-bytes=1048576",
         "shard.nodeSelector.disk=fast shard.tolerations[0].key=counting",
-        "security.hosts[0]=counts.example security.resources.limits.memory=1Gi"
+        "security.tlsSecret=issued security.hosts[0]=counts.example security.resources.limits.memory=1Gi"
       })
   void kubernetesKnowsAllThatIsInTheObjects(String values) throws Exception {
     Chart chart = Chart.with(values.isEmpty() ? new String[0] : values.split(" ", -1));
@@ -141,6 +141,52 @@ final class ChartTest {
       assertThat(allowed.path("allowPrivilegeEscalation").asBoolean(true)).isFalse();
       assertThat(ComposeFile.texts(allowed.at("/capabilities/drop"))).containsExactly("ALL");
     }
+  }
+
+  @Test
+  void podsMountOnlyTheFilesThatTheirSettingsName() {
+    Chart chart =
+        Chart.with("aggregator.settings.auth\\.jwks=file:/etc/tallyring/security/jwks.json");
+
+    assertThat(chart.secretFiles("zookeeper"))
+        .containsOnlyKeys("ca.pem", "server.pem", "server.key");
+    assertThat(chart.secretFiles("bookie")).containsOnlyKeys("ca.pem", "server.pem", "server.key");
+    assertThat(chart.secretFiles("shard"))
+        .containsOnlyKeys("ca.pem", "server.pem", "server.key", "callers", "zookeeper.login");
+    assertThat(chart.secretFiles("aggregator"))
+        .containsOnlyKeys(
+            "ca.pem", "server.pem", "server.key", "callers", "metrics.token", "jwks.json");
+  }
+
+  @Test
+  void certificatesComeFromTheSecretOfCertManager() {
+    Chart chart = Chart.with("security.tlsSecret=issued");
+
+    for (String role : ROLES) {
+      assertThat(chart.secretFiles(role))
+          .containsEntry("server.pem", "issued/tls.crt")
+          .containsEntry("server.key", "issued/tls.key")
+          .containsEntry("ca.pem", "issued/ca.crt");
+    }
+    assertThat(chart.secretFiles("shard")).containsEntry("callers", "shop-security/callers");
+  }
+
+  /** Kubernetes rejects a change to a Job's pod, and helm template always has revision 1. */
+  @Test
+  void theJobIsRenamedWhenItsPodChanges() {
+    JsonNode name = Chart.with().job().at("/metadata/name");
+
+    assertThat(Chart.with("image.tag=next").job().at("/metadata/name")).isNotEqualTo(name);
+    assertThat(Chart.with("shard.replicas=4").job().at("/metadata/name")).isEqualTo(name);
+  }
+
+  @Test
+  void anAggregatorServesUntilItsServiceHasDroppedIt() {
+    JsonNode pod = Chart.with().object("Deployment", "aggregator").at("/spec/template/spec");
+
+    assertThat(ComposeFile.texts(pod.at("/containers/0/lifecycle/preStop/exec/command")))
+        .containsExactly("sleep", "10");
+    assertThat(pod.path("terminationGracePeriodSeconds").intValue()).isEqualTo(45);
   }
 
   /** Names of ports, labels and roles are written in several objects, and have to be the same. */

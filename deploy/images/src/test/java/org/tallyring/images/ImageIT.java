@@ -67,6 +67,9 @@ final class ImageIT {
     assertThat(image.config().path("Labels").path("org.opencontainers.image.version").asText())
         .isEqualTo(BuildFiles.version());
     assertThat(image.root().resolve("usr/share/tallyring/conf/shard-server.conf")).exists();
+    assertThat(image.root().resolve("usr/share/tallyring/deploy/prometheus/tallyring.rules.yml"))
+        .exists();
+    assertThat(image.root().resolve("usr/share/tallyring/deploy/grafana/tallyring.json")).exists();
   }
 
   /**
@@ -133,7 +136,7 @@ final class ImageIT {
     for (int i = 0; i < names.length; i++) {
       names[i] = "security.hosts[" + i + "]=" + names[i];
     }
-    JsonNode job = Chart.with(names).object("Job", "security-1");
+    JsonNode job = Chart.with(names).job();
     Container ofChart = Chart.container(job, 1, hosts.address(41));
     Files.createSymbolicLink(folder.resolve("shop-security"), folder.resolve("security"));
     List<String> arguments = new ArrayList<>(ofChart.arguments());
