@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes a line of JSON for each call that changes more than counts: who, from where, what, how it
- * was, how it is, and how the call ended. Secrets and contents of snapshots are left out.
+ * was, how it is, and how the call ended. Secrets, webhook URLs and contents of snapshots are left
+ * out.
  */
 public final class AuditInterceptor implements ServerInterceptor {
 
@@ -31,8 +32,6 @@ public final class AuditInterceptor implements ServerInterceptor {
 
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
-
-  private static final String SECRET = "secret";
 
   /** Set in what shards ask of each other to answer one question: it was written down already. */
   private static final String LOCAL_ONLY = "local_only";
@@ -140,16 +139,18 @@ public final class AuditInterceptor implements ServerInterceptor {
               .put("caller", context.caller())
               .put("address", context.address())
               .put("call", method);
-      line.set("request", document(asked));
+      AuditRedaction redaction = new AuditRedaction();
+      line.set("request", document(redaction.of(asked)));
       if (replaced != null) {
-        line.set("before", document(replaced));
+        line.set("before", document(redaction.of(replaced)));
       }
       if (status.isOk() && answer != null) {
-        line.set("after", document(answer));
+        line.set("after", document(redaction.of(answer)));
       }
       line.put("outcome", status.getCode().name());
       if (!status.isOk()) {
-        line.put("message", status.getDescription());
+        String description = status.getDescription();
+        line.put("message", description == null ? null : redaction.of(description));
       }
       lines.accept(line.toString());
     }
@@ -163,7 +164,7 @@ public final class AuditInterceptor implements ServerInterceptor {
   private static JsonNode document(Message message) {
     Message.Builder shown = message.toBuilder();
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
-      if (field.getName().equals(SECRET) || field.getType() == FieldDescriptor.Type.BYTES) {
+      if (field.getType() == FieldDescriptor.Type.BYTES) {
         shown.clearField(field);
       }
     }

@@ -6,17 +6,17 @@ import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import java.util.concurrent.atomic.AtomicBoolean;
 import org.tallyring.proto.credential.ShownToken;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.EncodedStreamRequest;
+import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.ListNamespacesResponse;
 
 /**
  * Lets gRPC calls pass whose callers have what is needed. Each message is looked at, since a stream
@@ -55,7 +55,7 @@ public final class AuthInterceptor implements ServerInterceptor {
               need,
               headers.get(ShownToken.AUTHORIZATION),
               call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
-      GuardedCall<Q, R> guarded = new GuardedCall<>(call, need, passage);
+      GuardedCall<Q, R> guarded = new GuardedCall<>(new AbortableCall<>(call), need, passage);
       return guarded.listener(
           inContext(
               Context.current().withValue(AuthorizationContext.KEY, passage),
@@ -87,88 +87,64 @@ public final class AuthInterceptor implements ServerInterceptor {
     call.close(refused.getStatus(), trailers == null ? new Metadata() : trailers);
   }
 
-  /** A call whose messages are looked at, each way. */
+  /** Authorizes each request and filters each response of a call. */
   private static final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
-
+    private final AbortableCall<Q, R> call;
     private final RequiredPermission need;
-    private final AuthorizationContext passage;
-    private final AtomicBoolean refused = new AtomicBoolean();
+    private final AuthorizationContext authorization;
 
-    GuardedCall(ServerCall<Q, R> call, RequiredPermission need, AuthorizationContext passage) {
+    GuardedCall(
+        AbortableCall<Q, R> call, RequiredPermission need, AuthorizationContext authorization) {
       super(call);
+      this.call = call;
       this.need = need;
-      this.passage = passage;
+      this.authorization = authorization;
     }
 
-    private void refuse(StatusRuntimeException why) {
-      if (refused.compareAndSet(false, true)) {
-        AuthInterceptor.close(delegate(), why);
-      }
-    }
-
-    /** A watch gets answers for days after its one question. */
+    /** A watch gets responses for days after its one request. */
     @Override
     public void sendMessage(R message) {
-      if (refused.get()) {
-        return;
-      }
       try {
-        passage.renew();
-      } catch (StatusRuntimeException notAnyMore) {
-        refuse(notAnyMore);
+        authorization.renew();
+      } catch (StatusRuntimeException revoked) {
+        call.abort(revoked);
         return;
       }
-      super.sendMessage(seenBy(message));
+      super.sendMessage(ResponseFilter.visibleTo(authorization.caller(), message));
     }
 
-    /** Who asks for all namespaces gets those that he knows. */
-    private R seenBy(R message) {
-      if (!(message instanceof ListNamespacesResponse all)) {
-        return message;
-      }
-      ListNamespacesResponse.Builder seen = all.toBuilder().clearNamespaces();
-      all.getNamespacesList().stream()
-          .filter(each -> passage.caller().knows(each.getName()))
-          .forEach(seen::addNamespaces);
-      @SuppressWarnings("unchecked") // It is of the type that came in.
-      R answer = (R) seen.build();
-      return answer;
-    }
-
-    @Override
-    public void close(Status status, Metadata trailers) {
-      if (!refused.get()) {
-        super.close(status, trailers);
-      }
-    }
-
-    ServerCall.Listener<Q> listener(ServerCall.Listener<Q> next) {
-      return new SimpleForwardingServerCallListener<>(next) {
+    ServerCall.Listener<Q> listener(ServerCall.Listener<Q> handler) {
+      Runnable ended =
+          getMethodDescriptor().getType() == MethodType.UNARY
+              ? () -> {}
+              : authorization.onRevocation(call::abort);
+      return new SimpleForwardingServerCallListener<>(call.listener(handler, ended)) {
         @Override
         public void onMessage(Q message) {
-          if (refused.get()) {
-            return;
-          }
+          Q permitted;
           try {
-            passage.renew();
-            // A shard refuses the batch and not its producer's stream.
-            if (need.dependsOnNamespace() && !(message instanceof EncodedStreamRequest)) {
-              RequestNamespaces.each(message, RequestNamespaces.ifNone(need), passage::require);
-            }
-          } catch (StatusRuntimeException notPermitted) {
-            refuse(notPermitted);
+            permitted = authorize(message);
+          } catch (StatusRuntimeException denied) {
+            call.abort(denied);
             return;
           }
-          super.onMessage(message);
-        }
-
-        @Override
-        public void onHalfClose() {
-          if (!refused.get()) {
-            super.onHalfClose();
-          }
+          super.onMessage(permitted);
         }
       };
+    }
+
+    @SuppressWarnings("unchecked") // The result has the type that was matched.
+    private Q authorize(Q message) {
+      authorization.renew();
+      if (message instanceof DeleteSnapshotRequest delete) {
+        String name = SnapshotAccess.deletableBy(authorization.caller(), delete.getName());
+        return (Q) delete.toBuilder().setName(name).build();
+      }
+      // A shard rejects the batch and not its producer's stream.
+      if (need.dependsOnNamespace() && !(message instanceof EncodedStreamRequest)) {
+        RequestNamespaces.each(message, RequestNamespaces.ifNone(need), authorization::require);
+      }
+      return message;
     }
   }
 }

@@ -14,6 +14,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
@@ -42,6 +44,7 @@ public final class Authenticator {
   private final Map<String, Caller> always;
   private final InstantSource clock;
   private final @Nullable JwtVerifier signed;
+  private final Set<Runnable> streamChecks = ConcurrentHashMap.newKeySet();
 
   /** By what they show, as {@link CallerLine} has it. */
   private volatile Map<String, Caller> callers = Map.of();
@@ -94,8 +97,27 @@ public final class Authenticator {
     return this == OPEN;
   }
 
-  /** Takes what is in the files now. One that is wrong changes nothing, and is told of once. */
-  public synchronized void readAgain() {
+  /** Reloads the files, then ends the streams of callers that are no longer authorized. */
+  public void readAgain() {
+    reload();
+    for (Runnable check : streamChecks) {
+      try {
+        check.run();
+      } catch (RuntimeException e) {
+        // An exception would end the periodic reload, and with it all revocation.
+        log.warn("Cannot check the authorization of an open stream", e);
+      }
+    }
+  }
+
+  /** Runs a check after each reload, until the returned task is run. */
+  Runnable afterEachReload(Runnable check) {
+    streamChecks.add(check);
+    return () -> streamChecks.remove(check);
+  }
+
+  /** An invalid file changes nothing, and is logged once. */
+  private synchronized void reload() {
     if (signed != null) {
       signed.readAgain();
     }

@@ -2,6 +2,7 @@ package org.tallyring.access;
 
 import io.grpc.Context;
 import io.grpc.StatusRuntimeException;
+import java.util.function.Consumer;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
@@ -76,13 +77,32 @@ public final class AuthorizationContext {
     long changes = gate.changes();
     if (changes != seenChanges || !gate.isKnown(caller)) {
       caller = gate.identify(authorization, connection);
-      seenChanges = changes;
       requireCluster();
       String asked = permitted;
       if (!asked.isEmpty()) {
         need.require(caller, asked);
       }
+      // Set last, so that a failed check fails again on every thread.
+      seenChanges = changes;
     }
+  }
+
+  /**
+   * Reports that the caller's credential has expired or lost the role, even if the call is idle.
+   * The check runs at each {@link Authenticator#readAgain}.
+   *
+   * @param revoked must not block; may be called more than once
+   * @return stops the checks; run it when the call ends
+   */
+  public Runnable onRevocation(Consumer<StatusRuntimeException> revoked) {
+    return gate.afterEachReload(
+        () -> {
+          try {
+            renew();
+          } catch (StatusRuntimeException denied) {
+            revoked.accept(denied);
+          }
+        });
   }
 
   private void requireCluster() {

@@ -33,6 +33,11 @@ public record CallContext(String caller, String address) {
     headers.put(HEADER, (caller + "\n" + address).getBytes(StandardCharsets.UTF_8));
   }
 
+  /** Returns the current gRPC context with this caller in it. */
+  public Context asGrpcContext() {
+    return Context.current().withValue(KEY, this);
+  }
+
   static CallContext of(Caller caller, ServerCall<?, ?> call, Metadata headers) {
     byte[] said = headers.get(HEADER);
     if (said != null && caller.isPeer()) {

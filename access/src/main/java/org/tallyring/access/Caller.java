@@ -36,6 +36,15 @@ public record Caller(String name, List<Grant> grants, Instant until) {
     return may(Role.READ, namespace) || may(Role.WRITE, namespace);
   }
 
+  /** The namespaces that its admin grants name. */
+  List<String> administered() {
+    return grants.stream()
+        .filter(grant -> grant.role() == Role.ADMIN)
+        .map(Grant::namespace)
+        .distinct()
+        .toList();
+  }
+
   /** Whether it is a server of the cluster, which speaks for others. */
   public boolean isPeer() {
     return may(Role.PEER, Grant.EVERYWHERE);

@@ -26,7 +26,9 @@ public record RequiredPermission(Where where, Role role) {
     /** In the namespace that the call names; in all of them if it names none. */
     NAMESPACE_OR_ALL,
     /** In the cluster as a whole. */
-    CLUSTER
+    CLUSTER,
+    /** In the cluster; an admin of some namespaces may also call, and is limited to those. */
+    CLUSTER_OR_OWN_NAMESPACES
   }
 
   /** Nothing at all. */
@@ -72,6 +74,11 @@ public record RequiredPermission(Where where, Role role) {
       }
       case NAMESPACE, NAMESPACE_OR_ALL -> require(caller, role, namespace);
       case CLUSTER -> require(caller, role, Grant.EVERYWHERE);
+      case CLUSTER_OR_OWN_NAMESPACES -> {
+        if (caller.administered().isEmpty()) {
+          require(caller, role, Grant.EVERYWHERE);
+        }
+      }
     }
   }
 

@@ -63,9 +63,13 @@ public final class RpcPermissions {
         new RequiredPermission(Where.NAMESPACE_OR_ALL, Role.READ));
     put(AdminServiceGrpc.getCreateSnapshotMethod(), RequiredPermission.of(Role.ADMIN));
 
-    // Snapshots have names of their own, whatever namespace they are of.
-    put(AdminServiceGrpc.getListSnapshotsMethod(), SEE_CLUSTER);
-    put(AdminServiceGrpc.getDeleteSnapshotMethod(), CHANGE_CLUSTER);
+    // SnapshotAccess limits these two to the caller's namespaces.
+    put(
+        AdminServiceGrpc.getListSnapshotsMethod(),
+        new RequiredPermission(Where.CLUSTER_OR_OWN_NAMESPACES, Role.READ));
+    put(
+        AdminServiceGrpc.getDeleteSnapshotMethod(),
+        new RequiredPermission(Where.CLUSTER_OR_OWN_NAMESPACES, Role.ADMIN));
     put(AdminServiceGrpc.getRestoreSnapshotMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getExportSnapshotMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getImportSnapshotMethod(), CHANGE_CLUSTER);

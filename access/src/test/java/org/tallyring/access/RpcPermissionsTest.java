@@ -57,7 +57,7 @@ final class RpcPermissionsTest {
       AdminService/CreateNamespace: admin:shop admin:* peer
       AdminService/CreateSnapshot: admin:shop admin:* peer
       AdminService/DeleteNamespace: admin:shop admin:* peer
-      AdminService/DeleteSnapshot: admin:* peer
+      AdminService/DeleteSnapshot: admin:other admin:shop admin:* peer
       AdminService/DeleteThreshold: admin:shop admin:* peer
       AdminService/DeleteWebhook: admin:shop admin:* peer
       AdminService/DrainShard: admin:* peer
@@ -69,7 +69,7 @@ final class RpcPermissionsTest {
       AdminService/ListBookies: read:* admin:* peer
       AdminService/ListNamespaces: everybody who is known
       AdminService/ListRanges: read:* admin:* peer
-      AdminService/ListSnapshots: read:* admin:* peer
+      AdminService/ListSnapshots: admin:other admin:shop read:* admin:* peer
       AdminService/ListWebhooks: admin:shop admin:* peer
       AdminService/ReadLog: admin:* peer
       AdminService/Rebalance: admin:* peer

@@ -1,0 +1,29 @@
+package org.tallyring.access;
+
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Identifies a named snapshot, as {@code NAME} or {@code NAMESPACE:NAME}.
+ *
+ * <p>The namespace is part of the name and not a request field, because a shard of an earlier
+ * release rejects such a name. It would ignore a field, and act on another namespace's snapshot.
+ *
+ * @param namespace the namespace that the snapshot was taken of; null for any
+ * @param name the snapshot's name
+ */
+public record SnapshotReference(@Nullable String namespace, String name) {
+  private static final char SEPARATOR = ':';
+
+  /** Splits a reference without validating its parts. */
+  public static SnapshotReference parse(String text) {
+    int separator = text.indexOf(SEPARATOR);
+    return separator < 0
+        ? new SnapshotReference(null, text)
+        : new SnapshotReference(text.substring(0, separator), text.substring(separator + 1));
+  }
+
+  @Override
+  public String toString() {
+    return namespace == null ? name : namespace + SEPARATOR + name;
+  }
+}
