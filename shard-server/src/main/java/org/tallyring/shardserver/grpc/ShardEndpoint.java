@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.access.DeniedCallInterceptor;
+import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
@@ -92,6 +94,8 @@ public final class ShardEndpoint implements AutoCloseable {
                             new InetSocketAddress(host, port), security.forServer())),
                     QUIET,
                     ANSWER))
+            // Added last, so it runs first.
+            .intercept(new DeniedCallInterceptor(new DeniedCallLog(security, clock)))
             .maxInboundMetadataSize(limits.headerBytes())
             .addStreamTracerFactory(received)
             .directExecutor()

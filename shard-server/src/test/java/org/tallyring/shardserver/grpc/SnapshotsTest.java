@@ -391,6 +391,39 @@ class SnapshotsTest {
             e -> assertRefused(e, Code.NOT_FOUND, ErrorReason.ERROR_REASON_SNAPSHOT_NOT_FOUND));
   }
 
+  private void delete(String name) {
+    admin.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName(name).build());
+  }
+
+  @Test
+  void namesAreUniqueWithinANamespaceOnly() throws Exception {
+    create("other", "clicks");
+    cluster.tell();
+    record("other", 5);
+    snapshot("monday", "shop");
+
+    assertThat(snapshot("monday", "other").getName()).isEqualTo("monday");
+
+    assertThat(list())
+        .extracting(each -> each.getNamespace() + " " + each.getName())
+        .containsExactly("other monday", "shop monday");
+    assertThat(PortableBlock.parseFrom(export("other:monday").get(0)).getHeader().getName())
+        .isEqualTo("monday");
+    assertThatThrownBy(() -> restore("monday", "")).hasMessageContaining("NAMESPACE:monday");
+    assertThatThrownBy(() -> delete("monday")).hasMessageContaining("NAMESPACE:monday");
+
+    delete("shop:monday");
+
+    assertThatThrownBy(() -> delete("shop:monday"))
+        .satisfies(
+            e -> assertRefused(e, Code.NOT_FOUND, ErrorReason.ERROR_REASON_SNAPSHOT_NOT_FOUND));
+    assertThatThrownBy(() -> snapshot("monday", "other"))
+        .satisfies(
+            e -> assertRefused(e, Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_SNAPSHOT_EXISTS));
+    restore("monday", "then");
+    assertCounts("then", 5);
+  }
+
   @Test
   void aDefinitionThatRangesHaveNotHeardOfIsInEffectInTheCut() {
     admin.createMetric(

@@ -3,11 +3,13 @@ package org.tallyring.shardserver.grpc.snapshot;
 import io.grpc.Status.Code;
 import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.access.SnapshotReference;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
@@ -26,9 +28,13 @@ import org.tallyring.topology.name.NameRules;
  * in the archive. Blocks.
  *
  * <p>A record is written twice: without parts, which claims the name, and complete. Nobody reads
- * one that is not complete, so one that was interrupted shows only in the list, and whoever uses
- * its name next takes it over. Parts that an interrupted one had stored and could not delete any
- * more are left over: they cost bytes.
+ * one that is not complete, so one that was interrupted shows only in the list, and the next
+ * snapshot of that name and namespace takes it over. Parts that an interrupted one had stored and
+ * could not delete any more are left over: they cost bytes.
+ *
+ * <p>Names are unique within a namespace. A record is stored under its plain name, where earlier
+ * releases look for it, unless another namespace has that; then under {@code NAMESPACE:NAME}. No
+ * response shows which, because that would reveal the other namespace's snapshot.
  */
 public final class NamedSnapshots {
 
@@ -66,33 +72,89 @@ public final class NamedSnapshots {
         found.add(info(snapshot.value()));
       }
     }
+    found.sort(
+        Comparator.comparing(SnapshotInfo::getName).thenComparing(SnapshotInfo::getNamespace));
     return found;
   }
 
-  /** A complete one. */
-  NamedSnapshot find(String name) {
-    checkName(name);
-    Versioned<NamedSnapshot> stored = Calls.reaching(store.read(name)).join();
-    if (stored.version() == Versioned.ABSENT) {
-      throw notFound(name, "an existing one; see the list");
+  /** Returns the complete snapshot that a {@link SnapshotReference} identifies. */
+  NamedSnapshot find(String reference) {
+    List<Versioned<NamedSnapshot>> matches = matching(reference);
+    List<Versioned<NamedSnapshot>> complete =
+        matches.stream().filter(each -> each.value().getComplete()).toList();
+    if (complete.isEmpty() && !matches.isEmpty()) {
+      throw notFound(reference, "one that is complete; it was interrupted, or is being made");
     }
-    if (!stored.value().getComplete()) {
-      throw notFound(name, "one that is complete; it was interrupted, or is being made");
-    }
-    return stored.value();
+    return single(reference, complete).value();
   }
 
-  /** Takes a name for a snapshot to be made. */
+  private List<Versioned<NamedSnapshot>> matching(String text) {
+    SnapshotReference reference = SnapshotReference.parse(text);
+    checkName(reference.name());
+    String namespace = reference.namespace();
+    return Calls.reaching(store.names()).join().stream()
+        .filter(key -> SnapshotReference.parse(key).name().equals(reference.name()))
+        .map(this::read)
+        .filter(stored -> stored.version() != Versioned.ABSENT)
+        .filter(stored -> namespace == null || namespace.equals(namespaceOf(stored)))
+        .toList();
+  }
+
+  private static Versioned<NamedSnapshot> single(
+      String reference, List<Versioned<NamedSnapshot>> matches) {
+    if (matches.isEmpty()) {
+      throw notFound(reference, "an existing one; see the list");
+    }
+    List<String> namespaces =
+        matches.stream().map(NamedSnapshots::namespaceOf).distinct().sorted().toList();
+    if (namespaces.size() > 1) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_NAME,
+          "name",
+          "The namespaces "
+              + String.join(", ", namespaces)
+              + " each have a snapshot "
+              + reference
+              + ". Name one as NAMESPACE:"
+              + reference);
+    }
+    return matches.get(0);
+  }
+
+  private Versioned<NamedSnapshot> read(String key) {
+    return Calls.reaching(store.read(key)).join();
+  }
+
+  private static String namespaceOf(Versioned<NamedSnapshot> stored) {
+    return stored.value().getNamespace().getName();
+  }
+
+  /** The name that users see, which may differ from the key of the record. */
+  static String nameOf(NamedSnapshot snapshot) {
+    return SnapshotReference.parse(snapshot.getName()).name();
+  }
+
+  /** Takes a name, within its namespace, for a snapshot to be made. */
   Versioned<NamedSnapshot> claim(NamedSnapshot begun) {
-    checkName(begun.getName());
-    Versioned<NamedSnapshot> stored = Calls.reaching(store.read(begun.getName())).join();
+    String name = begun.getName();
+    checkName(name);
+    String namespace = begun.getNamespace().getName();
+    String key = new SnapshotReference(namespace, name).toString();
+    Versioned<NamedSnapshot> stored = read(key);
+    if (stored.version() == Versioned.ABSENT) {
+      Versioned<NamedSnapshot> plain = read(name);
+      if (plain.version() == Versioned.ABSENT || namespaceOf(plain).equals(namespace)) {
+        key = name;
+        stored = plain;
+      }
+    }
     if (stored.version() != Versioned.ABSENT && stored.value().getComplete()) {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_SNAPSHOT_EXISTS,
-          "snapshot: " + begun.getName() + " exists (expected: a new name)");
+          "snapshot: " + name + " exists (expected: a new name)");
     }
-    return write(stored, begun);
+    return write(stored, begun.toBuilder().setName(key).build());
   }
 
   /** Makes a claimed one complete. */
@@ -116,7 +178,7 @@ public final class NamedSnapshots {
                                     return stored;
                                   }
                                   throw Errors.unwrap(failure) instanceof ConflictException
-                                      ? conflict(wanted.getName())
+                                      ? conflict(nameOf(wanted))
                                       : new CoordinationException("not stored", failure);
                                 })))
         .join();
@@ -124,25 +186,22 @@ public final class NamedSnapshots {
 
   /** Gives a claimed one up, with the parts that it has. */
   void discard(Versioned<NamedSnapshot> claimed, List<NamedSnapshotPart> parts) {
-    store
-        .delete(claimed)
-        .whenComplete(
-            (done, failure) -> {
-              left(claimed.value().getName(), failure);
-              // It may have been completed although the answer to that was lost.
-              if (failure == null) {
-                deleteParts(claimed.value().getName(), parts);
-              }
-            });
+    var unused =
+        store
+            .delete(claimed)
+            .whenComplete(
+                (done, failure) -> {
+                  left(claimed.value().getName(), failure);
+                  // It may have been completed although the answer to that was lost.
+                  if (failure == null) {
+                    deleteParts(claimed.value().getName(), parts);
+                  }
+                });
   }
 
-  /** Deletes one, complete or not. */
+  /** Deletes the snapshot that a {@link SnapshotReference} identifies, complete or not. */
   void delete(String name) {
-    checkName(name);
-    Versioned<NamedSnapshot> stored = Calls.reaching(store.read(name)).join();
-    if (stored.version() == Versioned.ABSENT) {
-      throw notFound(name, "an existing one; see the list");
-    }
+    Versioned<NamedSnapshot> stored = single(name, matching(name));
     Calls.reaching(
             store
                 .delete(stored)
@@ -159,7 +218,8 @@ public final class NamedSnapshots {
   private void deleteParts(String name, List<NamedSnapshotPart> parts) {
     for (NamedSnapshotPart part : parts) {
       if (part.hasLedger()) {
-        archive.delete(part.getLedger()).whenComplete((done, failure) -> left(name, failure));
+        var unused =
+            archive.delete(part.getLedger()).whenComplete((done, failure) -> left(name, failure));
       }
     }
   }
@@ -173,7 +233,7 @@ public final class NamedSnapshots {
   /** What people are told of a snapshot. */
   static SnapshotInfo info(NamedSnapshot snapshot) {
     return SnapshotInfo.newBuilder()
-        .setName(snapshot.getName())
+        .setName(nameOf(snapshot))
         .setNamespace(snapshot.getNamespace().getName())
         .setCreatedAtMillis(snapshot.getCreatedAtMillis())
         .setComplete(snapshot.getComplete())

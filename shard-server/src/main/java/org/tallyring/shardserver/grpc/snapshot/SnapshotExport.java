@@ -27,7 +27,7 @@ final class SnapshotExport {
     PortableHeader.Builder header =
         PortableHeader.newBuilder()
             .setFormat(FORMAT)
-            .setName(snapshot.getName())
+            .setName(NamedSnapshots.nameOf(snapshot))
             .setNamespace(snapshot.getNamespace())
             .setCreatedAtMillis(snapshot.getCreatedAtMillis());
     snapshot.getPartsList().forEach(part -> header.addPartKeys(part.getKeys()));
