@@ -2,7 +2,9 @@ package org.tallyring.cli.output;
 
 import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import org.tallyring.console.terminal.TerminalText;
 
 /** Rows under headings, columns in line. Columns of numbers stand right. Not thread-safe. */
 public final class TextTable {
@@ -14,7 +16,7 @@ public final class TextTable {
 
   /** A table without rows. */
   public TextTable(String... headings) {
-    this.headings = List.of(headings);
+    this.headings = Arrays.stream(headings).map(TerminalText::of).toList();
   }
 
   /** Adds a row, one value for each heading. */
@@ -25,7 +27,7 @@ public final class TextTable {
     }
     List<String> row = new ArrayList<>(values.length);
     for (Object value : values) {
-      row.add(value.toString());
+      row.add(TerminalText.of(value.toString()));
     }
     rows.add(row);
     return this;

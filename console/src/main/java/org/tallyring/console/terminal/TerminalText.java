@@ -8,28 +8,48 @@ public final class TerminalText {
 
   private TerminalText() {}
 
-  /** The text with control characters as they are written in source code. */
+  /** Returns the text with control and invisible characters escaped as in Java source code. */
   public static String of(String text) {
-    if (text.chars().noneMatch(TerminalText::isControl)) {
+    if (text.codePoints().noneMatch(TerminalText::isControl)) {
       return text;
     }
     StringBuilder shown = new StringBuilder();
-    for (int i = 0; i < text.length(); i++) {
-      char c = text.charAt(i);
+    int previous = 0;
+    for (int c : text.codePoints().toArray()) {
       switch (c) {
         case '\n' -> shown.append("\\n");
         case '\r' -> shown.append("\\r");
         case '\t' -> shown.append("\\t");
-        default -> shown.append(isControl(c) ? String.format("\\u%04x", (int) c) : c);
+        default -> {
+          if (!isControl(c) || joins(previous, c)) {
+            shown.appendCodePoint(c);
+          } else {
+            for (char unit : Character.toChars(c)) {
+              shown.append(String.format("\\u%04x", (int) unit));
+            }
+          }
+        }
       }
+      previous = c;
     }
     return shown.toString();
   }
 
-  /** Also the characters that change the direction of writing. */
+  /** Format characters include the bidirectional controls and the zero-width characters. */
   private static boolean isControl(int c) {
-    return Character.isISOControl(c)
-        || (c >= 0x202A && c <= 0x202E)
-        || (c >= 0x2066 && c <= 0x2069);
+    return switch (Character.getType(c)) {
+      case Character.CONTROL,
+          Character.FORMAT,
+          Character.LINE_SEPARATOR,
+          Character.PARAGRAPH_SEPARATOR ->
+          true;
+      // The grapheme joiner and the Hangul fillers are invisible, but in other categories.
+      default -> c == 0x034F || c == 0x115F || c == 0x1160 || c == 0x3164 || c == 0xFFA0;
+    };
+  }
+
+  /** Emoji, Persian and Indic scripts need the zero-width joiner and non-joiner to display. */
+  private static boolean joins(int previous, int c) {
+    return (c == 0x200C || c == 0x200D) && previous > 0x7F && !isControl(previous);
   }
 }
