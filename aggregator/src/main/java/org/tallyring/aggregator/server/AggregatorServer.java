@@ -26,6 +26,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.AuthInterceptor;
 import org.tallyring.access.CallLimitInterceptor;
+import org.tallyring.access.DeniedCallInterceptor;
+import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.access.LoadMeters;
 import org.tallyring.access.SecurityMeters;
@@ -33,6 +35,7 @@ import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.grpc.GrpcErrors;
+import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -68,10 +71,17 @@ public final class AggregatorServer implements AutoCloseable {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(1);
   private static final Duration STOP_POLL = Duration.ofMillis(10);
 
+  /** How long a load balancer has to stop routing to a server whose readiness fails. */
+  private static final Duration DEREGISTRATION = Duration.ofSeconds(3);
+
+  /** The timeout of a unary call. */
+  private static final Duration IN_FLIGHT_LIMIT = Duration.ofSeconds(10);
+
   private static final Logger logger = LoggerFactory.getLogger(AggregatorServer.class);
 
   private final AggregatorServices services;
   private final SettableHealthChecker health;
+  private final GracefulShutdown shutdown;
   private final Server server;
 
   private AggregatorServer(AggregatorConfig config, Supplier<Optional<String>> warning) {
@@ -79,10 +89,13 @@ public final class AggregatorServer implements AutoCloseable {
     SecurityMeters.register(config.metrics(), security, config.host());
     services = AggregatorServices.start(config);
     health = new SettableHealthChecker(false);
-    services.complete().thenRun(() -> health.setHealthy(true));
+    var unused = services.complete().thenRun(() -> health.setHealthy(true));
 
     ServerLimits limits = config.limits();
     InFlightCalls underWay = new InFlightCalls(limits.calls());
+    OpenStreams streams = new OpenStreams();
+    shutdown = new GracefulShutdown(streams);
+    DeniedCallLog denials = new DeniedCallLog(security, config.clock());
     ServerBuilder builder =
         listening(new InetSocketAddress(config.host(), config.port()), security)
             .blockingTaskExecutor(4)
@@ -102,15 +115,22 @@ public final class AggregatorServer implements AutoCloseable {
                     .addService(ProtoReflectionServiceV1.newInstance())
                     .jsonMarshallerFactory(LazyJsonMarshaller::new)
                     .maxRequestMessageLength(MAX_MESSAGE_BYTES)
+                    // The last one runs first.
                     .intercept(
-                        new AuthInterceptor(security.gate()), new CallLimitInterceptor(underWay))
+                        new ReflectionReadyDeferral(),
+                        new AuthInterceptor(security.gate()),
+                        new DeniedCallInterceptor(denials),
+                        new TransportAttributes(),
+                        new CallLimitInterceptor(underWay),
+                        shutdown)
                     .exceptionHandler(new GrpcErrors())
                     .build());
-    services.addRest(builder, underWay);
+    services.addRest(builder, underWay, streams, denials);
     // Looked up once: the host may be a name.
     Optional<String> open = security.warning(config.host());
     open.ifPresent(logger::warn);
     builder.decorator("/healthz", new HealthWarning(() -> either(warning.get(), open)));
+    builder.decorator(shutdown);
     server = builder.build();
     LoadMeters.register(config.metrics(), "aggregator", limits, underWay, server::numConnections);
     if (security.isFromFiles()) {
@@ -214,11 +234,38 @@ public final class AggregatorServer implements AutoCloseable {
     return services.complete();
   }
 
+  /**
+   * Stops without failing calls. Readiness fails and streams end with UNAVAILABLE, so that their
+   * clients reconnect elsewhere. Other calls are served for 3 s more, unless the server listens on
+   * loopback only. Then new calls are rejected, and those in flight get up to 10 s to finish.
+   */
+  public void closeGracefully() {
+    boolean loopback =
+        server.activePorts().keySet().stream()
+            .allMatch(port -> port.getAddress().isLoopbackAddress());
+    health.setHealthy(false);
+    shutdown.begin();
+    try {
+      if (!loopback) {
+        Thread.sleep(DEREGISTRATION.toMillis());
+      }
+      shutdown.rejectNewCalls().get(IN_FLIGHT_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException late) {
+      logger.warn(
+          "Calls are still in flight after {} s and will fail", IN_FLIGHT_LIMIT.toSeconds());
+    } catch (InterruptedException interrupted) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException impossible) {
+      throw new IllegalStateException("waiting cannot fail", impossible);
+    }
+    close();
+  }
+
   /** Stops listening and ends all connections; calls under way fail. Takes well under a second. */
   @Override
   public void close() {
     health.setHealthy(false);
-    server.closeAsync();
+    var unused = server.closeAsync();
     CompletableFuture<Void> portsClosed = new CompletableFuture<>();
     awaitPortsClosed(portsClosed);
     try {

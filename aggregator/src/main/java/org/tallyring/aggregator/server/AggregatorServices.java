@@ -7,6 +7,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.aggregator.answer.AnswerMetrics;
 import org.tallyring.aggregator.answer.BreakdownAnswers;
@@ -31,6 +32,7 @@ import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.WindowQueries;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.ForwardedCounterService;
+import org.tallyring.aggregator.grpc.OpenStreams;
 import org.tallyring.aggregator.grpc.TopKService;
 import org.tallyring.aggregator.grpc.TopologyService;
 import org.tallyring.aggregator.web.RestServices;
@@ -135,7 +137,8 @@ public final class AggregatorServices implements AutoCloseable {
   }
 
   /** Adds the services that are called over plain HTTP. */
-  void addRest(ServerBuilder server, InFlightCalls underWay) {
+  void addRest(
+      ServerBuilder server, InFlightCalls underWay, OpenStreams streams, DeniedCallLog denials) {
     RestServices.addTo(
         server,
         config.clock(),
@@ -153,7 +156,9 @@ public final class AggregatorServices implements AutoCloseable {
         config.metrics(),
         config.sites(),
         config.security().gate(),
-        underWay);
+        underWay,
+        streams,
+        denials);
   }
 
   /** Looks for the cluster at once, since one of its shards has just started. */

@@ -5,6 +5,7 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
 import io.grpc.ClientInterceptor;
+import io.grpc.Context;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
@@ -24,11 +25,21 @@ final class CallerPropagation implements ClientInterceptor {
   @Override
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
-    ClientCall<Q, R> call = next.newCall(method, options);
+
     RequiredPermission need = RpcPermissions.of(method.getFullMethodName());
     CallContext caller = need != null && need.role() == Role.ADMIN ? caller() : null;
     if (caller == null) {
-      return call;
+      return next.newCall(method, options);
+    }
+    // gRPC runs a call's listener in the context that created the call. A retry at another shard
+    // starts in that listener, outside the request's thread, and finds the caller there.
+    Context withCaller = caller.asGrpcContext();
+    Context previous = withCaller.attach();
+    ClientCall<Q, R> call;
+    try {
+      call = next.newCall(method, options);
+    } finally {
+      withCaller.detach(previous);
     }
     return new SimpleForwardingClientCall<>(call) {
       @Override

@@ -52,13 +52,19 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
     return begun;
   }
 
+  /** Ends the response, which cancels the watch at the shard. */
+  void close() {
+    response.close();
+  }
+
   @Override
   public void beforeStart(ClientCallStreamObserver<WatchEventsRequest> call) {
     call.disableAutoRequestWithInitial(1);
     shard = call;
-    response
-        .whenComplete()
-        .whenComplete((done, failure) -> call.cancel("nobody reads any more", null));
+    var unused =
+        response
+            .whenComplete()
+            .whenComplete((done, failure) -> call.cancel("nobody reads any more", null));
   }
 
   @Override
@@ -68,7 +74,7 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
       ScheduledFuture<?> heartbeat =
           timer.scheduleAtFixedRate(
               this::showLife, HEARTBEAT_SECONDS, HEARTBEAT_SECONDS, TimeUnit.SECONDS);
-      response.whenComplete().whenComplete((done, failure) -> heartbeat.cancel(false));
+      var unused = response.whenComplete().whenComplete((done, failure) -> heartbeat.cancel(false));
       begun.complete(response);
     }
     List<Map<String, Object>> events = new ArrayList<>();
@@ -90,7 +96,7 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
       text.append("id: ").append(message.getResumeToken()).append("\n\n");
     }
     if (text.length() == 0 || response.tryWrite(HttpData.ofUtf8(text.toString()))) {
-      response.whenConsumed().thenRun(this::askForMore);
+      var unused = response.whenConsumed().thenRun(this::askForMore);
     }
   }
 

@@ -21,8 +21,10 @@ final class EventStreamResource {
 
   private final Cluster cluster;
   private final ShardCalls calls;
+  private final StreamLifetime lifetime;
 
-  EventStreamResource(Cluster cluster, ShardCalls calls) {
+  EventStreamResource(Cluster cluster, ShardCalls calls, StreamLifetime lifetime) {
+    this.lifetime = lifetime;
     this.cluster = cluster;
     this.calls = calls;
   }
@@ -57,7 +59,13 @@ final class EventStreamResource {
     context.clearRequestTimeout();
     EventStream stream = new EventStream(context.eventLoop(), parameters.reply());
     AdminServiceGrpc.newStub(cluster.channel(address)).watchEvents(request.build(), stream);
-    return stream.begun();
+    return stream
+        .begun()
+        .thenApply(
+            response -> {
+              lifetime.limit(context, stream::close);
+              return response;
+            });
   }
 
   private static double rate(String text) {

@@ -2,18 +2,16 @@ package org.tallyring.aggregator.web;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.AggregatedHttpRequest;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
 import com.linecorp.armeria.server.HttpStatusException;
-import io.netty.util.AsciiString;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.Map;
 import java.util.zip.GZIPInputStream;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
@@ -30,8 +28,6 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
   /** The most events of a request. */
   private static final int MAX_EVENTS = 10_000;
 
-  private static final String CLOUD_EVENT_PREFIX = "ce-";
-
   /**
    * Reads the body of a request.
    *
@@ -39,18 +35,24 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
    */
   static EventsBody of(AggregatedHttpRequest request) {
     byte[] bytes = unpack(request);
+    boolean binaryMode = request.headers().contains("ce-specversion");
     List<JsonNode> objects;
     try {
       objects = Json.readAll(bytes);
     } catch (IOException malformed) {
+      MediaType type = request.contentType();
+      if (binaryMode && (type == null || !type.isJson())) {
+        return new EventsBody(
+            List.of(BinaryCloudEvent.of(request.headers(), bytes, List.of())), true);
+      }
       String where =
           malformed instanceof JsonProcessingException json && json.getLocation() != null
               ? " at line " + json.getLocation().getLineNr() + ", " + json.getOriginalMessage()
               : "";
       throw bad(ErrorReason.ERROR_REASON_BAD_PARAMETER, "body", "not JSON" + where);
     }
-    if (request.headers().contains("ce-specversion")) {
-      return new EventsBody(List.of(cloudEvent(request, objects)), true);
+    if (binaryMode) {
+      return new EventsBody(List.of(BinaryCloudEvent.of(request.headers(), bytes, objects)), true);
     }
     boolean alone = objects.size() == 1;
     if (alone && objects.get(0).isArray()) {
@@ -96,22 +98,6 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
               "content-encoding",
               encoding + " (expected: gzip or none)");
     }
-  }
-
-  private static ObjectNode cloudEvent(AggregatedHttpRequest request, List<JsonNode> data) {
-    ObjectNode event = Json.object();
-    for (Map.Entry<AsciiString, String> header : request.headers()) {
-      String name = header.getKey().toString();
-      if (name.startsWith(CLOUD_EVENT_PREFIX)) {
-        String text = PercentDecoder.text(header.getValue(), false);
-        event.put(
-            name.substring(CLOUD_EVENT_PREFIX.length()), text == null ? header.getValue() : text);
-      }
-    }
-    if (data.size() == 1) {
-      event.set("data", data.get(0));
-    }
-    return event;
   }
 
   private static RuntimeException bad(ErrorReason reason, String field, String what) {

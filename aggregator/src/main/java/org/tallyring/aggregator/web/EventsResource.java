@@ -13,8 +13,8 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.access.Authenticator;
-import org.tallyring.access.RequiredPermission;
 import org.tallyring.access.Role;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Repeat;
@@ -51,7 +51,12 @@ final class EventsResource {
       AggregatedHttpRequest body) {
     Parameters fields = new Parameters(context, ForeignEvents.PARAMETERS);
     try {
-      return record(context, namespace, fields, EventsBody.of(body));
+      EventsBody events = EventsBody.of(body);
+      return record(
+          context,
+          namespace,
+          new ForeignEvents(fields).read(events),
+          ForeignEvents.isSegment(events.objects().get(0)));
     } catch (StatusRuntimeException refused) {
       return RecordedEvents.nothing(context, refused);
     }
@@ -67,19 +72,15 @@ final class EventsResource {
     try {
       EventsBody body = EventsBody.of(request);
       WriteKey key = writeKey(request, body);
-      String authorization = request.headers().get(HttpHeaderNames.AUTHORIZATION);
-      if (key.token() != null) {
-        authorization = "Bearer " + key.token();
-      } else if (WriteKey.ofBasic(authorization) != null) {
-        authorization = null;
-      }
+
       if (NameRules.violation("writeKey", key.namespace()) != null) {
         // The key is not quoted, because it may be a token.
         throw badWriteKey("names no namespace");
       }
-      RequiredPermission.require(
-          authenticator.identify(authorization, context.sslSession()), Role.WRITE, key.namespace());
-      return record(context, key.namespace(), fields, body);
+      RestAuthorizer.setCaller(
+          context, authenticator.identify(authorization(request, key), context.sslSession()));
+      RestAuthorizer.require(context, Role.WRITE, key.namespace());
+      return record(context, key.namespace(), new ForeignEvents(fields).readSegment(body), true);
     } catch (StatusRuntimeException refused) {
       return RecordedEvents.nothing(context, refused);
     }
@@ -97,6 +98,19 @@ final class EventsResource {
     return key;
   }
 
+  /** Returns null if there is no token; a client certificate may still identify the caller. */
+  private static @Nullable String authorization(AggregatedHttpRequest request, WriteKey key) {
+    if (key.token() != null) {
+      return "Bearer " + key.token();
+    }
+    String header = request.headers().get(HttpHeaderNames.AUTHORIZATION);
+    WriteKey basic = WriteKey.ofBasic(header);
+    if (basic == null) {
+      return header;
+    }
+    return basic.token() == null ? null : "Bearer " + basic.token();
+  }
+
   private static StatusRuntimeException badWriteKey(String what) {
     return Errors.invalid(
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -105,15 +119,14 @@ final class EventsResource {
   }
 
   private CompletableFuture<HttpResponse> record(
-      ServiceRequestContext context, String namespace, Parameters fields, EventsBody body) {
-    SentEvents sent = new ForeignEvents(fields).read(body);
+      ServiceRequestContext context, String namespace, SentEvents sent, boolean segment) {
     if (sent.places().isEmpty()) {
       return RecordedEvents.of(context, RecordResponse.getDefaultInstance(), sent);
     }
     String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
     // A request id stands for one set of increments, so none can be taken out of it.
     CompletableFuture<RecordResponse> recorded =
-        requestId == null && ForeignEvents.isSegment(body.objects().get(0))
+        requestId == null && segment
             ? SegmentBatch.record(namespace, sent, request -> send(context, request))
                 .thenApply(this::meterRejections)
             : send(context, EventsDocument.read(namespace, requestId, sent.events()));

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.function.Function;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
@@ -51,14 +52,20 @@ final class ForeignEvents {
 
   /** What a request carries, as events of this API. */
   SentEvents read(EventsBody body) {
-    if (!areIn(body)) {
-      return SentEvents.all(body);
-    }
+    return areIn(body) ? read(body, this::read) : SentEvents.all(body);
+  }
+
+  /** Reads a request to Segment's own routes, where a call need not have a type or a message id. */
+  SentEvents readSegment(EventsBody body) {
+    return read(body, this::segmentCall);
+  }
+
+  private SentEvents read(EventsBody body, Function<JsonNode, @Nullable ObjectNode> reader) {
     List<JsonNode> objects = apart(body);
     List<JsonNode> events = new ArrayList<>();
     List<Integer> places = new ArrayList<>();
     for (int i = 0; i < objects.size(); i++) {
-      ObjectNode event = read(objects.get(i));
+      ObjectNode event = reader.apply(objects.get(i));
       if (event != null) {
         events.add(event);
         places.add(i);
@@ -115,13 +122,14 @@ final class ForeignEvents {
       }
       return event;
     }
-    if (isSegment(object)) {
-      String user = object.path("userId").isTextual() ? "userId" : "anonymousId";
-      return object.path("type").asText().equals("track")
-          ? event(object, "properties.product_id", "event", "timestamp", user, "messageId")
-          : null;
-    }
-    return event(object, "key", null, null, null, null);
+    return isSegment(object) ? segmentCall(object) : event(object, "key", null, null, null, null);
+  }
+
+  private @Nullable ObjectNode segmentCall(JsonNode call) {
+    String user = call.path("userId").isTextual() ? "userId" : "anonymousId";
+    return call.path("type").asText("track").equals("track")
+        ? event(call, "properties.product_id", "event", "timestamp", user, "messageId")
+        : null;
   }
 
   private ObjectNode event(

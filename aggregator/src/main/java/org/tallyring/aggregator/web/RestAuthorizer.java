@@ -35,6 +35,9 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
 
   private static final AttributeKey<Caller> CALLER = AttributeKey.valueOf("tallyring-caller");
 
+  private static final AttributeKey<AuthorizationContext> AUTHORIZATION =
+      AttributeKey.valueOf("tallyring-authorization");
+
   private final Authenticator gate;
 
   private RestAuthorizer(HttpService service, Authenticator gate) {
@@ -73,6 +76,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
       passage.require(namespace(context, need));
     }
     context.setAttr(CALLER, passage.caller());
+    context.setAttr(AUTHORIZATION, passage);
     return unwrap()
         .serve(context, request)
         .mapData(
@@ -119,6 +123,16 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
   public static Caller callerOf(ServiceRequestContext context) {
     Caller caller = context.attr(CALLER);
     return caller == null ? Caller.ANYBODY : caller;
+  }
+
+  /** Returns null if the request needed no credential. */
+  static @Nullable AuthorizationContext authorizationOf(ServiceRequestContext context) {
+    return context.attr(AUTHORIZATION);
+  }
+
+  /** Sets the caller of a route that reads the credential from its body. */
+  static void setCaller(ServiceRequestContext context, Caller caller) {
+    context.setAttr(CALLER, caller);
   }
 
   /**

@@ -8,6 +8,7 @@ import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import org.tallyring.access.Authenticator;
+import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.aggregator.answer.BreakdownAnswers;
 import org.tallyring.aggregator.answer.RankAnswers;
@@ -20,6 +21,7 @@ import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.aggregator.grpc.OpenStreams;
 
 /** Everything that is served over plain HTTP. */
 public final class RestServices {
@@ -49,7 +51,10 @@ public final class RestServices {
       PrometheusMeterRegistry registry,
       Set<String> sites,
       Authenticator gate,
-      InFlightCalls underWay) {
+      InFlightCalls underWay,
+      OpenStreams streams,
+      DeniedCallLog denials) {
+    StreamLifetime lifetime = new StreamLifetime(streams);
     RestErrors errors = new RestErrors();
     Breakdowns breakdowns = new Breakdowns(breakdownAnswers);
     RankResource rankResource = new RankResource(ranks);
@@ -58,7 +63,7 @@ public final class RestServices {
     for (Object resource :
         List.of(
             new TopKResource(answers, breakdowns),
-            new TopKStreamResource(answers, watches),
+            new TopKStreamResource(answers, watches, lifetime),
             new TotalResource(answers, breakdowns),
             rankResource,
             new RankingResource(pages),
@@ -67,7 +72,7 @@ public final class RestServices {
             seriesResource,
             new KeyParameterResource(countResource, rankResource, seriesResource),
             new EventsResource(calls, gate, registry),
-            new EventStreamResource(cluster, calls),
+            new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(calls, changes, watches),
             new MetricsResource(calls, changes),
             new ThresholdsResource(calls, namespaces, changes),
@@ -92,5 +97,8 @@ public final class RestServices {
     RestLimit.guard(server, underWay);
     RestAuthorizer.guard(server, gate);
     AllowedOrigins.guard(server, sites);
+    if (!gate.isOpen()) {
+      server.decorator(new DeniedRequests(denials));
+    }
   }
 }

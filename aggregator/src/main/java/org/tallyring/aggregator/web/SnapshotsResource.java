@@ -12,6 +12,7 @@ import com.linecorp.armeria.server.annotation.Post;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Role;
+import org.tallyring.access.SnapshotAccess;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.event.EventText;
@@ -48,7 +49,8 @@ final class SnapshotsResource {
             answer -> {
               ObjectNode document = Json.object();
               ArrayNode snapshots = document.putArray("snapshots");
-              answer.getSnapshotsList().forEach(each -> write(snapshots.addObject(), each));
+              SnapshotAccess.visibleTo(RestAuthorizer.callerOf(context), answer.getSnapshotsList())
+                  .forEach(each -> write(snapshots.addObject(), each));
               return parameters.reply().with(document);
             });
   }
@@ -116,7 +118,9 @@ final class SnapshotsResource {
     return calls
         .toAny(
             AdminServiceGrpc.getDeleteSnapshotMethod(),
-            DeleteSnapshotRequest.newBuilder().setName(name).build(),
+            DeleteSnapshotRequest.newBuilder()
+                .setName(SnapshotAccess.deletableBy(RestAuthorizer.callerOf(context), name))
+                .build(),
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
         .thenApply(answer -> parameters.reply().with(Json.object().put("deleted", name)));

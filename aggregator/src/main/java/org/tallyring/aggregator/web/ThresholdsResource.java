@@ -70,13 +70,15 @@ final class ThresholdsResource {
     Duration timeout = NamespacesResource.timeout(context);
     return namespaces
         .resolve(namespace, rule.getMetric())
-        .thenCompose(
+        // The event loop restores the request context, from which the audit log gets the caller.
+        .thenComposeAsync(
             metric ->
                 changes.change(
                     AdminServiceGrpc.getSetThresholdMethod(),
                     request(metric, rule),
                     SetThresholdResponse::getNamespace,
-                    timeout))
+                    timeout),
+            context.eventLoop())
         .thenApply(answer -> rules(parameters, answer.getNamespace()));
   }
 

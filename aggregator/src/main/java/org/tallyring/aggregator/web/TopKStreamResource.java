@@ -34,6 +34,7 @@ final class TopKStreamResource {
 
   private final TopKAnswers answers;
   private final TopKWatches watches;
+  private final StreamLifetime lifetime;
 
   /** All who watch a question are given the same answer, which is written down once. */
   private final Cache<TopKAnswer, RankingEvent> events = events();
@@ -41,7 +42,8 @@ final class TopKStreamResource {
   /** The same for those who want counts as texts. */
   private final Cache<TopKAnswer, RankingEvent> eventsWithTexts = events();
 
-  TopKStreamResource(TopKAnswers answers, TopKWatches watches) {
+  TopKStreamResource(TopKAnswers answers, TopKWatches watches, StreamLifetime lifetime) {
+    this.lifetime = lifetime;
     this.answers = answers;
     this.watches = watches;
   }
@@ -77,9 +79,11 @@ final class TopKStreamResource {
             context.request().headers().get(LAST_EVENT_ID, ""));
     watches.begin(request, stream);
     context.clearRequestTimeout();
-    response.whenComplete().whenComplete((done, failure) -> watches.end(request, stream));
+    var unused =
+        response.whenComplete().whenComplete((done, failure) -> watches.end(request, stream));
     response.write(STREAM);
     stream.answered(first);
+    lifetime.limit(context, response::close);
     return response;
   }
 }

@@ -14,6 +14,9 @@ import java.util.Map;
 /** {@link FakeShards} on loopback ports. */
 public final class TcpShards implements AutoCloseable {
 
+  /** Methods that a test has replaced, in all shards. */
+  public final StubbedCalls stubs = new StubbedCalls();
+
   private final FakeShards shards;
   private final Map<String, Server> servers = new LinkedHashMap<>();
   private final List<String> addresses = new ArrayList<>();
@@ -27,7 +30,7 @@ public final class TcpShards implements AutoCloseable {
       for (BindableService service : shards.services(shardId)) {
         builder.addService(service);
       }
-      Server server = builder.build().start();
+      Server server = builder.intercept(stubs).build().start();
       servers.put(shardId, server);
       addresses.add("127.0.0.1:" + server.getPort());
       shards.join(shardId, "127.0.0.1:" + server.getPort());

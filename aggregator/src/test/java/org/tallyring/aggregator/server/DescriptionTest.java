@@ -14,6 +14,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
@@ -38,6 +39,16 @@ final class DescriptionTest {
   @AfterAll
   void stop() {
     running.close();
+  }
+
+  @Test
+  void describesAuthenticationAndTheRequestId() {
+    assertThat(description.at("/components/securitySchemes/bearer/scheme").asText())
+        .isEqualTo("bearer");
+    assertThat(description.at("/security/0").has("bearer")).isTrue();
+    assertThat(description.at("/paths/~1v1~1namespaces~1{namespace}~1events/post/parameters"))
+        .extracting(parameter -> resolve(parameter).path("name").asText())
+        .contains("tallyring-request-id");
   }
 
   Stream<Arguments> operations() {
@@ -67,7 +78,10 @@ final class DescriptionTest {
     for (JsonNode parameter : operation.path("parameters")) {
       JsonNode described = resolve(parameter);
       String name = described.path("name").textValue();
-      if (!described.path("in").textValue().equals("query")) {
+      String in = described.path("in").textValue();
+      if (in.equals("header")) {
+        assertThat(name).isEqualTo("tallyring-request-id");
+      } else if (in.equals("path")) {
         assertThat(path).contains("{" + name + "}");
       } else if (name.equals("key") && described.path("required").booleanValue()) {
         key = "key=a&";
@@ -84,7 +98,7 @@ final class DescriptionTest {
   @MethodSource("operations")
   void theFieldsAreThose(String method, String path, JsonNode operation) throws Exception {
     JsonNode schema = resolve(operation.at("/requestBody/content/application~1json/schema"));
-    if (schema.isMissingNode()) {
+    if (schema.isMissingNode() || schema.path("additionalProperties").booleanValue()) {
       return;
     }
     List<String> names = new ArrayList<>();

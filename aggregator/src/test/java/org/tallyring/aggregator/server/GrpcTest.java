@@ -595,6 +595,25 @@ final class GrpcTest {
     reflection.onCompleted();
   }
 
+  /** As {@code grpcurl describe} does: one stream, and each request after the last response. */
+  @Test
+  void reflectionRespondsOnceToEachRequest() throws Exception {
+    var call =
+        ServerReflectionGrpc.newBlockingV2Stub(running.channel)
+            .withDeadlineAfter(LIMIT)
+            .serverReflectionInfo();
+    for (String service : List.of("Admin", "Topology", "TopK", "Counter")) {
+      ServerReflectionRequest request =
+          ServerReflectionRequest.newBuilder()
+              .setFileContainingSymbol("tallyring.v1." + service + "Service")
+              .build();
+      call.write(request);
+      assertThat(call.read().getOriginalRequest()).isEqualTo(request);
+    }
+    call.halfClose();
+    assertThat(call.read()).isNull();
+  }
+
   private void assertRefused(GetTopKRequest request, ErrorReason reason) {
     assertThatThrownBy(() -> top(request))
         .isInstanceOf(StatusRuntimeException.class)

@@ -1,5 +1,7 @@
 package org.tallyring.aggregator.server;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.grpc.Grpc;
 import io.grpc.InsecureChannelCredentials;
 import io.grpc.ManagedChannel;
@@ -12,7 +14,11 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.tallyring.access.ServerLimits;
+import org.tallyring.access.ServerSecurity;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
@@ -34,6 +40,11 @@ final class RunningAggregator implements AutoCloseable {
 
   /** One that pages of some sites may use. */
   RunningAggregator(Set<String> sites) throws IOException, InterruptedException {
+    this(sites, ServerSecurity.NONE);
+  }
+
+  RunningAggregator(Set<String> sites, ServerSecurity security)
+      throws IOException, InterruptedException {
     servers = new TcpShards(shards, "shard-1", "shard-2");
     aggregator =
         AggregatorServer.start(
@@ -43,7 +54,9 @@ final class RunningAggregator implements AutoCloseable {
                 servers.addresses(),
                 clock,
                 new PrometheusMeterRegistry(PrometheusConfig.DEFAULT),
-                sites));
+                sites,
+                security,
+                ServerLimits.DEFAULT));
     aggregator.complete().orTimeout(20, TimeUnit.SECONDS).join();
     channel =
         Grpc.newChannelBuilder(
@@ -68,6 +81,15 @@ final class RunningAggregator implements AutoCloseable {
   HttpResponse<String> send(HttpRequest.Builder request) throws IOException, InterruptedException {
     return http.send(
         request.timeout(Duration.ofSeconds(20)).build(), HttpResponse.BodyHandlers.ofString());
+  }
+
+  /** Opens a server-sent event stream; the result completes when the server ends it cleanly. */
+  CompletableFuture<Long> stream(HttpRequest.Builder request)
+      throws IOException, InterruptedException {
+    HttpResponse<Stream<String>> response =
+        http.send(request.build(), HttpResponse.BodyHandlers.ofLines());
+    assertThat(response.statusCode()).isEqualTo(200);
+    return CompletableFuture.supplyAsync(response.body()::count, task -> new Thread(task).start());
   }
 
   URI uri(String target) {

@@ -16,6 +16,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -100,6 +101,47 @@ class ForeignEventsTest {
     assertThat(increment.getKey().toStringUtf8()).isEqualTo("lamp");
     assertThat(increment.getMetric()).isEqualTo("clicks");
     assertThat(increment.getEventId().toByteArray()).isEqualTo(EventIdRules.within("/shop", "7"));
+  }
+
+  private static Increment binaryMode(String query, String type, byte[] data, String subject) {
+    return increments(
+            sent(
+                query,
+                data,
+                "content-type",
+                type,
+                "ce-specversion",
+                "1.0",
+                "ce-type",
+                "clicks",
+                "ce-subject",
+                subject))
+        .get(0);
+  }
+
+  @Test
+  void aCloudEventInBinaryModeMayHaveAnyData() {
+    byte[] text = "oak desk".getBytes(StandardCharsets.UTF_8);
+
+    assertThat(
+            binaryMode("", "image/png", new byte[] {-119, 'P', 0}, "lamp").getKey().toStringUtf8())
+        .isEqualTo("lamp");
+    assertThat(binaryMode("?key=data", "text/plain", text, "lamp").getKey().toStringUtf8())
+        .isEqualTo("oak desk");
+    assertThatThrownBy(() -> binaryMode("", "application/json", text, "lamp"))
+        .hasMessageContaining("not JSON");
+  }
+
+  @Test
+  void cloudEventHeadersAreUnquotedBeforeTheyArePercentDecoded() {
+    Map.of(
+            "\"a \\\"b\\\"%20c\"",
+            "a \"b\" c", "%22a%22", "\"a\"", "\"a\" or \"b\"", "\"a\" or \"b\"", "\"", "\"")
+        .forEach(
+            (header, key) ->
+                assertThat(
+                        binaryMode("", "text/plain", new byte[0], header).getKey().toStringUtf8())
+                    .isEqualTo(key));
   }
 
   @Test

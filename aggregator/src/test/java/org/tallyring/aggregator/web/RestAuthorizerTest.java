@@ -46,7 +46,7 @@ final class RestAuthorizerTest {
       DELETE /v1/namespaces/{namespace}/thresholds/{rule}: admin:shop admin:*
       DELETE /v1/namespaces/{namespace}/webhooks/{webhook}: admin:shop admin:*
       DELETE /v1/session: everybody
-      DELETE /v1/snapshots/{snapshot}: admin:*
+      DELETE /v1/snapshots/{snapshot}: admin:shop admin:*
       GET /healthz: everybody
       GET /livez: everybody
       GET /metrics: read:* admin:*
@@ -76,7 +76,8 @@ final class RestAuthorizerTest {
       GET /v1/ranges: read:* admin:*
       GET /v1/session: everybody who is known
       GET /v1/shards: everybody who is known
-      GET /v1/snapshots: read:* admin:*
+      GET /v1/snapshots: admin:shop read:* admin:*
+      POST /v1/batch: write:shop admin:shop admin:*
       POST /v1/namespaces: admin:shop admin:*
       POST /v1/namespaces/{namespace}/events: write:shop admin:shop admin:*
       POST /v1/namespaces/{namespace}/metrics: admin:shop admin:*
@@ -85,6 +86,7 @@ final class RestAuthorizerTest {
       POST /v1/shards/{shard}/drain: admin:*
       POST /v1/snapshots: admin:shop admin:*
       POST /v1/snapshots/{snapshot}/restore: admin:*
+      POST /v1/track: write:shop admin:shop admin:*
       PUT /v1/namespaces/{namespace}/limits: admin:*
       PUT /v1/namespaces/{namespace}/metrics/{metric}: admin:shop admin:*
       PUT /v1/namespaces/{namespace}/thresholds/{rule}: admin:shop admin:*
@@ -141,6 +143,7 @@ final class RestAuthorizerTest {
         switch (path) {
           case "/v1/namespaces" -> "{\"name\":\"shop\"}";
           case "/v1/snapshots" -> "{\"name\":\"monday\",\"namespace\":\"shop\"}";
+          case "/v1/batch", "/v1/track" -> "{\"writeKey\":\"shop\",\"batch\":[]}";
           default -> "{}";
         };
     HttpRequest.Builder request =

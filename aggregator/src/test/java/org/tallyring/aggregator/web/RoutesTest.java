@@ -15,6 +15,8 @@ import java.io.InputStream;
 import java.lang.annotation.Annotation;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.TreeSet;
@@ -87,11 +89,19 @@ final class RoutesTest {
     method
         .tryGetAnnotationOfType(type)
         .ifPresent(
-            route ->
-                routes.add(
-                    type.getSimpleName().toUpperCase(Locale.ROOT)
-                        + " "
-                        + template(path.apply(route))));
+            route -> {
+              List<String> paths =
+                  Arrays.stream(
+                          method
+                              .reflect()
+                              .getAnnotationsByType(
+                                  com.linecorp.armeria.server.annotation.Path.class))
+                      .map(each -> each.value())
+                      .toList();
+              for (String each : paths.isEmpty() ? List.of(path.apply(route)) : paths) {
+                routes.add(type.getSimpleName().toUpperCase(Locale.ROOT) + " " + template(each));
+              }
+            });
   }
 
   /** A path that is matched by a regular expression, as one with names in braces. */

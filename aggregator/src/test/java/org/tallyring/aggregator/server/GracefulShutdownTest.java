@@ -1,0 +1,72 @@
+package org.tallyring.aggregator.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.grpc.stub.StreamObserver;
+import java.net.http.HttpRequest;
+import java.time.Duration;
+import java.util.Iterator;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.RecordRequest;
+import org.tallyring.proto.v1.RecordResponse;
+import org.tallyring.proto.v1.TopologyServiceGrpc;
+import org.tallyring.proto.v1.WatchTopologyRequest;
+import org.tallyring.proto.v1.WatchTopologyResponse;
+
+final class GracefulShutdownTest {
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+
+  @Test
+  void readinessFailsAndStreamsEndWhileCallsInFlightFinish() throws Exception {
+    try (RunningAggregator running = new RunningAggregator()) {
+      CompletableFuture<StreamObserver<RecordResponse>> held = new CompletableFuture<>();
+      running.servers.stubs.on(
+          CounterServiceGrpc.getRecordMethod(), (request, call) -> held.complete(call));
+      var inFlight =
+          CounterServiceGrpc.newFutureStub(running.channel)
+              .record(RecordRequest.getDefaultInstance());
+      Iterator<WatchTopologyResponse> watch =
+          TopologyServiceGrpc.newBlockingStub(running.channel)
+              .withDeadlineAfter(LIMIT)
+              .watchTopology(WatchTopologyRequest.getDefaultInstance());
+      watch.next();
+      CompletableFuture<Long> rankings =
+          running.stream(
+              HttpRequest.newBuilder(
+                  running.uri("/v1/namespaces/default/metrics/clicks/top-k/stream")));
+      assertThat(held).succeedsWithin(LIMIT);
+
+      CompletableFuture<Void> closed =
+          CompletableFuture.runAsync(
+              running.aggregator::closeGracefully, task -> new Thread(task).start());
+
+      assertThatThrownBy(() -> watch.forEachRemaining(topology -> {}))
+          .hasMessageStartingWith("UNAVAILABLE: the aggregator is shutting down");
+      assertThat(rankings).succeedsWithin(LIMIT);
+      assertThat(running.get("/readyz").statusCode()).isEqualTo(503);
+      assertThat(running.get("/livez").statusCode()).isEqualTo(200);
+      await().until(() -> running.get("/top-k").statusCode() == 503);
+      assertThatThrownBy(
+              () ->
+                  TopologyServiceGrpc.newBlockingStub(running.channel)
+                      .getTopology(GetTopologyRequest.getDefaultInstance()))
+          .satisfies(
+              e -> assertThat(Errors.reasonOf(e)).isEqualTo(ErrorReason.ERROR_REASON_NOT_READY));
+      assertThat(closed).isNotDone();
+
+      RecordResponse applied = RecordResponse.newBuilder().setApplied(1).build();
+      held.join().onNext(applied);
+      held.join().onCompleted();
+
+      assertThat(inFlight).succeedsWithin(LIMIT).isEqualTo(applied);
+      assertThat(closed).succeedsWithin(LIMIT);
+    }
+  }
+}
