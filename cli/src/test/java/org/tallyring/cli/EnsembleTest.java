@@ -16,6 +16,7 @@ import java.util.stream.Stream;
 import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.RetryOneTime;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -69,6 +70,11 @@ final class EnsembleTest {
           assertThat(client.getData().forPath("/node")).isEqualTo(VALUE);
         }
       }
+      EnsembleZooKeeper last = servers.get(2);
+      Awaitility.await().until(last::isInQuorum);
+      servers.get(0).close();
+      servers.get(1).close();
+      Awaitility.await("the last server to leave the quorum").until(() -> !last.isInQuorum());
     } finally {
       servers.forEach(EnsembleZooKeeper::close);
     }

@@ -41,6 +41,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private final Main main = new Main();
   private final ZooKeeperFiles files;
   private volatile boolean closing;
+  private volatile boolean inQuorum;
 
   /** ZooKeeper's own program, which tells how far it is. */
   private final class Main extends QuorumPeerMain {
@@ -62,6 +63,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     @Override
     public void setZabState(ZabState state) {
       super.setZabState(state);
+      inQuorum = state == ZabState.BROADCAST;
       if (state == ZabState.BROADCAST) {
         serving.complete(null);
       }
@@ -203,6 +205,11 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   /** Completes when it answers clients for the first time. */
   public CompletableFuture<Void> serving() {
     return serving.copy();
+  }
+
+  /** Whether it currently leads or follows a quorum, and so serves clients. */
+  public boolean isInQuorum() {
+    return inQuorum && !closing && !stopped.isDone();
   }
 
   /** Completes when it has stopped, exceptionally if nobody asked it to. */

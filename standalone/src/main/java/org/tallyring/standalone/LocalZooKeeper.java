@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.concurrent.CompletableFuture;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
@@ -20,11 +21,33 @@ public final class LocalZooKeeper implements AutoCloseable {
   private static final int LONGEST_SESSION_MILLIS = 60_000;
 
   private final ServerCnxnFactory connections;
-  private final ZooKeeperServer server;
+  private final Server server;
   private final ZooKeeperFiles files;
 
-  private LocalZooKeeper(
-      ServerCnxnFactory connections, ZooKeeperServer server, ZooKeeperFiles files) {
+  /** After a failed write ZooKeeper only changes its state, and keeps its port open. */
+  private static final class Server extends ZooKeeperServer {
+    private final CompletableFuture<Void> failure = new CompletableFuture<>();
+    private final Path dataDir;
+
+    private Server(Path dataDir, int tickMillis) throws IOException {
+      super(dataDir.toFile(), dataDir.toFile(), tickMillis);
+      this.dataDir = dataDir;
+    }
+
+    @Override
+    protected void setState(State state) {
+      super.setState(state);
+      if (state == State.ERROR) {
+        failure.completeExceptionally(
+            new IOException(
+                "ZooKeeper has stopped after a failure. Check the log and the free space of "
+                    + dataDir
+                    + ", then start it again"));
+      }
+    }
+  }
+
+  private LocalZooKeeper(ServerCnxnFactory connections, Server server, ZooKeeperFiles files) {
     this.connections = connections;
     this.server = server;
     this.files = files;
@@ -55,7 +78,7 @@ public final class LocalZooKeeper implements AutoCloseable {
     keepLogStepsSmall();
     kind.prepare();
     Files.createDirectories(dataDir);
-    ZooKeeperServer server = new ZooKeeperServer(dataDir.toFile(), dataDir.toFile(), tickMillis);
+    Server server = new Server(dataDir, tickMillis);
     server.setMaxSessionTimeout(longestSessionMillis(tickMillis));
     ServerCnxnFactory connections = ServerCnxnFactory.createFactory();
     connections.configure(
@@ -87,6 +110,16 @@ public final class LocalZooKeeper implements AutoCloseable {
   /** For how long a session may last without contact. */
   static int longestSessionMillis(int tickMillis) {
     return Math.max(LONGEST_SESSION_MILLIS, 2 * tickMillis);
+  }
+
+  /** Whether it processes requests. */
+  public boolean isServing() {
+    return server.isRunning();
+  }
+
+  /** Completes exceptionally when it has failed, for instance because its disk is full. */
+  public CompletableFuture<Void> failure() {
+    return server.failure.copy();
   }
 
   /** The port that is listened on. */

@@ -9,12 +9,14 @@ import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -83,6 +85,11 @@ public final class StandaloneCluster implements AutoCloseable {
   private CompletableFuture<@Nullable AggregatorServer> aggregator =
       CompletableFuture.completedFuture(null);
 
+  private final CompletableFuture<Void> failure = new CompletableFuture<>();
+
+  /** Null until it has started; the aggregator starts earlier. */
+  private volatile @Nullable JournalBookie startedBookie;
+
   private int ranges;
 
   private StandaloneCluster(StandaloneSettings settings) {
@@ -120,6 +127,7 @@ public final class StandaloneCluster implements AutoCloseable {
             settings.port() + StandaloneSettings.ZOOKEEPER_PORT_OFFSET,
             TICK_MILLIS);
     parts.add(zooKeeper);
+    failWith(zooKeeper.failure());
     zooKeeper.endSessions();
     String connect = HOST + ":" + zooKeeper.port();
     List<CompletableFuture<Coordination>> coordinations = new ArrayList<>();
@@ -127,9 +135,16 @@ public final class StandaloneCluster implements AutoCloseable {
       // Each shard is a member and a candidate with a session of its own.
       coordinations.add(CompletableFuture.supplyAsync(() -> join(connect), parallel));
     }
-    JournalBookie bookie = JournalBookie.start(BookieSettings.embedded(data.bookie(), connect));
-    parts.add(bookie);
-    coordinations.forEach(coordination -> parts.add(coordination.join()));
+    JournalBookie bookie;
+    try {
+      bookie = JournalBookie.start(BookieSettings.embedded(data.bookie(), connect));
+      parts.add(bookie);
+    } finally {
+      // The sessions must also be closed if the bookie rejects ZooKeeper's data.
+      coordinations.forEach(coordination -> parts.add(coordination.join()));
+    }
+    startedBookie = bookie;
+    failWith(bookie.stopped());
     BookKeeperJournals journals =
         BookKeeperJournals.connect(
             JournalSettings.defaults(CLUSTER, connect)
@@ -161,6 +176,31 @@ public final class StandaloneCluster implements AutoCloseable {
     shards.forEach(shard -> started.meet(HOST + ":" + shard.port(), shard::collectTopK));
   }
 
+  private void failWith(CompletableFuture<Void> part) {
+    var unused =
+        part.whenComplete(
+            (done, cause) -> {
+              if (cause != null) {
+                failure.completeExceptionally(cause);
+              }
+            });
+  }
+
+  /**
+   * Completes exceptionally when the bookie or ZooKeeper has failed. The cluster cannot accept
+   * writes after that, so the process must end. The exception's message says what to do.
+   */
+  public CompletableFuture<Void> failure() {
+    return failure.copy();
+  }
+
+  private Optional<String> warning() {
+    Optional<String> storage =
+        Optional.ofNullable(startedBookie).flatMap(bookie -> bookie.status().problem());
+    return Stream.concat(storage.stream(), StateMemory.ofProcess().warning().stream())
+        .reduce((first, second) -> first + "; " + second);
+  }
+
   private Coordination join(String zooKeeper) {
     return CuratorCoordination.connect(
         new CoordinationSettings(zooKeeper, CLUSTER, SESSION_TIMEOUT_MILLIS, settings.ranges()));
@@ -182,7 +222,7 @@ public final class StandaloneCluster implements AutoCloseable {
             settings.sites(),
             settings.security(),
             ServerLimits.DEFAULT),
-        StateMemory.ofProcess()::warning);
+        this::warning);
   }
 
   private ShardServerSettings shardSettings(int number) {
@@ -208,10 +248,11 @@ public final class StandaloneCluster implements AutoCloseable {
     return (cores + settings.shards() - 1) / settings.shards();
   }
 
-  private static void awaitReady(AggregatorServer aggregator) throws IOException {
+  private void awaitReady(AggregatorServer aggregator) throws IOException {
     aggregator.lookNow();
     try {
-      aggregator.complete().get(READY_WITHIN.toSeconds(), TimeUnit.SECONDS);
+      CompletableFuture.anyOf(aggregator.complete(), failure)
+          .get(READY_WITHIN.toSeconds(), TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       throw new IOException("cluster: not ready after " + READY_WITHIN + " (see the log above)", e);
     } catch (ExecutionException e) {

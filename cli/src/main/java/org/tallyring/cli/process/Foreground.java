@@ -57,7 +57,8 @@ public final class Foreground {
     run(server, Duration.ZERO, end);
   }
 
-  private static void run(AutoCloseable server, Duration before, CompletableFuture<Void> end) {
+  /** As {@link #run(AutoCloseable, Duration)}, for a server that can also fail. */
+  public static void run(AutoCloseable server, Duration before, CompletableFuture<Void> end) {
     Foreground foreground = new Foreground(STOP.plus(before));
     Runtime.getRuntime().addShutdownHook(new Thread(foreground::passOn, "stop"));
     end.whenComplete((done, failure) -> foreground.stopAsked.countDown());

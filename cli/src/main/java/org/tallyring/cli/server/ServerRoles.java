@@ -8,6 +8,8 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.tallyring.access.ServerSecurity;
@@ -33,7 +35,6 @@ import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.shardserver.server.Health;
 import org.tallyring.shardserver.server.MetricsServer;
-import org.tallyring.shardserver.server.ShardHealth;
 import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
 import org.tallyring.standalone.DirectoryLock;
@@ -63,6 +64,7 @@ public final class ServerRoles implements Roles {
     StartedParts started = new StartedParts();
     Login login = Login.NONE;
     ServerSecurity security = ServerSecurity.NONE;
+    CompletableFuture<Void> failure;
     try {
       if (options.secure()) {
         SecurityDirectory folder = SecurityDirectory.ofStandalone(options.data());
@@ -83,6 +85,7 @@ public final class ServerRoles implements Roles {
                   options.sites(),
                   security));
       started.push(cluster);
+      failure = cluster.failure();
       if (options.ranges() != null && cluster.ranges() != options.ranges()) {
         say("ranges: " + cluster.ranges() + ", as the data was created with");
       }
@@ -94,7 +97,7 @@ public final class ServerRoles implements Roles {
       started.closeAfter(e);
       throw notStarted("standalone", e);
     }
-    Foreground.run(started);
+    Foreground.run(started, explained(failure));
   }
 
   /**
@@ -125,9 +128,11 @@ public final class ServerRoles implements Roles {
               config.metricsHost(),
               config.metricsPort(),
               config.dataDir(),
-              () -> ShardHealth.SERVING);
+              () -> StorageHealth.of(server));
       say("zookeeper is ready: " + config.host() + ":" + server.port());
-      Foreground.run(shown);
+      Foreground.run(shown, explained(server.failure()));
+    } catch (CliException e) {
+      throw e;
     } catch (IOException | RuntimeException e) {
       throw notStarted(
           "zookeeper",
@@ -173,7 +178,7 @@ public final class ServerRoles implements Roles {
               config.metricsHost(),
               config.metricsPort(),
               config.dataDir(),
-              () -> server.serving().isDone() ? ShardHealth.SERVING : ShardHealth.NOT_SERVING);
+              () -> StorageHealth.of(server));
       Foreground.run(shown, server.stopped());
     } catch (CliException e) {
       throw e;
@@ -207,9 +212,9 @@ public final class ServerRoles implements Roles {
               config.metricsHost(),
               config.metricsPort(),
               config.dataDir(),
-              () -> ShardHealth.SERVING);
+              () -> StorageHealth.of(bookie.status()));
       say("bookie " + config.id() + " is ready: " + config.host() + ":" + config.port());
-      Foreground.run(shown, bookie.stopped());
+      Foreground.run(shown, explained(bookie.stopped()));
     } catch (CliException e) {
       throw e;
     } catch (IOException | RuntimeException e) {
@@ -244,6 +249,7 @@ public final class ServerRoles implements Roles {
 
   @Override
   public void shardServer(ShardConfig config) {
+    CompletableFuture<Void> failure;
     StartedParts started = new StartedParts();
     try {
       ServerSecurity security = SecuritySetup.of(config.security());
@@ -257,6 +263,7 @@ public final class ServerRoles implements Roles {
                   config.ranges(),
                   config.zookeeperLogin()));
       started.push(coordination);
+      failure = coordination.failure();
       BookKeeperJournals journals =
           BookKeeperJournals.connect(
               JournalSettings.defaults(config.clusterName(), connectString(config.zookeeper()))
@@ -317,7 +324,7 @@ public final class ServerRoles implements Roles {
           new ListeningPort("shard.port", config.host(), config.port()),
           new ListeningPort("metrics.port", config.metricsHost(), config.metricsPort()));
     }
-    Foreground.run(started, config.drainTimeout());
+    Foreground.run(started, config.drainTimeout(), explained(failure));
   }
 
   @Override
@@ -341,6 +348,18 @@ public final class ServerRoles implements Roles {
       throw notStarted(
           "aggregator", e, new ListeningPort("aggregator.port", config.host(), config.port()));
     }
+  }
+
+  /** Makes the message of a server's failure, which says what to do, the process's last line. */
+  private static CompletableFuture<Void> explained(CompletableFuture<Void> end) {
+    return end.exceptionally(
+        failure -> {
+          Throwable cause =
+              failure instanceof CompletionException && failure.getCause() != null
+                  ? failure.getCause()
+                  : failure;
+          throw CliException.failed(String.valueOf(cause.getMessage()), cause);
+        });
   }
 
   private static String scheme(ServerSecurity security) {

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.curator.framework.recipes.cache.CuratorCache;
 import org.apache.curator.framework.recipes.cache.CuratorCacheListener;
 import org.apache.curator.framework.recipes.cache.CuratorCacheStorage;
@@ -48,6 +49,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   private final CuratorFramework client;
   private final Paths paths;
   private final ScheduledExecutorService executor;
+  private final ReconnectGuard guard;
   private final ViewDecoder decoder;
   private final CuratorCache cache;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
@@ -62,10 +64,12 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
       CuratorFramework client,
       Paths paths,
       ScheduledExecutorService executor,
+      ReconnectGuard guard,
       ClusterConfig config) {
     this.client = client;
     this.paths = paths;
     this.executor = executor;
+    this.guard = guard;
     decoder = new ViewDecoder(paths, config);
     view = decoder.decode(List.of());
     cache =
@@ -81,10 +85,11 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
       CuratorFramework client,
       Paths paths,
       ScheduledExecutorService executor,
+      ReconnectGuard guard,
       ClusterConfig config,
       long timeoutMillis)
       throws Exception {
-    CuratorClusterWatch watch = new CuratorClusterWatch(client, paths, executor, config);
+    CuratorClusterWatch watch = new CuratorClusterWatch(client, paths, executor, guard, config);
     CountDownLatch complete = new CountDownLatch(1);
     watch
         .cache
@@ -96,7 +101,10 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
       throw new CoordinationException(
           "reading " + paths.root() + ": not done (expected: within " + timeoutMillis + " ms)");
     }
-    executor.submit(watch::publish).get();
+    // The first view must be complete even if the connection has just been lost.
+    executor.submit(() -> watch.publish(watch.cache.stream().toList())).get();
+    guard.onTrusted(() -> watch.makeDue(COALESCING_MILLIS));
+    watch.makeDue(COALESCING_MILLIS);
     return watch;
   }
 
@@ -134,7 +142,16 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   }
 
   private void publish() {
-    ClusterView next = keepUnconfirmed(decoder.decode(cache.stream()::iterator));
+    // Read first: nodes from an unchecked connection arrive only after the guard has lost trust.
+    List<ChildData> nodes = cache.stream().toList();
+    if (guard.isTrusted()) {
+      publish(nodes);
+    }
+  }
+
+  private void publish(List<ChildData> nodes) {
+    nodes.forEach(guard::observe);
+    ClusterView next = keepUnconfirmed(decoder.decode(nodes));
     if (!next.equals(view)) {
       view = next;
       Listeners.call(listeners, next);

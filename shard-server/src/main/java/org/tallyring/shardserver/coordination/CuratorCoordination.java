@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.coordination;
 
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.function.Consumer;
@@ -7,6 +8,7 @@ import org.apache.curator.framework.CuratorFramework;
 import org.apache.curator.framework.CuratorFrameworkFactory;
 import org.apache.curator.retry.BoundedExponentialBackoffRetry;
 import org.apache.zookeeper.KeeperException;
+import org.apache.zookeeper.data.Stat;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 
 /**
@@ -29,6 +31,7 @@ public final class CuratorCoordination implements Coordination {
   private final CuratorFramework client;
   private final ScheduledExecutorService executor;
   private final CuratorSession session;
+  private final ReconnectGuard guard;
   private final CuratorMembership membership;
   private final CuratorElection election;
   private final ProtoNodes nodes;
@@ -58,11 +61,12 @@ public final class CuratorCoordination implements Coordination {
         new SessionLease(
             System::nanoTime, client.getZookeeperClient()::getLastNegotiatedSessionTimeoutMs);
     session = new CuratorSession(executor, lease);
+    guard = new ReconnectGuard(session, singleThread("reconnect-" + settings.clusterName()));
     nodes = new ProtoNodes(client, executor);
     election = new CuratorElection(client, paths.controller(), executor);
     membership = new CuratorMembership(client, paths, access, this::replaced);
     try {
-      client.getConnectionStateListenable().addListener(session);
+      client.getConnectionStateListenable().addListener(guard);
       client.start();
       if (!session.awaitConnected(CONNECT_PATIENCE_MILLIS)) {
         throw new CoordinationException(
@@ -73,12 +77,18 @@ public final class CuratorCoordination implements Coordination {
                 + " ms)");
       }
       ClusterConfig config = ClusterCreation.ensure(client, paths, settings.rangeCount());
-      watch = CuratorClusterWatch.start(client, paths, executor, config, CONNECT_PATIENCE_MILLIS);
+      Stat created = new Stat();
+      client.getData().storingStatIn(created).forPath(paths.config());
+      guard.expect(new ClusterFingerprint(paths, created));
+      watch =
+          CuratorClusterWatch.start(
+              client, paths, executor, guard, config, CONNECT_PATIENCE_MILLIS);
       watch.listen(membership::onView);
       watch.listen(view -> access.follow(view, client, paths.root()));
       session.listen(membership::onSession);
       new CuratorSessionProofs(client, lease, executor, paths.config()).begin();
     } catch (Exception e) {
+      guard.close();
       session.close();
       membership.close();
       client.close();
@@ -164,6 +174,15 @@ public final class CuratorCoordination implements Coordination {
     session.listen(listener);
   }
 
+  /**
+   * Completes exceptionally if ZooKeeper comes back empty, with another cluster, or with an older
+   * copy of this one. The session then stays disconnected and the view stays as it was. The process
+   * must end, because its BookKeeper client uses the same ZooKeeper.
+   */
+  public CompletableFuture<Void> failure() {
+    return guard.rejected();
+  }
+
   private void replaced() {
     session.endForGood();
     election.close();
@@ -175,6 +194,7 @@ public final class CuratorCoordination implements Coordination {
    */
   @Override
   public void close() {
+    guard.close();
     session.close();
     election.close();
     membership.close();

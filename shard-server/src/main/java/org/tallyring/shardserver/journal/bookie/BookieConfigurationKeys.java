@@ -14,6 +14,12 @@ import org.tallyring.shardserver.journal.transport.BookieTls;
  */
 final class BookieConfigurationKeys {
 
+  /** The disk usage at which a bookie becomes read-only. */
+  static final int READ_ONLY_PERCENT = 98;
+
+  /** The disk usage below which a read-only bookie becomes writable again. */
+  static final int WRITABLE_AGAIN_PERCENT = 96;
+
   private static final long MIB = 1L << 20;
 
   private BookieConfigurationKeys() {}
@@ -94,12 +100,17 @@ final class BookieConfigurationKeys {
     keys.setEntryLogSizeLimit(64 * MIB);
     keys.setEntryLogFilePreAllocationEnabled(false);
     keys.setGcWaitTime(60_000);
+    // GuardedLedgerManagerFactory depends on it.
+    keys.setVerifyMetadataOnGc(true);
     keys.setMinorCompactionInterval(120);
     keys.setMajorCompactionInterval(600);
     // The defaults make a bookie on a disk that is 95 % full read-only, however much that leaves.
     keys.setDiskUsageWarnThreshold(0.95f);
-    keys.setDiskUsageThreshold(0.98f);
-    keys.setDiskLowWaterMarkUsageThreshold(0.96f);
+    keys.setDiskUsageThreshold(READ_ONLY_PERCENT / 100f);
+    keys.setDiskLowWaterMarkUsageThreshold(WRITABLE_AGAIN_PERCENT / 100f);
+    // By default major compaction stops at the warning threshold and minor compaction at the next,
+    // so a bookie would stop reclaiming space when it needs space most.
+    keys.setIsForceGCAllowWhenNoSpace(true);
     keys.setMinUsableSizeForIndexFileCreation(16 * MIB);
     keys.setMinUsableSizeForEntryLogCreation(96 * MIB);
     keys.setMinUsableSizeForHighPriorityWrites(96 * MIB);

@@ -119,7 +119,9 @@ final class BookieDirectory {
     if (!instance(cookie).equals(instance(expected))) {
       throw new IllegalStateException(
           "%s: data of another cluster, %s (expected: of %s). Is the address of ZooKeeper right?"
-              .formatted(where, instance(cookie), instance(expected)));
+                  .formatted(where, instance(cookie), instance(expected))
+              + " If ZooKeeper was started on an empty directory, put its data back"
+              + " (docs/disaster-recovery.md)");
     }
     if (directories(cookie) != directories(expected)) {
       throw new IllegalStateException(

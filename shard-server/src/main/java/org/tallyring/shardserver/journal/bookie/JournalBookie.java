@@ -2,6 +2,7 @@ package org.tallyring.shardserver.journal.bookie;
 
 import static java.util.Objects.requireNonNull;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
@@ -15,11 +16,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import org.apache.bookkeeper.bookie.Bookie;
 import org.apache.bookkeeper.bookie.BookieException;
+import org.apache.bookkeeper.bookie.BookieImpl;
 import org.apache.bookkeeper.bookie.BookieResources;
+import org.apache.bookkeeper.bookie.CompactableLedgerStorage;
 import org.apache.bookkeeper.common.component.LifecycleComponentStack;
 import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.discover.RegistrationManager;
 import org.apache.bookkeeper.meta.LayoutManager;
+import org.apache.bookkeeper.meta.LedgerManagerFactory;
 import org.apache.bookkeeper.meta.MetadataBookieDriver;
 import org.apache.bookkeeper.net.BookieId;
 import org.apache.bookkeeper.proto.BookieClient;
@@ -52,6 +56,9 @@ public final class JournalBookie implements AutoCloseable {
   /** Null while it is not started. */
   private volatile @Nullable Bookie bookie;
 
+  /** Null while it is not started. */
+  private volatile @Nullable MetadataGuard guard;
+
   private JournalBookie(BookieSettings settings) {
     this.settings = settings;
   }
@@ -61,7 +68,8 @@ public final class JournalBookie implements AutoCloseable {
    * all bookies if this is the first one ever.
    *
    * @throws IllegalStateException if it cannot start, for instance because another process uses the
-   *     directory, or because the directory belongs to a bookie with another id
+   *     directory, the directory belongs to a bookie with another id, or ZooKeeper's metadata is
+   *     older than the directory
    */
   public static JournalBookie start(BookieSettings settings) {
     JournalBookie bookie = new JournalBookie(settings);
@@ -92,10 +100,25 @@ public final class JournalBookie implements AutoCloseable {
 
   /**
    * Completes when it has stopped: normally after {@link #close}, exceptionally when it died by
-   * itself, for instance because its disk failed.
+   * itself, for instance because its disk failed or ZooKeeper came back with stale metadata. The
+   * exception's message says what to do.
    */
   public CompletableFuture<Void> stopped() {
     return stopped.copy();
+  }
+
+  /** Returns its current state. Does not block. */
+  public BookieStatus status() {
+    Bookie running = bookie;
+    if (running == null || stopped.isDone() || running.getStateManager().isShuttingDown()) {
+      return BookieStatus.stopped();
+    }
+    File disk = settings.directory().toFile();
+    long total = Math.max(1, disk.getTotalSpace());
+    return BookieStatus.running(
+        running.isReadOnly(),
+        requireNonNull(guard).isConnected(),
+        (int) (100 * (total - disk.getUsableSpace()) / total));
   }
 
   private void run() throws Exception {
@@ -107,25 +130,37 @@ public final class JournalBookie implements AutoCloseable {
     RegistrationManager registration = opened(metadata.createRegistrationManager());
     setUpMetadata(metadata.getLayoutManager(), registration);
     BookieDirectory folder = BookieDirectory.check(keys, registration);
+    MetadataGuard checks = opened(new MetadataGuard(settings));
+    guard = checks;
+    retryWhileDisconnected(checks::checkGeneration);
     if (!isProvenDead(folder)) {
       awaitEndOfRegistration(registration);
     } else if (used && settings.replaceStaleRegistration()) {
       removeStaleRegistration(registration);
     }
     folder.rename();
+    LedgerManagerFactory ledgers = opened(new GuardedLedgerManagerFactory(checks));
+    ledgers.initialize(
+        keys, metadata.getLayoutManager(), metadata.getLedgerManagerFactory().getCurrentVersion());
     EmbeddedServer server =
         EmbeddedServer.builder(new BookieConfiguration(keys))
             .metadataDriver(metadata)
             .registrationManager(registration)
+            .ledgerManagerFactory(ledgers)
             .build();
     LifecycleComponentStack components = server.getLifecycleComponentStack();
     opened(components::close);
-    components.setExceptionHandler((thread, failure) -> died(failure));
+    BookieImpl built = (BookieImpl) server.getBookieService().getServer().getBookie();
+    retryWhileDisconnected(() -> checkLedgerIds(checks, built));
+    components.setExceptionHandler((thread, failure) -> died(storageFailure(failure)));
     components.start();
     if (!server.getBookieService().getServer().isRunning()) {
       throw new IllegalStateException("its storage failed; see the log before this");
     }
-    bookie = server.getBookieService().getServer().getBookie();
+    // After a crash, the newest ledgers are known only now that the journal has been replayed.
+    retryWhileDisconnected(() -> checkLedgerIds(checks, built));
+    bookie = built;
+    opened(GenerationUpdater.start(checks, built.getJournals().get(0), this::died));
     if (settings.autoRecovery()) {
       opened(ReplicaRecovery.start(keys));
     }
@@ -145,6 +180,35 @@ public final class JournalBookie implements AutoCloseable {
           throw e;
         }
         log.info("ZooKeeper does not answer yet; trying again");
+      }
+    }
+  }
+
+  private static void checkLedgerIds(MetadataGuard guard, Bookie bookie) throws Exception {
+    long highest = -1;
+    for (long id :
+        ((CompactableLedgerStorage) bookie.getLedgerStorage())
+            .getActiveLedgersInRange(0, Long.MAX_VALUE)) {
+      highest = Math.max(highest, id);
+    }
+    guard.checkLedgerId(highest);
+  }
+
+  private interface MetadataCheck {
+    void run() throws Exception;
+  }
+
+  private static void retryWhileDisconnected(MetadataCheck check) throws Exception {
+    long giveUpAt = System.nanoTime() + CONNECT_LIMIT.toNanos();
+    while (true) {
+      try {
+        check.run();
+        return;
+      } catch (KeeperException.ConnectionLossException
+          | KeeperException.SessionExpiredException e) {
+        if (System.nanoTime() - giveUpAt >= 0) {
+          throw e;
+        }
       }
     }
   }
@@ -249,13 +313,22 @@ public final class JournalBookie implements AutoCloseable {
     }
   }
 
-  private void died(Throwable failure) {
+  private IllegalStateException storageFailure(Throwable cause) {
+    return new IllegalStateException(
+        "Bookie %s has stopped after a failure (%s). Check the log and the free space of %s, then"
+                .formatted(settings.id(), cause.getMessage(), settings.directory())
+            + " start it again",
+        cause);
+  }
+
+  private void died(RuntimeException failure) {
+    Bookie running = bookie;
+    if (running != null) {
+      // Rejects entries until the process has ended.
+      running.getStateManager().forceToReadOnly();
+    }
     if (!stopping && stopped.completeExceptionally(failure)) {
-      log.error(
-          "Bookie {} has stopped by itself; check the disk of {} and restart it",
-          settings.id(),
-          settings.directory(),
-          failure);
+      log.error("Bookie {} has stopped", settings.id(), failure);
     }
   }
 

@@ -1,0 +1,100 @@
+package org.tallyring.shardserver.journal.bookie;
+
+import java.io.IOException;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.apache.bookkeeper.bookie.CheckpointSource;
+import org.apache.bookkeeper.bookie.CheckpointSource.Checkpoint;
+import org.apache.zookeeper.KeeperException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks a running bookie's metadata generation once a second, and raises it if the bookie has
+ * stored entries since the last time.
+ *
+ * <p>An idle bookie does not raise it. A bookie that was down since before an old copy of ZooKeeper
+ * was taken accepts that copy, and must still accept the newest copy afterwards.
+ */
+final class GenerationUpdater implements AutoCloseable {
+
+  private static final Logger log = LoggerFactory.getLogger(GenerationUpdater.class);
+
+  private static final long INTERVAL_SECONDS = 1;
+  private static final long LAST_UPDATE_SECONDS = 2;
+
+  private final MetadataGuard guard;
+  private final CheckpointSource journal;
+  private final Consumer<RuntimeException> onFailure;
+  private final ScheduledExecutorService thread =
+      Executors.newSingleThreadScheduledExecutor(
+          task -> {
+            Thread named = new Thread(task, "metadata-guard");
+            named.setDaemon(true);
+            return named;
+          });
+
+  /** The journal position that the generation covers. Belongs to the thread. */
+  private Checkpoint covered;
+
+  private GenerationUpdater(
+      MetadataGuard guard, CheckpointSource journal, Consumer<RuntimeException> onFailure) {
+    this.guard = guard;
+    this.journal = journal;
+    this.onFailure = onFailure;
+    covered = journal.newCheckpoint();
+  }
+
+  /**
+   * Starts the updates.
+   *
+   * @param onFailure called when the metadata is stale, or cannot be checked because of a bug
+   */
+  static GenerationUpdater start(
+      MetadataGuard guard, CheckpointSource journal, Consumer<RuntimeException> onFailure) {
+    GenerationUpdater updater = new GenerationUpdater(guard, journal, onFailure);
+    var unused =
+        updater.thread.scheduleWithFixedDelay(
+            updater::update, INTERVAL_SECONDS, INTERVAL_SECONDS, TimeUnit.SECONDS);
+    return updater;
+  }
+
+  private void update() {
+    try {
+      Checkpoint position = journal.newCheckpoint();
+      if (position.compareTo(covered) == 0) {
+        guard.checkGeneration();
+      } else {
+        guard.advance();
+        covered = position;
+      }
+    } catch (KeeperException e) {
+      log.debug("Cannot check the metadata generation; retrying", e);
+    } catch (IOException e) {
+      log.warn("Cannot store the metadata generation; check the bookie's disk: {}", e.toString());
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (RuntimeException e) {
+      onFailure.accept(e);
+    }
+  }
+
+  /** Covers the last entries if ZooKeeper is reachable, and stops. */
+  @Override
+  public void close() {
+    boolean connected = guard.isConnected();
+    if (connected) {
+      thread.execute(this::update);
+    }
+    thread.shutdown();
+    try {
+      if (!connected || !thread.awaitTermination(LAST_UPDATE_SECONDS, TimeUnit.SECONDS)) {
+        thread.shutdownNow();
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

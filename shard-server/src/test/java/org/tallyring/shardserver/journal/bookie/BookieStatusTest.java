@@ -1,0 +1,34 @@
+package org.tallyring.shardserver.journal.bookie;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** What a bookie reports and does as its disk fills. */
+final class BookieStatusTest {
+
+  @ParameterizedTest
+  @CsvSource({
+    "false, true,  89, true,  ''",
+    "false, true,  90, true,  'the bookie''s disk is 90% full; free some space, because writes stop at 98%'",
+    "true,  true,  98, false, the bookie is read-only and its disk is 98% full; writes resume below 96%",
+    "false, false, 10, true,  the bookie is disconnected from ZooKeeper"
+  })
+  void theStatusNamesTheProblem(
+      boolean readOnly, boolean connected, int used, boolean writable, String problem) {
+    BookieStatus status = BookieStatus.running(readOnly, connected, used);
+
+    assertThat(status.writable()).isEqualTo(writable);
+    assertThat(status.problem().orElse("")).isEqualTo(problem);
+  }
+
+  @Test
+  void compactionContinuesOnAFullDisk() {
+    BookieSettings settings = BookieSettings.embedded(Path.of("unused"), "127.0.0.1:1");
+
+    assertThat(BookieConfigurationKeys.of(settings).getIsForceGCAllowWhenNoSpace()).isTrue();
+  }
+}
