@@ -18,6 +18,8 @@ import org.tallyring.cli.alert.ThresholdCommand;
 import org.tallyring.cli.alert.WebhookCommand;
 import org.tallyring.cli.audit.LogCommand;
 import org.tallyring.cli.audit.VerifyCommand;
+import org.tallyring.cli.backup.BackupCommand;
+import org.tallyring.cli.backup.RestoreCommand;
 import org.tallyring.cli.bench.BenchCommand;
 import org.tallyring.cli.cluster.BookiesCommand;
 import org.tallyring.cli.cluster.DrainCommand;
@@ -198,6 +200,8 @@ public final class Tally {
     verbs.put("threshold", () -> ThresholdCommand.commandLine(console));
     verbs.put("webhook", () -> WebhookCommand.commandLine(console));
     verbs.put("snapshot", () -> SnapshotCommand.commandLine(console));
+    verbs.put("backup", () -> new BackupCommand(console));
+    verbs.put("restore", () -> new RestoreCommand(console));
     verbs.put("events", () -> new EventsCommand(console));
     verbs.put("shards", () -> new ShardsCommand(console));
     verbs.put("ranges", () -> new RangesCommand(console));

@@ -28,8 +28,11 @@ import org.tallyring.proto.v1.ExportSnapshotRequest;
 import org.tallyring.proto.v1.ExportSnapshotResponse;
 import org.tallyring.proto.v1.ImportSnapshotRequest;
 import org.tallyring.proto.v1.ImportSnapshotResponse;
+import org.tallyring.proto.v1.ListNamespacesRequest;
+import org.tallyring.proto.v1.ListNamespacesResponse;
 import org.tallyring.proto.v1.ListSnapshotsRequest;
 import org.tallyring.proto.v1.ListSnapshotsResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
@@ -43,6 +46,7 @@ final class FakeSnapshots implements AutoCloseable {
 
   private final Map<String, Kept> kept = new TreeMap<>();
   private final List<String> calls = new ArrayList<>();
+  private List<String> namespaces = List.of();
   private boolean breakOffExports;
   private final Server server;
 
@@ -69,7 +73,11 @@ final class FakeSnapshots implements AutoCloseable {
   /** Keeps a snapshot of a header and these chunks. */
   synchronized void keep(String name, String namespace, boolean complete, String... chunks) {
     List<ByteString> blocks = new ArrayList<>();
-    PortableHeader.Builder header = PortableHeader.newBuilder().setFormat(1).setName(name);
+    PortableHeader.Builder header =
+        PortableHeader.newBuilder()
+            .setFormat(1)
+            .setName(name)
+            .setNamespace(NamespaceDefinition.newBuilder().setName(namespace));
     for (int part = 0; part < chunks.length; part++) {
       header.addPartKeys(1);
       blocks.add(
@@ -94,6 +102,11 @@ final class FakeSnapshots implements AutoCloseable {
     } catch (InvalidProtocolBufferException e) {
       return "no block";
     }
+  }
+
+  /** Sets the namespaces that the cluster lists. */
+  synchronized void listNamespaces(String... names) {
+    namespaces = List.of(names);
   }
 
   /** From now on an export ends with an error after its first block. */
@@ -153,6 +166,17 @@ final class FakeSnapshots implements AutoCloseable {
         observer.onNext(progress.setRangesDone(1).build());
         observer.onNext(
             progress.setRangesDone(2).setSnapshot(find(request.getName()).info()).build());
+        observer.onCompleted();
+      }
+    }
+
+    @Override
+    public void listNamespaces(
+        ListNamespacesRequest request, StreamObserver<ListNamespacesResponse> observer) {
+      synchronized (FakeSnapshots.this) {
+        ListNamespacesResponse.Builder all = ListNamespacesResponse.newBuilder();
+        namespaces.forEach(name -> all.addNamespacesBuilder().setName(name));
+        observer.onNext(all.build());
         observer.onCompleted();
       }
     }

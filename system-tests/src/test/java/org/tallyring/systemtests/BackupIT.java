@@ -73,6 +73,13 @@ final class BackupIT {
       assertThat(elsewhere.exitCode()).as(elsewhere.stderr()).isZero();
       TruthChecks checks = new TruthChecks(tally, cluster.api(), processes.directory());
       checks.assertEveryCount(SET, SET.namespace(), 1);
+
+      String backup = processes.directory().resolve("backup").toString();
+      Tally.Outcome saved = tally.run("backup", "--to", backup);
+      assertThat(saved.exitCode()).as(saved.stderr()).isZero();
+      assertThat(tally.run("namespace", "delete", "elsewhere").exitCode()).isZero();
+      Tally.Outcome restored = tally.run("restore", backup, "--namespace", "default,elsewhere");
+      assertThat(restored.exitCode()).as(restored.stderr()).isZero();
       checks.assertEveryCount(SET, "elsewhere", 1);
       checks.assertTop20(SET, "elsewhere");
     }

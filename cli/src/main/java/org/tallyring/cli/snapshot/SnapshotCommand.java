@@ -1,11 +1,9 @@
 package org.tallyring.cli.snapshot;
 
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
@@ -16,17 +14,7 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
-import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.console.terminal.TaskProgress;
-import org.tallyring.proto.v1.AdminServiceGrpc;
-import org.tallyring.proto.v1.CreateSnapshotRequest;
-import org.tallyring.proto.v1.CreateSnapshotResponse;
-import org.tallyring.proto.v1.DeleteSnapshotRequest;
-import org.tallyring.proto.v1.ExportSnapshotRequest;
-import org.tallyring.proto.v1.ExportSnapshotResponse;
-import org.tallyring.proto.v1.ListSnapshotsRequest;
-import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 import org.tallyring.topology.name.NameRules;
@@ -77,10 +65,6 @@ public final class SnapshotCommand {
     listing.print(output.format(), console.out());
   }
 
-  private static TaskProgress progress(Console console, String task) {
-    return TaskProgress.of(task, "", console.terminal().err(), System.err);
-  }
-
   @Command(
       name = "create",
       description = {
@@ -101,22 +85,11 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      CreateSnapshotRequest request =
-          CreateSnapshotRequest.newBuilder()
-              .setName(NameChecks.checked("name", name))
-              .setNamespace(namespace.name())
-              .build();
-      CreateSnapshotResponse[] last = {CreateSnapshotResponse.getDefaultInstance()};
-      try (ServerConnection connection = server.connection();
-          TaskProgress progress = progress(console, "snapshot")) {
-        connection.read(
-            () -> AdminServiceGrpc.newBlockingStub(connection.channel()).createSnapshot(request),
-            response -> {
-              progress.at(response.getRangesDone(), response.getRangesTotal());
-              last[0] = response;
-            });
-      }
-      print(console, output, List.of(last[0].getSnapshot()));
+      String checked = NameChecks.checked("name", name);
+      print(
+          console,
+          output,
+          List.of(new SnapshotClient(console, server).create(checked, namespace.name())));
     }
   }
 
@@ -134,8 +107,7 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      ListSnapshotsRequest request = ListSnapshotsRequest.getDefaultInstance();
-      print(console, output, ask(stub -> stub.listSnapshots(request)).getSnapshotsList());
+      print(console, output, new SnapshotClient(console, server).list());
     }
   }
 
@@ -162,43 +134,18 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      ExportSnapshotRequest request =
-          ExportSnapshotRequest.newBuilder().setName(NameChecks.checked("name", name)).build();
-      try (SnapshotFileWriter file = SnapshotFileWriter.create(to)) {
-        try (ServerConnection connection = server.connection();
-            TaskProgress progress = progress(console, "export")) {
-          connection.read(
-              () -> AdminServiceGrpc.newBlockingStub(connection.channel()).exportSnapshot(request),
-              response -> {
-                write(file, response);
-                progress.at(response.getPartsDone(), response.getPartsTotal());
-              });
-        }
-        file.finish();
+      String checked = NameChecks.checked("name", name);
+      try {
+        new SnapshotClient(console, server).export(checked, to);
         Listing listing = new Listing("files", "snapshot", "file", "bytes");
         listing.add(name, to.toString(), Files.size(to));
         listing.print(output.format(), console.out());
       } catch (FileAlreadyExistsException e) {
         throw CliException.failed("--to: " + to + " exists (expected: a new file)", e);
-      } catch (IOException | UncheckedIOException e) {
-        throw CliException.failed("--to: " + to + ": " + reason(e), e);
-      }
-    }
-
-    private static void write(SnapshotFileWriter file, ExportSnapshotResponse response) {
-      try {
-        file.write(response.getBlock());
       } catch (IOException e) {
-        throw new UncheckedIOException(e);
+        throw CliException.failed("--to: " + to + ": " + SnapshotClient.reason(e), e);
       }
     }
-  }
-
-  private static String reason(Exception e) {
-    Throwable cause = e instanceof UncheckedIOException && e.getCause() != null ? e.getCause() : e;
-    return cause instanceof NoSuchFileException
-        ? "no such file or directory (expected: one)"
-        : cause.getClass().getSimpleName() + " " + cause.getMessage();
   }
 
   @Command(
@@ -236,61 +183,27 @@ public final class SnapshotCommand {
     @Override
     public void run() {
       String into = namespace == null ? "" : NameChecks.checked("--namespace", namespace);
+      SnapshotClient snapshots = new SnapshotClient(console, server);
       if (NameRules.violation("name", source) == null) {
-        restore(source, into);
+        print(snapshots.restore(source, into));
         return;
       }
-      SnapshotFile file = checkedFile();
-      String name = "file-%08x".formatted(file.crc32c());
-      if (!isStored(name)) {
-        store(file, name);
-      }
-      restore(name, into);
-      ask(stub -> stub.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName(name).build()));
+      String name = snapshots.upload(SnapshotClient.check(file()));
+      print(snapshots.restore(name, into));
+      snapshots.delete(name);
     }
 
-    private SnapshotFile checkedFile() {
+    private Path file() {
       try {
-        return SnapshotFile.check(Path.of(source));
-      } catch (SnapshotFile.DamagedFileException e) {
-        throw CliException.failed(String.valueOf(e.getMessage()), e);
-      } catch (InvalidPathException | IOException e) {
-        throw CliException.failed(source + ": " + reason(e), e);
+        return Path.of(source);
+      } catch (InvalidPathException e) {
+        throw CliException.failed(source + ": " + SnapshotClient.reason(e), e);
       }
     }
 
-    /** An earlier restore of the same file may have been interrupted. */
-    private boolean isStored(String name) {
-      return ask(stub -> stub.listSnapshots(ListSnapshotsRequest.getDefaultInstance()))
-          .getSnapshotsList()
-          .stream()
-          .anyMatch(snapshot -> snapshot.getName().equals(name) && snapshot.getComplete());
-    }
-
-    private void store(SnapshotFile file, String name) {
-      try (ServerConnection connection = server.connection();
-          TaskProgress progress = progress(console, "upload")) {
-        new SnapshotUpload(connection, name, file, progress).run();
-      } catch (IOException e) {
-        throw CliException.failed(source + ": " + reason(e), e);
-      }
-    }
-
-    private void restore(String name, String into) {
-      RestoreSnapshotRequest request =
-          RestoreSnapshotRequest.newBuilder().setName(name).setNamespace(into).build();
-      RestoreSnapshotResponse[] last = {RestoreSnapshotResponse.getDefaultInstance()};
-      try (ServerConnection connection = server.connection();
-          TaskProgress progress = progress(console, "restore")) {
-        connection.read(
-            () -> AdminServiceGrpc.newBlockingStub(connection.channel()).restoreSnapshot(request),
-            response -> {
-              progress.at(response.getPartsDone(), response.getPartsTotal());
-              last[0] = response;
-            });
-      }
+    private void print(RestoreSnapshotResponse restored) {
       Listing listing = new Listing("restored", "namespace", "source", "keys");
-      listing.add(last[0].getNamespace(), source, last[0].getKeys());
+      listing.add(restored.getNamespace(), source, restored.getKeys());
       listing.print(output.format(), console.out());
     }
   }
@@ -310,9 +223,7 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      DeleteSnapshotRequest request =
-          DeleteSnapshotRequest.newBuilder().setName(NameChecks.checked("name", name)).build();
-      ask(stub -> stub.deleteSnapshot(request));
+      new SnapshotClient(console, server).delete(NameChecks.checked("name", name));
       sayDeleted(name);
     }
   }

@@ -136,6 +136,10 @@ final class StaleMetadataTest {
       zooKeeper.copyTo("older");
       appendOnce("first");
     }
+    GenerationFile file = new GenerationFile(settings.directory());
+    long generation = file.read();
+    JournalBookie.start(settings).close();
+    assertThat(file.read()).as("after a run without entries").isEqualTo(generation).isPositive();
     assertThat(collectLedgerZero(true)).containsExactly(0L);
 
     zooKeeper.restartOn("older");

@@ -1,0 +1,158 @@
+package org.tallyring.cli.snapshot;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.function.Function;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.console.terminal.TaskProgress;
+import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
+import org.tallyring.proto.v1.CreateSnapshotRequest;
+import org.tallyring.proto.v1.CreateSnapshotResponse;
+import org.tallyring.proto.v1.DeleteSnapshotRequest;
+import org.tallyring.proto.v1.ExportSnapshotRequest;
+import org.tallyring.proto.v1.ExportSnapshotResponse;
+import org.tallyring.proto.v1.ListSnapshotsRequest;
+import org.tallyring.proto.v1.RestoreSnapshotRequest;
+import org.tallyring.proto.v1.RestoreSnapshotResponse;
+import org.tallyring.proto.v1.SnapshotInfo;
+
+/**
+ * Creates, exports, uploads and restores named snapshots, with progress bars on a terminal. A call
+ * that the cluster rejects throws {@link CliException}.
+ */
+public final class SnapshotClient {
+
+  private final Console console;
+  private final ServerOption server;
+
+  public SnapshotClient(Console console, ServerOption server) {
+    this.console = console;
+    this.server = server;
+  }
+
+  /** Takes a snapshot of a namespace. */
+  public SnapshotInfo create(String name, String namespace) {
+    CreateSnapshotRequest request =
+        CreateSnapshotRequest.newBuilder().setName(name).setNamespace(namespace).build();
+    CreateSnapshotResponse[] last = {CreateSnapshotResponse.getDefaultInstance()};
+    try (ServerConnection connection = server.connection();
+        TaskProgress progress = progress("snapshot")) {
+      connection.read(
+          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).createSnapshot(request),
+          response -> {
+            progress.at(response.getRangesDone(), response.getRangesTotal());
+            last[0] = response;
+          });
+    }
+    return last[0].getSnapshot();
+  }
+
+  /** Returns all snapshots, including incomplete ones. */
+  public List<SnapshotInfo> list() {
+    return admin(stub -> stub.listSnapshots(ListSnapshotsRequest.getDefaultInstance()))
+        .getSnapshotsList();
+  }
+
+  /** Writes a snapshot to a new file, which exists only once it is complete. */
+  public void export(String name, Path to) throws IOException {
+    ExportSnapshotRequest request = ExportSnapshotRequest.newBuilder().setName(name).build();
+    try (SnapshotFileWriter file = SnapshotFileWriter.create(to)) {
+      try (ServerConnection connection = server.connection();
+          TaskProgress progress = progress("export")) {
+        connection.read(
+            () -> AdminServiceGrpc.newBlockingStub(connection.channel()).exportSnapshot(request),
+            response -> {
+              write(file, response);
+              progress.at(response.getPartsDone(), response.getPartsTotal());
+            });
+      }
+      file.finish();
+    } catch (UncheckedIOException e) {
+      throw e.getCause();
+    }
+  }
+
+  private static void write(SnapshotFileWriter file, ExportSnapshotResponse response) {
+    try {
+      file.write(response.getBlock());
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Reads a whole file and verifies its checksums. */
+  public static SnapshotFile check(Path file) {
+    try {
+      return SnapshotFile.check(file);
+    } catch (SnapshotFile.DamagedFileException e) {
+      throw CliException.failed(String.valueOf(e.getMessage()), e);
+    } catch (IOException e) {
+      throw CliException.failed(file + ": " + reason(e), e);
+    }
+  }
+
+  /** Stores a file as a snapshot unless an interrupted restore has done so; returns its name. */
+  public String upload(SnapshotFile file) {
+    String name = "file-%08x".formatted(file.crc32c());
+    if (list().stream().anyMatch(stored -> stored.getName().equals(name) && stored.getComplete())) {
+      return name;
+    }
+    try (ServerConnection connection = server.connection();
+        TaskProgress progress = progress("upload")) {
+      new SnapshotUpload(connection, name, file, progress).run();
+    } catch (IOException e) {
+      throw CliException.failed(file.file() + ": " + reason(e), e);
+    }
+    return name;
+  }
+
+  /**
+   * Restores a snapshot, and returns the last response.
+   *
+   * @param into empty for the namespace that the snapshot was taken of
+   */
+  public RestoreSnapshotResponse restore(String name, String into) {
+    RestoreSnapshotRequest request =
+        RestoreSnapshotRequest.newBuilder().setName(name).setNamespace(into).build();
+    RestoreSnapshotResponse[] last = {RestoreSnapshotResponse.getDefaultInstance()};
+    try (ServerConnection connection = server.connection();
+        TaskProgress progress = progress("restore")) {
+      connection.read(
+          () -> AdminServiceGrpc.newBlockingStub(connection.channel()).restoreSnapshot(request),
+          response -> {
+            progress.at(response.getPartsDone(), response.getPartsTotal());
+            last[0] = response;
+          });
+    }
+    return last[0];
+  }
+
+  /** Deletes a snapshot. */
+  public void delete(String name) {
+    admin(stub -> stub.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName(name).build()));
+  }
+
+  /** Describes why a file could not be read or written. */
+  public static String reason(Exception e) {
+    return e instanceof NoSuchFileException
+        ? "no such file or directory (expected: one)"
+        : e.getClass().getSimpleName() + " " + e.getMessage();
+  }
+
+  private <T> T admin(Function<AdminServiceBlockingStub, T> rpc) {
+    try (ServerConnection connection = server.connection()) {
+      return connection.admin(rpc);
+    }
+  }
+
+  private TaskProgress progress(String task) {
+    return TaskProgress.of(task, "", console.terminal().err(), System.err);
+  }
+}

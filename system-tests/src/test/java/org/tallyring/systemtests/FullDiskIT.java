@@ -1,0 +1,99 @@
+package org.tallyring.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.Optional;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.systemtests.chaos.SmallDisk;
+import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.process.Processes;
+import org.tallyring.systemtests.process.TallyProcess;
+
+/** A standalone on a disk that fills up warns, recovers or exits, and keeps its counts. */
+@Tag("long")
+final class FullDiskIT {
+
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final int CHUNK_BYTES = 4 << 10;
+
+  @RegisterExtension static final Processes processes = new Processes();
+
+  private final HttpClient http =
+      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+
+  @Test
+  void aStandaloneNeverHangsOnAFullDisk() throws IOException {
+    Optional<SmallDisk> mounted = SmallDisk.mount();
+    assumeTrue(mounted.isPresent(), "mounting a file system needs Linux and its superuser");
+    try (SmallDisk disk = mounted.get()) {
+      Files.createSymbolicLink(processes.directory().resolve("data"), disk.directory());
+      Path ballast = disk.directory().resolve("ballast");
+      try (Standalone cluster = Standalone.start(processes)) {
+        record(cluster);
+
+        fill(ballast, 0.92);
+        awaitHealth(cluster, "free some space");
+        record(cluster);
+
+        fill(ballast, 0.985);
+        awaitHealth(cluster, "the bookie is read-only");
+        TallyProcess waiting = cluster.tally().begin("record", "lamp");
+        await().during(Duration.ofSeconds(5)).until(waiting::isAlive);
+        Files.delete(ballast);
+        assertThat(waiting.awaitExit(LIMIT)).as(waiting.stderr()).isZero();
+
+        fill(ballast, 1);
+        // Enough to use up the space that the journal has preallocated.
+        TallyProcess load = cluster.tally().begin("bench", "--namespace", "load");
+        assertThat(cluster.process().awaitExit(LIMIT)).isEqualTo(1);
+        assertThat(cluster.process().stderr()).contains("free space", "start it again");
+        load.kill9();
+
+        Files.delete(ballast);
+        cluster.restart();
+        record(cluster);
+        assertThat(cluster.tally().run("count", "lamp", "--output", "tsv").stdout())
+            .isEqualTo("lamp\t4\n");
+      }
+    }
+  }
+
+  private static void record(Standalone cluster) {
+    assertThat(cluster.tally().run("record", "lamp").exitCode()).isZero();
+  }
+
+  private void awaitHealth(Standalone cluster, String text) {
+    HttpRequest request =
+        HttpRequest.newBuilder(URI.create("http://" + cluster.address() + "/healthz")).build();
+    await()
+        .atMost(LIMIT)
+        .untilAsserted(
+            () -> assertThat(http.send(request, BodyHandlers.ofString()).body()).contains(text));
+  }
+
+  private static void fill(Path ballast, double share) throws IOException {
+    byte[] chunk = new byte[CHUNK_BYTES];
+    try (OutputStream out =
+        Files.newOutputStream(ballast, StandardOpenOption.CREATE, StandardOpenOption.APPEND)) {
+      File disk = ballast.toFile();
+      while (disk.getUsableSpace() > (1 - share) * disk.getTotalSpace()) {
+        out.write(chunk);
+      }
+    }
+  }
+}

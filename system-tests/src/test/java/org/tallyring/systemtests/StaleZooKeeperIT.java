@@ -1,0 +1,81 @@
+package org.tallyring.systemtests;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.systemtests.cluster.ProcessCluster;
+import org.tallyring.systemtests.driver.Tally;
+import org.tallyring.systemtests.process.Processes;
+
+/** An older copy of ZooKeeper's data is put back under a running cluster of processes. */
+@Tag("long")
+final class StaleZooKeeperIT {
+
+  private static final Duration LIMIT = Duration.ofSeconds(90);
+
+  @RegisterExtension static final Processes processes = new Processes();
+
+  @Test
+  void shardsAndBookiesStopAndTheNewestCopyHasEveryIncrement() throws IOException {
+    try (ProcessCluster cluster = ProcessCluster.startOfRanges(processes, 4)) {
+      String zooKeeper = cluster.zookeepers().get(0);
+      Path data = processes.directory().resolve("data-of-roles").resolve(zooKeeper);
+      Path older = data.resolveSibling("older");
+      Path newest = data.resolveSibling("newest");
+      copy(data, older);
+      run(cluster, "namespace", "create", "shop");
+      run(cluster, "record", "lamp", "--namespace", "shop", "--delta", "42");
+      // Writes to every bookie.
+      run(cluster, "snapshot", "create", "monday", "--namespace", "shop");
+
+      cluster.stop(zooKeeper);
+      Files.move(data, newest);
+      Files.move(older, data);
+      cluster.restart(zooKeeper);
+
+      for (String shard : cluster.shards()) {
+        assertStops(cluster, shard, "has an older copy of cluster");
+      }
+      for (int i = 1; i <= ProcessCluster.BOOKIES; i++) {
+        assertStops(cluster, "bookie-" + i, "metadata is older than the data of bookie");
+      }
+      cluster.restart("bookie-1");
+      assertStops(cluster, "bookie-1", "not started: ZooKeeper's metadata is older");
+
+      cluster.stop(zooKeeper);
+      Files.move(data, older);
+      Files.move(newest, data);
+      cluster.startAll();
+
+      assertThat(run(cluster, "count", "lamp", "--namespace", "shop", "--output", "tsv"))
+          .isEqualTo("lamp\t42\n");
+      assertThat(run(cluster, "verify")).contains(" 0 mismatches");
+    }
+  }
+
+  private static void assertStops(ProcessCluster cluster, String name, String message) {
+    assertThat(cluster.role(name).awaitExit(LIMIT)).as(name).isEqualTo(1);
+    assertThat(cluster.role(name).stderr()).contains(message);
+  }
+
+  private static String run(ProcessCluster cluster, String... arguments) {
+    Tally.Outcome outcome = cluster.tally().run(arguments);
+    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
+    return outcome.stdout();
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    try (Stream<Path> tree = Files.walk(from)) {
+      for (Path path : tree.toList()) {
+        Files.copy(path, to.resolve(from.relativize(path)));
+      }
+    }
+  }
+}
