@@ -65,8 +65,8 @@ final class StaleZooKeeperIT {
     assertThat(cluster.role(name).stderr()).contains(message);
   }
 
-  private static String run(ProcessCluster cluster, String... arguments) {
-    Tally.Outcome outcome = cluster.tally().run(arguments);
+  private static String run(ProcessCluster cluster, String command, String... arguments) {
+    Tally.Outcome outcome = cluster.tally().run(command, arguments);
     assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
     return outcome.stdout();
   }
