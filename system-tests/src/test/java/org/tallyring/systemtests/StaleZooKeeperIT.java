@@ -32,7 +32,7 @@ final class StaleZooKeeperIT {
       copy(data, older);
       run(cluster, "namespace", "create", "shop");
       run(cluster, "record", "lamp", "--namespace", "shop", "--delta", "42");
-      // Writes to every bookie.
+      // Adds a ledger, which need not be on every bookie.
       run(cluster, "snapshot", "create", "monday", "--namespace", "shop");
 
       cluster.stop(zooKeeper);

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.coordination;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,7 +38,8 @@ public final class ReplaceableZooKeeper implements AutoCloseable {
       server.getZKDatabase().setlastProcessedZxid(minimumZxid);
     }
     NIOServerCnxnFactory connections = new NIOServerCnxnFactory();
-    connections.configure(new InetSocketAddress("127.0.0.1", port), MAX_CLIENTS);
+    connections.configure(
+        new InetSocketAddress(InetAddress.getLoopbackAddress(), port), MAX_CLIENTS);
     connections.startup(server);
     return connections;
   }

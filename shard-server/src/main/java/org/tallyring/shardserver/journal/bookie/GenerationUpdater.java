@@ -8,15 +8,17 @@ import java.util.function.Consumer;
 import org.apache.bookkeeper.bookie.CheckpointSource;
 import org.apache.bookkeeper.bookie.CheckpointSource.Checkpoint;
 import org.apache.zookeeper.KeeperException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks a running bookie's metadata generation once a second, and raises it if the bookie has
- * stored entries since the last time.
+ * Checks a running bookie's metadata generation once a second, and raises it if any bookie has
+ * stored entries since the last time. A bookie without new entries of its own must reject an old
+ * copy of ZooKeeper too, or its auto-recovery would act on that copy.
  *
- * <p>An idle bookie does not raise it. A bookie that was down since before an old copy of ZooKeeper
- * was taken accepts that copy, and must still accept the newest copy afterwards.
+ * <p>An idle cluster does not raise it. A bookie that was down since before an old copy of
+ * ZooKeeper was taken accepts that copy, and must still accept the newest copy afterwards.
  */
 final class GenerationUpdater implements AutoCloseable {
 
@@ -38,6 +40,9 @@ final class GenerationUpdater implements AutoCloseable {
 
   /** The journal position that the generation covers. Belongs to the thread. */
   private Checkpoint covered;
+
+  /** The announcements that the generation covers; null before the first check. Same thread. */
+  private @Nullable Integer coveredAnnouncements;
 
   private GenerationUpdater(
       MetadataGuard guard, CheckpointSource journal, Consumer<RuntimeException> onFailure) {
@@ -64,10 +69,16 @@ final class GenerationUpdater implements AutoCloseable {
   private void update() {
     try {
       Checkpoint position = journal.newCheckpoint();
-      if (position.compareTo(covered) == 0) {
-        guard.checkGeneration();
-      } else {
+      boolean written = position.compareTo(covered) != 0;
+      int announcements = guard.announcements();
+      if (written || (coveredAnnouncements != null && coveredAnnouncements != announcements)) {
         guard.advance();
+      } else {
+        guard.checkGeneration();
+      }
+      coveredAnnouncements = announcements;
+      if (written) {
+        guard.announceWrites();
         covered = position;
       }
     } catch (KeeperException e) {

@@ -122,6 +122,17 @@ final class MetadataGuard implements AutoCloseable {
     file.write(generation);
   }
 
+  /** Signals to all bookies that the cluster has stored entries. Follows {@link #advance}. */
+  synchronized void announceWrites() throws IOException, KeeperException, InterruptedException {
+    connected().setData(GENERATIONS, encode(0), ANY_VERSION);
+  }
+
+  /** Returns a number that changes with each {@link #announceWrites} of any bookie. */
+  synchronized int announcements() throws IOException, KeeperException, InterruptedException {
+    Stat generations = connected().exists(GENERATIONS, false);
+    return generations == null ? 0 : generations.getVersion();
+  }
+
   private static void createIfAbsent(ZooKeeper zooKeeper, String path)
       throws KeeperException, InterruptedException {
     try {
