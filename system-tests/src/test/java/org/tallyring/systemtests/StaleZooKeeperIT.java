@@ -49,6 +49,8 @@ final class StaleZooKeeperIT {
       cluster.restart("bookie-1");
       assertStops(cluster, "bookie-1", "not started: ZooKeeper's metadata is older");
 
+      // As the runbook says: stop all processes, then replace the data.
+      cluster.stop("aggregator");
       cluster.stop(zooKeeper);
       Files.move(data, older);
       Files.move(newest, data);
