@@ -150,6 +150,14 @@ groups:
           summary: "The disk of {{ $labels.instance }} is nine tenths full."
           runbook: docs/operations.md#tallyringdiskrunsfull
 
+      - alert: TallyringCertificateExpiresSoon
+        expr: tallyring_certificate_left_seconds < 21 * 86400
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The TLS certificate of {{ $labels.instance }} expires within 21 days."
+          runbook: docs/operations.md#tallyringcertificateexpiressoon
+
       - alert: TallyringClockIsWrong
         expr: abs(tallyring_clock_error_seconds) > 1
         for: 1m

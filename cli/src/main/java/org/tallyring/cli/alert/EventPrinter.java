@@ -6,6 +6,7 @@ import java.util.Map;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventGap;
@@ -45,13 +46,15 @@ final class EventPrinter {
       case TABLE ->
           console
               .out()
-              .printf(
-                  "%-24s  %-18s  %s  %s  %s%n",
-                  time,
-                  EventText.name(event.getKind()),
-                  scope(event),
-                  orNothing(key),
-                  inWords(details));
+              .println(
+                  TerminalText.of(
+                      String.format(
+                          "%-24s  %-18s  %s  %s  %s",
+                          time,
+                          EventText.name(event.getKind()),
+                          scope(event),
+                          orNothing(key),
+                          inWords(details))));
       case TSV ->
           console
               .out()

@@ -12,6 +12,7 @@ import java.util.TreeMap;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.OutputFormat;
+import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.LoggedBatch;
 import org.tallyring.proto.v1.LoggedDefinition;
@@ -202,15 +203,17 @@ final class LogPrinter {
       case TABLE ->
           console
               .out()
-              .printf(
-                  "%-8s  %-24s  %-12s  %-17s  %s  %s  %s%n",
-                  place,
-                  orNothing(line.time()),
-                  entry.getOwner() + "@" + entry.getEpoch(),
-                  line.kind(),
-                  orNothing(scope(line)),
-                  orNothing(line.key()),
-                  inWords(line.details()));
+              .println(
+                  TerminalText.of(
+                      String.format(
+                          "%-8s  %-24s  %-12s  %-17s  %s  %s  %s",
+                          place,
+                          orNothing(line.time()),
+                          entry.getOwner() + "@" + entry.getEpoch(),
+                          line.kind(),
+                          orNothing(scope(line)),
+                          orNothing(line.key()),
+                          inWords(line.details()))));
       case TSV ->
           console
               .out()

@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.proto.v1.WebhookFormat;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -146,11 +147,13 @@ public final class RestoreCommand extends AdminCommand {
   private void reportSecret(String namespace, Webhook webhook) {
     String rules =
         webhook.getRulesCount() == 0 ? "" : " --rules " + String.join(",", webhook.getRulesList());
+    String format =
+        webhook.getFormat() == WebhookFormat.WEBHOOK_FORMAT_SLACK ? " --format slack" : "";
     console.note(
         "in a new cluster, webhook %s has a new signing secret. Print it with"
                 .formatted(webhook.getName())
             + " `tally webhook set %s --namespace %s%s --url URL`, and update the receiver"
-                .formatted(webhook.getName(), namespace, rules));
+                .formatted(webhook.getName(), namespace, rules + format));
   }
 
   private static NamespaceDefinition definition(SnapshotFile file) {

@@ -29,7 +29,8 @@ public record AggregatorRoleConfig(
       Setting.addresses("aggregator.seeds", "127.0.0.1:7071");
   private static final Setting<Set<String>> SITES = Setting.sites("aggregator.sites");
 
-  static final List<Setting<?>> SETTINGS = SecurityConfig.with(List.of(HOST, PORT, SEEDS, SITES));
+  static final List<Setting<?>> SETTINGS =
+      SecurityConfig.with(List.of(HOST, PORT, SEEDS, SITES, SecurityConfig.AUDIT));
 
   /**
    * Reads it.
@@ -46,7 +47,7 @@ public record AggregatorRoleConfig(
         given.get(PORT),
         given.get(SEEDS),
         given.get(SITES),
-        SecurityConfig.of(given),
+        SecurityConfig.of(given, given.get(SecurityConfig.AUDIT)),
         LimitsConfig.of(given));
   }
 }

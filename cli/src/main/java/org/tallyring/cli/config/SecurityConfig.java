@@ -75,10 +75,6 @@ public record SecurityConfig(
     return List.copyOf(all);
   }
 
-  static SecurityConfig of(Configuration given) {
-    return of(given, Optional.empty());
-  }
-
   /**
    * What is given.
    *

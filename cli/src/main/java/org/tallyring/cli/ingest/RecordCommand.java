@@ -19,6 +19,7 @@ import org.tallyring.cli.output.JsonLine;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.Increment;
@@ -167,7 +168,7 @@ public final class RecordCommand implements Callable<Integer> {
                     + "/"
                     + increment.getMetric()
                     + " of "
-                    + key
+                    + TerminalText.of(key)
                     + (delta < 0 ? " " : " +")
                     + delta);
       }

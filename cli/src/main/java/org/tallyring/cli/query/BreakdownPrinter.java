@@ -9,6 +9,7 @@ import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.cli.output.TextTable;
 import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.GetBreakdownRequest;
 import org.tallyring.proto.v1.GetBreakdownResponse;
 import org.tallyring.proto.v1.LabelCount;
@@ -84,7 +85,9 @@ final class BreakdownPrinter {
         request.getNamespace()
             + "/"
             + request.getMetric()
-            + (request.getKey().isEmpty() ? "" : " of " + request.getKey().toStringUtf8())
+            + (request.getKey().isEmpty()
+                ? ""
+                : " of " + TerminalText.of(request.getKey().toStringUtf8()))
             + (request.getBy().isEmpty() ? "" : " by " + request.getBy())
             + ", "
             + label.window());

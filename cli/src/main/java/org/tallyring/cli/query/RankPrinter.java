@@ -12,6 +12,7 @@ import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.cli.output.TextTable;
+import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.GetRankRequest;
 import org.tallyring.proto.v1.GetRankResponse;
@@ -34,7 +35,7 @@ final class RankPrinter {
     switch (format) {
       case TABLE -> {
         out.println(request.getNamespace() + "/" + request.getMetric() + ", " + label.window());
-        out.println(place(request, response));
+        out.println(TerminalText.of(place(request, response)));
         TextTable table = new TextTable("RANK", "KEY", "COUNT");
         for (RankedRow row : rows(request, response)) {
           table.add(row.getRank(), row.getKey().toStringUtf8(), row.getCount());

@@ -21,6 +21,7 @@ import org.tallyring.cli.output.TextTable;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
+import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.CompareWith;
@@ -185,7 +186,7 @@ public final class SeriesCommand implements Callable<Integer> {
                     + "/"
                     + request.getMetric()
                     + ", "
-                    + request.getKey().toStringUtf8()
+                    + TerminalText.of(request.getKey().toStringUtf8())
                     + ", "
                     + label.series());
         boolean compared = request.getCompare() != CompareWith.COMPARE_WITH_UNSPECIFIED;

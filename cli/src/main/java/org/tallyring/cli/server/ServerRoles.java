@@ -69,6 +69,7 @@ public final class ServerRoles implements Roles {
       if (options.secure()) {
         SecurityDirectory folder = SecurityDirectory.ofStandalone(options.data());
         folder.complete(LOOPBACK, Instant.now());
+        folder.warnings(LOOPBACK, Instant.now()).forEach(console::note);
         security = SecuritySetup.standalone(folder, options.data().resolve("audit.log"));
         login = Login.asAdmin(folder.authority(), folder.adminToken());
         say("export TALLY_CA=" + folder.authority().toAbsolutePath().normalize());
@@ -343,7 +344,7 @@ public final class ServerRoles implements Roles {
                   security,
                   config.limits()));
       say("aggregator is ready: " + scheme(security) + config.host() + ":" + aggregator.port());
-      Foreground.run(aggregator);
+      Foreground.run(aggregator::closeGracefully);
     } catch (RuntimeException e) {
       throw notStarted(
           "aggregator", e, new ListeningPort("aggregator.port", config.host(), config.port()));

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.access.SnapshotReference;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
@@ -38,6 +39,12 @@ import picocli.CommandLine.Parameters;
 public final class SnapshotCommand {
 
   private SnapshotCommand() {}
+
+  /** Validates {@code NAME} or {@code NAMESPACE:NAME}. */
+  private static String reference(String text) {
+    NameChecks.checked("name", SnapshotReference.parse(text).name());
+    return text;
+  }
 
   public static CommandLine commandLine(Console console) {
     return new CommandLine(new SnapshotCommand())
@@ -134,9 +141,8 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      String checked = NameChecks.checked("name", name);
       try {
-        new SnapshotClient(console, server).export(checked, to);
+        new SnapshotClient(console, server).export(reference(name), to);
         Listing listing = new Listing("files", "snapshot", "file", "bytes");
         listing.add(name, to.toString(), Files.size(to));
         listing.print(output.format(), console.out());
@@ -184,12 +190,17 @@ public final class SnapshotCommand {
     public void run() {
       String into = namespace == null ? "" : NameChecks.checked("--namespace", namespace);
       SnapshotClient snapshots = new SnapshotClient(console, server);
-      if (NameRules.violation("name", source) == null) {
+      if (NameRules.violation("name", SnapshotReference.parse(source).name()) == null) {
         print(snapshots.restore(source, into));
         return;
       }
-      String name = snapshots.upload(SnapshotClient.check(file()));
+      SnapshotFile file = SnapshotClient.check(file());
+      String name = snapshots.upload(file);
       print(snapshots.restore(name, into));
+      if (file.header().getNamespace().getWebhooksCount() > 0) {
+        console.note(
+            "the snapshot has webhooks. Under another name they are omitted, and in another cluster they get new secrets. Check `tally webhook list`; `tally webhook set` prints a secret");
+      }
       snapshots.delete(name);
     }
 
@@ -223,7 +234,7 @@ public final class SnapshotCommand {
 
     @Override
     public void run() {
-      new SnapshotClient(console, server).delete(NameChecks.checked("name", name));
+      new SnapshotClient(console, server).delete(reference(name));
       sayDeleted(name);
     }
   }

@@ -43,6 +43,6 @@ final class DeliveryMeters {
   }
 
   void givenUp(long messages) {
-    givenUp.increment(messages);
+    givenUp.increment((double) messages);
   }
 }

@@ -1,6 +1,5 @@
 package org.tallyring.shardserver.alert;
 
-import com.google.common.collect.Ordering;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
@@ -216,8 +215,7 @@ final class WebhookDispatcher {
     if (cause instanceof NotTakenException rejection) {
       pause =
           Math.max(
-              pause,
-              Ordering.natural().min(rejection.retryAfter(), LONGEST_RETRY_AFTER).toMillis());
+              pause, Math.min(rejection.retryAfter().toMillis(), LONGEST_RETRY_AFTER.toMillis()));
       if (rejection.isGone()) {
         progress.setGoneRevision(target.webhook().getRevision());
         save.run();

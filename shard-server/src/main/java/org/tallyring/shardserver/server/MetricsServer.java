@@ -4,7 +4,6 @@ import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
-import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.io.IOException;
@@ -202,8 +201,13 @@ public final class MetricsServer implements AutoCloseable {
           Role.READ,
           Grant.EVERYWHERE);
     } catch (StatusRuntimeException refused) {
-      boolean unknown = refused.getStatus().getCode() == Status.Code.UNAUTHENTICATED;
-      send(exchange, unknown ? 401 : 403, refused.getStatus().getDescription() + "\n");
+      int status =
+          switch (refused.getStatus().getCode()) {
+            case UNAUTHENTICATED -> 401;
+            case UNAVAILABLE -> 503;
+            default -> 403;
+          };
+      send(exchange, status, refused.getStatus().getDescription() + "\n");
       return;
     }
     exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4; charset=utf-8");

@@ -1,0 +1,58 @@
+package org.tallyring.shardserver.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.AssignmentTarget;
+import org.tallyring.proto.internal.v1.ClusterConfig;
+import org.tallyring.proto.internal.v1.Member;
+import org.tallyring.proto.internal.v1.RangeRecord;
+import org.tallyring.shardserver.coordination.ClusterView;
+import org.tallyring.shardserver.coordination.Versioned;
+
+final class WriteOutagesTest {
+
+  private final Set<Integer> failing = new HashSet<>();
+  private final WriteOutages outages = new WriteOutages("a", range -> !failing.contains(range));
+
+  /** Shard a owns the ranges 0 and 1, and shard b the range 2. */
+  private static ClusterView view(Member other) {
+    return new ClusterView(
+        ClusterConfig.getDefaultInstance(),
+        new TreeMap<>(Map.of("a", Member.getDefaultInstance(), "b", other)),
+        "a",
+        new Versioned<>(AssignmentTarget.getDefaultInstance(), 0),
+        List.of(servedBy("a"), servedBy("a"), servedBy("b")),
+        new TreeMap<>());
+  }
+
+  private static RangeRecord servedBy(String owner) {
+    return RangeRecord.newBuilder().setOwner(owner).setServing(true).build();
+  }
+
+  @Test
+  void anOutageIsReportedFromItsThirdCheckUntilItEnds() {
+    ClusterView view = view(Member.getDefaultInstance());
+    failing.addAll(List.of(1, 2));
+
+    assertThat(List.of(outages.check(view), outages.check(view), outages.check(view)))
+        .containsExactly(false, false, true);
+    assertThat(outages.unwritable()).containsExactly(1);
+    assertThat(outages.inCluster(view)).isEqualTo(1);
+
+    failing.clear();
+    assertThat(outages.check(view)).isTrue();
+    assertThat(outages.inCluster(view)).isZero();
+  }
+
+  @Test
+  void theOutagesOfOtherShardsCount() {
+    assertThat(outages.inCluster(view(Member.newBuilder().addUnwritableRanges(2).build())))
+        .isEqualTo(1);
+  }
+}
