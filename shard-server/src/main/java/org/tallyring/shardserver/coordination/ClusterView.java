@@ -63,13 +63,6 @@ public record ClusterView(
     return takers;
   }
 
-  /** How many ranges have no live owner that serves them. */
-  public long unserved() {
-    return ranges.stream()
-        .filter(range -> !(range.getServing() && members.containsKey(range.getOwner())))
-        .count();
-  }
-
   /** How many ranges a shard owns or should own; with none it can end without being missed. */
   public int rangesNaming(String shardId) {
     int naming = 0;

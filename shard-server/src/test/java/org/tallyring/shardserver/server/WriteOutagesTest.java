@@ -26,7 +26,7 @@ final class WriteOutagesTest {
         ClusterConfig.getDefaultInstance(),
         new TreeMap<>(Map.of("a", Member.getDefaultInstance(), "b", other)),
         "a",
-        new Versioned<>(AssignmentTarget.getDefaultInstance(), 0),
+        new Versioned<>(0, AssignmentTarget.getDefaultInstance()),
         List.of(servedBy("a"), servedBy("a"), servedBy("b")),
         new TreeMap<>());
   }
