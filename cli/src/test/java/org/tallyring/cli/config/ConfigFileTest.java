@@ -58,7 +58,7 @@ final class ConfigFileTest {
     assertThatThrownBy(() -> AggregatorRoleConfig.read(foreign))
         .hasMessage(
             "timeout: 1 (expected: one of aggregator.host, aggregator.port, aggregator.seeds,"
-                + " aggregator.sites, auth.audience, auth.callers, auth.issuer, auth.jwks,"
+                + " aggregator.sites, audit.file, auth.audience, auth.callers, auth.issuer, auth.jwks,"
                 + " auth.peer-token, auth.roles-claim, auth.roles-prefix, auth.subject-claim,"
                 + " limits.calls, limits.connections, limits.header-bytes, tls.ca, tls.cert,"
                 + " tls.key) in "

@@ -110,6 +110,9 @@ final class ComposeFileTest {
         .isEqualTo("shard-1:7071,shard-2:7071,shard-3:7071");
     assertThat(there.remove("TALLY_AGGREGATOR_SEEDS"))
         .isEqualTo("shop-shard.counting.svc.cluster.local:7071");
+    // Only the chart keeps the admin's token out of the servers.
+    assertThat(here.remove("TALLY_TOKEN_FILE")).endsWith("/admin.token");
+    assertThat(there.remove("TALLY_TOKEN_FILE")).endsWith("/metrics.token");
     assertThat(here).isEqualTo(there);
   }
 
