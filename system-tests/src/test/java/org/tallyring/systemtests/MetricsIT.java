@@ -160,7 +160,10 @@ final class MetricsIT {
         scrape.samples().stream()
             .map(sample -> sample.split("[{ ]", 2)[0])
             .collect(Collectors.toSet());
-    assertThat(MonitoringFiles.metricNames()).hasSizeGreaterThan(15).isSubsetOf(shown);
+    Set<String> named = MonitoringFiles.metricNames();
+    // This cluster has no TLS. SecurityIT has, and checks the metric.
+    named.remove("tallyring_certificate_left_seconds");
+    assertThat(named).hasSizeGreaterThan(15).isSubsetOf(shown);
   }
 
   @Test

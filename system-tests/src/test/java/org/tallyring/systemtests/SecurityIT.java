@@ -180,6 +180,11 @@ final class SecurityIT {
   }
 
   @Test
+  void metricsShowWhenTheCertificateExpires() throws Exception {
+    assertThat(ask("/metrics", admin()).body()).contains("\ntallyring_certificate_left_seconds ");
+  }
+
+  @Test
   void aLoadShowsAToken() {
     TallyProcess bench =
         processes.start(
