@@ -77,14 +77,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
     }
     context.setAttr(CALLER, passage.caller());
     context.setAttr(AUTHORIZATION, passage);
-    return unwrap()
-        .serve(context, request)
-        .mapData(
-            data -> {
-              // A stream gets answers for days after its one question.
-              passage.renew();
-              return data;
-            });
+    return unwrap().serve(context, request);
   }
 
   private static String namespace(ServiceRequestContext context, RequiredPermission need) {
