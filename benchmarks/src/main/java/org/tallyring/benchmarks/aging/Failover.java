@@ -72,17 +72,17 @@ final class Failover implements AutoCloseable {
           "shard.id=shard-" + shard,
           "shard.port=" + (port + shard),
           "controller.expected-members=" + SHARDS,
-          "controller.rejoin-grace=" + LIMIT.toSeconds() + "s",
           "history.cache-dir=" + directory);
     }
     try (TallyringClient client =
         TallyringClient.builder()
-            .servers("127.0.0.1:" + (port + 1))
+            .servers("127.0.0.1:" + (port + SHARDS))
             .namespace(namespace)
             .deadline(LIMIT)
             .build()) {
       writeToAllRanges(client, metric);
-      processes.get(processes.size() - 1).destroyForcibly().waitFor();
+      // The first shard has ranges even if the others were late.
+      processes.get(processes.size() - SHARDS).destroyForcibly().waitFor();
       long killed = System.nanoTime();
       writeToAllRanges(client, metric);
       return (System.nanoTime() - killed - SESSION_TIMEOUT.toNanos()) / 1e9;
