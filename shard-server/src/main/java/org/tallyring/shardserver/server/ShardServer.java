@@ -288,7 +288,12 @@ public final class ShardServer implements AutoCloseable {
             settings.shardId(),
             outages.unwritable().size());
       }
-      registration.follow(view);
+      try {
+        registration.follow(view);
+      } catch (RuntimeException e) {
+        // An exception would end the periodic check. The next view publishes the outage.
+        log.warn("{}: cannot publish its unwritable ranges", settings.shardId(), e);
+      }
     }
   }
 

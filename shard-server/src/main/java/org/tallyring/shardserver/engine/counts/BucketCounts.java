@@ -29,7 +29,7 @@ import org.tallyring.topology.window.WindowLevel;
  *
  * <p>Counts begin as a small table and turn into pages when these take less memory, or when it gets
  * too large to be copied at once: in a busy window most slots have a count, in a quiet one few. In
- * the end they are sealed, until somebody adds again. A flush moves exact counts into immutable
+ * the end they are sealed, until the next increment. A flush moves exact counts into immutable
  * layers, and later additions go into a new head. The form never shows: it depends on the order of
  * arrival, and a restored bucket may have another one.
  */
