@@ -74,6 +74,12 @@ final class LocalEnsemble implements AutoCloseable {
       QuorumPeer peer = quorumPeer;
       return peer != null && peer.getPeerState() == state;
     }
+
+    /** Whether the server is synchronized. One that is only elected may still fail to connect. */
+    boolean serves() {
+      QuorumPeer peer = quorumPeer;
+      return peer != null && peer.getZabState() == QuorumPeer.ZabState.BROADCAST;
+    }
   }
 
   private final List<Server> servers = new ArrayList<>();
@@ -90,10 +96,7 @@ final class LocalEnsemble implements AutoCloseable {
     for (int i = 0; i < SERVERS; i++) {
       servers.add(new Server(directory, i, ports));
     }
-    CoordinationFixture.until(
-        () ->
-            servers.stream().filter(s -> s.is(QuorumPeer.ServerState.FOLLOWING)).count()
-                == SERVERS - 1);
+    CoordinationFixture.until(() -> servers.stream().allMatch(Server::serves));
   }
 
   private Server first(QuorumPeer.ServerState state) {
