@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -52,6 +53,7 @@ final class SnapshotSchedule {
   private boolean unflushed;
 
   private boolean underWay;
+  private @Nullable Runnable queuedFlush;
   private long failedAtMillis = Elapsed.LONG_AGO;
   private long begunAtMillis = Elapsed.LONG_AGO;
 
@@ -112,6 +114,9 @@ final class SnapshotSchedule {
   boolean holdsWritesBack(ServedRange range) {
     if (head.isFull()) {
       takeIfDue(range);
+      if (queuedFlush != null) {
+        turns.prioritize(queuedFlush);
+      }
     }
     return head.isFull();
   }
@@ -127,7 +132,8 @@ final class SnapshotSchedule {
     }
     if (unflushed || head.needsFlush()) {
       underWay = true;
-      turns.queue(() -> loop.execute(() -> flush(range)));
+      queuedFlush = () -> loop.execute(() -> flush(range));
+      turns.queue(queuedFlush);
     } else if (isDue(range.journal().bytesSinceSnapshot()) && turns.take()) {
       underWay = true;
       take(range);
@@ -135,6 +141,7 @@ final class SnapshotSchedule {
   }
 
   private void flush(ServedRange range) {
+    queuedFlush = null;
     if (serving.getAsBoolean()) {
       take(range);
     } else {

@@ -39,6 +39,7 @@ final class SnapshotThrottle {
   private final LongSupplier nanoTime;
   private final StateMemory memory;
   private final Queue<Runnable> flushes = new ArrayDeque<>();
+  private final Queue<Runnable> urgentFlushes = new ArrayDeque<>();
   private boolean taken;
   private long freeAtNanos;
 
@@ -62,7 +63,7 @@ final class SnapshotThrottle {
 
   /** Takes the turn, which {@link #write} ends; false if it is taken, or during a rest. */
   synchronized boolean take() {
-    if (!isFree() || !flushes.isEmpty() || nanoTime.getAsLong() - freeAtNanos < 0) {
+    if (!isFree() || hasFlushes() || nanoTime.getAsLong() - freeAtNanos < 0) {
       return false;
     }
     taken = true;
@@ -82,15 +83,25 @@ final class SnapshotThrottle {
     advance();
   }
 
-  /** Gives a free turn to the flush that has waited longest. */
+  /**
+   * Moves a queued flush ahead of those whose ranges still accept writes. Otherwise a hot range
+   * would get one flush per round of all ranges, however large its backlog.
+   */
+  synchronized void prioritize(Runnable onTurn) {
+    if (flushes.remove(onTurn)) {
+      urgentFlushes.add(onTurn);
+    }
+  }
+
+  /** Gives a free turn to the next flush. */
   void advance() {
     Runnable next;
     synchronized (this) {
-      if (!isFree() || flushes.isEmpty()) {
+      if (!isFree() || !hasFlushes()) {
         return;
       }
       taken = true;
-      next = flushes.remove();
+      next = (urgentFlushes.isEmpty() ? flushes : urgentFlushes).remove();
     }
     next.run();
   }
@@ -98,6 +109,10 @@ final class SnapshotThrottle {
   /** Ends the turn without writing. */
   void pass() {
     end(nanoTime.getAsLong(), 0);
+  }
+
+  private boolean hasFlushes() {
+    return !flushes.isEmpty() || !urgentFlushes.isEmpty();
   }
 
   private boolean isFree() {

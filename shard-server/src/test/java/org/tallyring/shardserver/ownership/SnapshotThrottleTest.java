@@ -3,6 +3,8 @@ package org.tallyring.shardserver.ownership;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.RangeEngine;
@@ -49,6 +51,22 @@ final class SnapshotThrottleTest {
     assertThat(turns.take()).as("not written yet").isFalse();
     writer.runAll();
     assertThat(turns.take()).isTrue();
+  }
+
+  @Test
+  void theFlushOfARangeThatRejectsWritesGoesFirst() {
+    List<String> order = new ArrayList<>();
+    Runnable hot = () -> order.add("hot");
+    assertThat(turns.take()).isTrue();
+    turns.queue(() -> order.add("first"));
+    turns.queue(() -> order.add("second"));
+    turns.queue(hot);
+    turns.prioritize(hot);
+    turns.prioritize(hot);
+    for (int i = 0; i < 4; i++) {
+      turns.pass();
+    }
+    assertThat(order).containsExactly("hot", "first", "second");
   }
 
   @Test
