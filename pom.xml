@@ -16,6 +16,7 @@
     <module>proto</module>
     <module>topology</module>
     <module>access</module>
+    <module>query</module>
     <module>shard-server</module>
     <module>aggregator</module>
     <module>client</module>
@@ -268,6 +269,11 @@
       <dependency>
         <groupId>org.tallyring</groupId>
         <artifactId>tallyring-access</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.tallyring</groupId>
+        <artifactId>tallyring-query</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -30,6 +30,10 @@
     </dependency>
     <dependency>
       <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-query</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.tallyring</groupId>
       <artifactId>tallyring-client</artifactId>
     </dependency>
     <dependency>

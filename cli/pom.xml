@@ -167,7 +167,7 @@
             <configuration>
               <includeScope>runtime</includeScope>
               <includeArtifactIds>
-                tallyring-console,tallyring-files,tallyring-client,tallyring-proto,tallyring-topology,
+                tallyring-console,tallyring-files,tallyring-client,tallyring-query,tallyring-proto,tallyring-topology,
                 hash4j,picocli,jackson-core,
                 grpc-api,grpc-core,grpc-netty-shaded,grpc-protobuf,grpc-protobuf-lite,grpc-services,grpc-stub,grpc-util,
                 protobuf-java,proto-google-common-protos,perfmark-api,guava,failureaccess,

@@ -29,6 +29,10 @@
       <artifactId>tallyring-access</artifactId>
     </dependency>
     <dependency>
+      <groupId>org.tallyring</groupId>
+      <artifactId>tallyring-query</artifactId>
+    </dependency>
+    <dependency>
       <groupId>me.lemire.integercompression</groupId>
       <artifactId>JavaFastPFOR</artifactId>
     </dependency>

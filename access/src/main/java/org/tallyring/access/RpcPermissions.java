@@ -6,8 +6,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.RequiredPermission.Where;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
@@ -37,6 +39,9 @@ public final class RpcPermissions {
     put(TopKServiceGrpc.getGetBreakdownMethod(), RequiredPermission.of(Role.READ));
     put(TopKServiceGrpc.getListRankingMethod(), RequiredPermission.of(Role.READ));
     put(TopKServiceGrpc.getGetTrendingMethod(), RequiredPermission.of(Role.READ));
+
+    put(QueryServiceGrpc.getQueryMethod(), RequiredPermission.of(Role.READ));
+    put(QueryServiceGrpc.getWatchQueryMethod(), RequiredPermission.of(Role.READ));
 
     // A client asks where to send what.
     put(TopologyServiceGrpc.getGetTopologyMethod(), RequiredPermission.A_NAME);
@@ -86,6 +91,7 @@ public final class RpcPermissions {
     RangeServiceGrpc.getServiceDescriptor()
         .getMethods()
         .forEach(method -> put(method, RequiredPermission.ofCluster(Role.PEER)));
+    put(ScanServiceGrpc.getScanMethod(), RequiredPermission.ofCluster(Role.PEER));
   }
 
   private static void put(MethodDescriptor<?, ?> method, RequiredPermission need) {

@@ -12,6 +12,7 @@ import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVPrinter;
 import org.apache.commons.csv.QuoteMode;
 import org.tallyring.proto.v1.RankedRow;
+import org.tallyring.topology.name.SpreadsheetText;
 
 /**
  * Comma-separated values with a line of headings.
@@ -29,13 +30,6 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
 
   /** Spreadsheets also split at semicolons and tabs, depending on the locale. */
   private static final Pattern OTHER_SEPARATOR = Pattern.compile("[;\\t]");
-
-  /**
-   * Matches where a cell could start with a formula. Quoting is not enough: a spreadsheet that does
-   * not split at commas finds the quote in the middle of a cell, and ignores it.
-   */
-  private static final Pattern FORMULA_START =
-      Pattern.compile("(?:^|(?<=[;\\t\\r\\n]))(?=[ \"]*+[=+@-])");
 
   private static final char BYTE_ORDER_MARK = '\uFEFF';
 
@@ -78,7 +72,7 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
   private void printKey(String key, Writer writer) throws IOException {
     if (forSpreadsheets) {
       CSVFormat format = OTHER_SEPARATOR.matcher(key).find() ? QUOTED : FORMAT;
-      format.print(FORMULA_START.matcher(key).replaceAll("'"), writer, false);
+      format.print(SpreadsheetText.escape(key), writer, false);
     } else {
       FORMAT.print(key, writer, false);
     }

@@ -10,6 +10,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.tallyring.proto.v1.MetricFilter;
 import org.tallyring.proto.v1.MetricFilter.Comparison;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.Ratio;
 import org.tallyring.proto.v1.ScoreTerm;
 
 /**
@@ -39,6 +41,9 @@ public final class CriterionText {
 
   private static final Pattern TERM =
       Pattern.compile("(-?[0-9]{1,10}(?:\\.[0-9]{1,6})?)\\*([a-z0-9][a-z0-9_-]*)");
+
+  private static final Pattern RATIO =
+      Pattern.compile("([a-z0-9][a-z0-9_-]*)/([a-z0-9][a-z0-9_-]*)");
 
   private CriterionText() {}
 
@@ -130,6 +135,16 @@ public final class CriterionText {
   /** The terms of a score. */
   public static List<ScoreTerm> score(String text) {
     return parts(text, '+').stream().map(CriterionText::term).toList();
+  }
+
+  /** Sets the ratio ({@code purchases/views}) or else the score that a text names. */
+  public static QueryRequest.Builder rankBy(String text, QueryRequest.Builder request) {
+    Matcher ratio = RATIO.matcher(text);
+    request.clearScore().clearRatio();
+    return ratio.matches()
+        ? request.setRatio(
+            Ratio.newBuilder().setNumerator(ratio.group(1)).setDenominator(ratio.group(2)))
+        : request.addAllScore(score(text));
   }
 
   /** A score as a number: 1,500,000 millionths are 1.5. Exact. */

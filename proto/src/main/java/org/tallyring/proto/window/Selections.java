@@ -16,6 +16,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
+import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.Comparison;
 import org.tallyring.topology.window.Earlier;
 import org.tallyring.topology.window.Interval;
@@ -43,7 +44,10 @@ public final class Selections {
   public static TimeSelection of(WindowSelector selector) {
     return translated(
         () -> {
-          TimeSelection selection = selector.hasLast() ? span(selector) : window(selector);
+          TimeSelection selection =
+              isDateRange(selector)
+                  ? dateRange(selector)
+                  : selector.hasLast() ? span(selector) : window(selector);
           return switch (selector.getAlign()) {
             case ALIGN_UNSPECIFIED -> selection;
             case ALIGN_AROUND -> selection.around();
@@ -54,10 +58,38 @@ public final class Selections {
         });
   }
 
+  /** Whether a selector has a start or an end. */
+  public static boolean isDateRange(WindowSelector selector) {
+    return selector.hasStartTime() || selector.hasEndTime();
+  }
+
+  private static TimeSelection dateRange(WindowSelector selector) {
+    if (selector.hasLast()
+        || selector.getWindow() != Window.WINDOW_UNSPECIFIED
+        || selector.getAtCase() != WindowSelector.AtCase.AT_NOT_SET) {
+      throw new IllegalArgumentException(
+          "start: a date range cannot be used with window, last or at");
+    }
+    if (!selector.hasStartTime()) {
+      throw new IllegalArgumentException("start: none (expected: a time, since an end is given)");
+    }
+    return TimeSelection.between(
+        moment(selector.getStartTime(), selector.getLocalStart()),
+        selector.hasEndTime() ? moment(selector.getEndTime(), selector.getLocalEnd()) : null);
+  }
+
   private static TimeSelection window(WindowSelector selector) {
-    return TimeSelection.window(
-        level("window", selector.getWindow(), "hour, day, month or all"),
-        moment(selector, Moment.SEALED));
+    Moment moment = moment(selector, Moment.SEALED);
+    return Windows.period(selector.getWindow())
+        .map(period -> TimeSelection.window(period, moment))
+        .orElseGet(
+            () ->
+                TimeSelection.window(
+                    level(
+                        "window",
+                        selector.getWindow(),
+                        "hour, day, week, month, quarter, year or all"),
+                    moment));
   }
 
   private static TimeSelection span(WindowSelector selector) {
@@ -73,12 +105,14 @@ public final class Selections {
     return switch (selector.getAtCase()) {
       case CURRENT -> isTrue("window.current", selector.getCurrent(), Moment.CURRENT);
       case SEALED -> isTrue("window.sealed", selector.getSealed(), Moment.SEALED);
-      case TIME -> {
-        long time = ProtoTimes.millis(selector.getTime());
-        yield selector.getLocal() ? Moment.shown(time) : Moment.at(time);
-      }
+      case TIME -> moment(selector.getTime(), selector.getLocal());
       case AT_NOT_SET -> otherwise;
     };
+  }
+
+  private static Moment moment(Timestamp time, boolean isLocal) {
+    long millis = ProtoTimes.millis(time);
+    return isLocal ? Moment.shown(millis) : Moment.at(millis);
   }
 
   private static Moment isTrue(String field, boolean value, Moment moment) {
@@ -184,16 +218,7 @@ public final class Selections {
             throw new IllegalArgumentException("start_time: none (expected: a time)");
           }
           boolean own = request.getStep() == Window.WINDOW_BUCKET;
-          WindowLevel step =
-              own
-                  ? WindowLevel.MINUTE
-                  : level("step", request.getStep(), "bucket, minute, hour, day or month");
-          if (step == WindowLevel.MINUTE && !own && !width.divides(BucketWidth.MINUTE)) {
-            throw new IllegalArgumentException(
-                "step: minute (expected: bucket, hour, day or month; the metric's buckets are "
-                    + width
-                    + ")");
-          }
+          WindowLevel step = step(request.getStep(), width);
           Calendar calendar = width.calendar();
           BucketWidth buckets = own ? width : BucketWidth.MINUTE.in(calendar);
           long end =
@@ -208,7 +233,29 @@ public final class Selections {
         });
   }
 
-  private static long time(Timestamp time, boolean isShown, Calendar calendar) {
+  /**
+   * The level of a step that is one bucket.
+   *
+   * @throws IllegalArgumentException if it is none, or the metric's buckets do not add up to it
+   */
+  public static WindowLevel step(Window step, BucketWidth width) {
+    if (step == Window.WINDOW_MINUTE && !width.divides(BucketWidth.MINUTE)) {
+      throw new IllegalArgumentException(
+          "step: minute (expected: bucket, hour, day or month; the metric's buckets are "
+              + width
+              + ")");
+    }
+    if (step == Window.WINDOW_ALL) {
+      throw new IllegalArgumentException(
+          "step: all (expected: bucket, minute, hour, day or month)");
+    }
+    return step == Window.WINDOW_BUCKET
+        ? WindowLevel.MINUTE
+        : level("step", step, "bucket, minute, hour, day or month");
+  }
+
+  /** A time in milliseconds, which was written without an offset if it is shown. */
+  public static long time(Timestamp time, boolean isShown, Calendar calendar) {
     long millis = ProtoTimes.millis(time);
     return isShown ? calendar.firstAt(millis) : millis;
   }
@@ -224,9 +271,12 @@ public final class Selections {
 
   /** A label with what a resolved selection knows. */
   public static AnswerLabel.Builder label(Resolved resolved) {
-    return label(resolved.interval(), resolved.isSpan())
-        .setWider(resolved.isWider())
-        .setFinal(resolved.isFinal());
+    AnswerLabel.Builder label =
+        label(resolved.interval(), resolved.isSpan())
+            .setWider(resolved.isWider())
+            .setFinal(resolved.isFinal());
+    CalendarPeriod period = resolved.period();
+    return period == null ? label : label.setWindow(Windows.window(period));
   }
 
   /** A label with what an interval says: that of a window or a series, or of a span. */
@@ -256,7 +306,8 @@ public final class Selections {
     return label;
   }
 
-  private static <T> T translated(Supplier<T> decision) {
+  /** Runs a computation of topology, and turns its rejections into errors of the API. */
+  public static <T> T translated(Supplier<T> decision) {
     try {
       return decision.get();
     } catch (NotKeptException gone) {

@@ -1,7 +1,10 @@
 package org.tallyring.proto.window;
 
+import java.util.Arrays;
+import java.util.Locale;
 import java.util.Optional;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.WindowLevel;
 
 /** The kinds of bucket as the API numbers them. */
@@ -20,7 +23,34 @@ public final class Windows {
       case WINDOW_DAY -> Optional.of(WindowLevel.DAY);
       case WINDOW_MONTH -> Optional.of(WindowLevel.MONTH);
       case WINDOW_ALL -> Optional.of(WindowLevel.ALL);
-      case WINDOW_BUCKET, WINDOW_UNSPECIFIED, UNRECOGNIZED -> Optional.empty();
+      case WINDOW_BUCKET,
+          WINDOW_WEEK,
+          WINDOW_QUARTER,
+          WINDOW_YEAR,
+          WINDOW_UNSPECIFIED,
+          UNRECOGNIZED ->
+          Optional.empty();
+    };
+  }
+
+  /** The calendar period that the API means; empty for all other kinds. */
+  public static Optional<CalendarPeriod> period(Window window) {
+    return Arrays.stream(CalendarPeriod.values())
+        .filter(period -> window(period) == window)
+        .findFirst();
+  }
+
+  /** The name of a kind in parameters and documents, such as {@code hour}. */
+  public static String name(Window window) {
+    return window.name().substring(window.name().indexOf('_') + 1).toLowerCase(Locale.ROOT);
+  }
+
+  /** How the API numbers a calendar period. */
+  public static Window window(CalendarPeriod period) {
+    return switch (period) {
+      case WEEK -> Window.WINDOW_WEEK;
+      case QUARTER -> Window.WINDOW_QUARTER;
+      case YEAR -> Window.WINDOW_YEAR;
     };
   }
 

@@ -198,6 +198,21 @@ public final class Calendar {
     return date;
   }
 
+  /** The date of the day that contains a time. */
+  public LocalDate dateOf(long timeMillis) {
+    return LocalDate.ofEpochDay(date(timeMillis));
+  }
+
+  /** The start of a date's day. */
+  public long startOf(LocalDate date) {
+    return firstOf(date.toEpochDay());
+  }
+
+  /** The hour that the clock shows at a time, 0 to 23. */
+  public int hourOfDay(long timeMillis) {
+    return (int) (Math.floorMod(shown(timeMillis), DAY_MILLIS) / HOUR_MILLIS);
+  }
+
   /** The first date of its month. */
   private long month(long timeMillis) {
     return LocalDate.ofEpochDay(date(timeMillis)).withDayOfMonth(1).toEpochDay();

@@ -19,6 +19,10 @@ public record Comparison(Resolved present, @Nullable Interval before) {
   public Resolved earlier(long nowMillis, long latenessMillis) {
     Interval interval = Objects.requireNonNull(before);
     return new Resolved(
-        interval, present.isSpan(), new Now(nowMillis, latenessMillis).stateOf(interval));
+        interval,
+        present.isSpan(),
+        false,
+        new Now(nowMillis, latenessMillis).stateOf(interval),
+        present.period());
   }
 }

@@ -1,5 +1,7 @@
 package org.tallyring.topology.window;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * Whole buckets of one level: what every question about counts is answered from. A tumbling window
  * is an interval of one bucket, a sliding span one of several.
@@ -51,6 +53,16 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
   /** The one bucket that starts at {@code startMillis}, in UTC. */
   public static Interval window(WindowLevel level, long startMillis) {
     return new Interval(level, startMillis, level.end(startMillis));
+  }
+
+  /** The buckets of a level between two times; null if these are not boundaries of such buckets. */
+  public static @Nullable Interval between(
+      WindowLevel level, BucketWidth width, long startMillis, long endMillis) {
+    boolean isWhole =
+        startMillis < endMillis
+            && width.start(level, startMillis) == startMillis
+            && width.start(level, endMillis) == endMillis;
+    return isWhole ? new Interval(level, width, startMillis, endMillis) : null;
   }
 
   /**

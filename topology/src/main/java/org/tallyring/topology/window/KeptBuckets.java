@@ -1,6 +1,8 @@
 package org.tallyring.topology.window;
 
 import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +56,31 @@ public final class KeptBuckets {
   /** Whether all buckets of an interval are kept. */
   public boolean keeps(Interval interval) {
     return interval.startMillis() >= from(interval.level());
+  }
+
+  /**
+   * Retained intervals that add up to an interval: the interval itself, or coarser buckets for the
+   * part whose own have expired.
+   *
+   * @return null if there are none
+   */
+  public @Nullable List<Interval> cover(Interval interval) {
+    if (keeps(interval)) {
+      return List.of(interval);
+    }
+    if (interval.level().compareTo(WindowLevel.MONTH) >= 0) {
+      return null;
+    }
+    WindowLevel coarser = WindowLevel.values()[interval.level().ordinal() + 1];
+    BucketWidth width = interval.width();
+    long split = width.start(coarser, interval.endMillis());
+    Interval head = Interval.between(coarser, width, interval.startMillis(), split);
+    List<Interval> parts = head == null ? null : cover(head);
+    Interval tail = Interval.between(interval.level(), width, split, interval.endMillis());
+    if (parts == null || tail == null) {
+      return parts;
+    }
+    return keeps(tail) ? Stream.concat(parts.stream(), Stream.of(tail)).toList() : null;
   }
 
   @Override

@@ -113,35 +113,42 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
         moment.kind() == Moment.Kind.SEALED ? now.millis() - now.latenessMillis() : now.millis();
     for (WindowLevel level : LEVELS) {
       long end = width.start(level, until);
-      Interval present = between(level, width, start(level, end, width), end);
-      if (present == null || !kept.keeps(present)) {
-        continue;
-      }
-      Interval before =
-          between(level, width, earlier.startOf(present, false), earlier.endBeside(present, end));
-      if (before != null && kept.keeps(before)) {
-        return new Comparison(new Resolved(present, true, now.stateOf(present)), before);
+      Comparison both = compareUntil(level, end, earlier, now, width, kept);
+      if (both != null) {
+        return both;
       }
     }
     return null;
   }
 
+  /** This span, ending at a time, and the earlier one; null unless both have buckets of a level. */
+  @Nullable Comparison compareUntil(
+      WindowLevel level,
+      long endMillis,
+      Earlier earlier,
+      Now now,
+      BucketWidth width,
+      KeptBuckets kept) {
+    Interval present = Interval.between(level, width, start(level, endMillis, width), endMillis);
+    if (present == null || !kept.keeps(present)) {
+      return null;
+    }
+    Interval before =
+        Interval.between(
+            level, width, earlier.startOf(present, false), earlier.endBeside(present, endMillis));
+    return before == null || !kept.keeps(before)
+        ? null
+        : new Comparison(new Resolved(present, true, now.stateOf(present)), before);
+  }
+
   /** Days are counted on the face of the clock, which may have been moved in between. */
   private long start(WindowLevel level, long endMillis, BucketWidth width) {
     Calendar calendar = width.calendar();
-    return level == WindowLevel.DAY && lengthMillis % DAY_MILLIS == 0
-        ? calendar.firstAt(calendar.shown(endMillis) - lengthMillis)
+    return level.compareTo(WindowLevel.DAY) >= 0
+            && lengthMillis % DAY_MILLIS == 0
+            && width.start(WindowLevel.DAY, endMillis) == endMillis
+        ? calendar.startOf(calendar.dateOf(endMillis).minusDays(lengthMillis / DAY_MILLIS))
         : width.start(WindowLevel.MINUTE, endMillis - lengthMillis);
-  }
-
-  /** The buckets between two times; null if these are no edges of theirs. */
-  private static @Nullable Interval between(
-      WindowLevel level, BucketWidth width, long startMillis, long endMillis) {
-    boolean isWhole =
-        startMillis < endMillis
-            && width.start(level, startMillis) == startMillis
-            && width.start(level, endMillis) == endMillis;
-    return isWhole ? new Interval(level, width, startMillis, endMillis) : null;
   }
 
   private Resolved resolved(Interval found, Now now, BucketWidth width) {
@@ -151,7 +158,8 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
   /** Whether an interval in which this lies is longer. */
   boolean isExceededBy(Interval interval, BucketWidth width) {
     long wholeBuckets = -Math.floorDiv(-lengthMillis, width.millis()) * width.millis();
-    return interval.endMillis() - interval.startMillis() > wholeBuckets;
+    return interval.endMillis() - interval.startMillis() > wholeBuckets
+        && interval.startMillis() != start(interval.level(), interval.endMillis(), width);
   }
 
   private @Nullable Interval find(Now now, BucketWidth width, Predicate<Interval> isKept) {
@@ -177,7 +185,7 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
                   ? endingNow(level, moment.timeMillis(), width)
                   : width.endAtOrAfter(WindowLevel.MINUTE, moment.timeMillis());
         };
-    return new Edges(width.start(WindowLevel.MINUTE, end - lengthMillis), end);
+    return new Edges(start(level, end, width), end);
   }
 
   /** Around a span lies all of it, also what a start measured back from a later end leaves out. */

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * What time a question is about, before a clock and what is kept decide which buckets that is: a
- * tumbling window of a kind, or a sliding span of a length. Immutable.
+ * tumbling window of a kind, a sliding span of a length, or a date range. Immutable.
  */
 public final class TimeSelection {
 
@@ -30,7 +30,18 @@ public final class TimeSelection {
   /** Null for a window. */
   private final @Nullable Span span;
 
+  /** Set for a date range or a calendar period, which ignore the other fields. */
+  private final @Nullable DateRange range;
+
+  private TimeSelection(DateRange range) {
+    this.level = WindowLevel.ALL;
+    this.moment = range.start();
+    this.span = null;
+    this.range = range;
+  }
+
   private TimeSelection(WindowLevel level, Moment moment, @Nullable Span span) {
+    this.range = null;
     this.level = level;
     this.moment = moment;
     this.span = span;
@@ -47,6 +58,20 @@ public final class TimeSelection {
           "window: " + name(level) + " (expected: hour, day, month or all)");
     }
     return new TimeSelection(level, moment, null);
+  }
+
+  /** One week, quarter or year. */
+  public static TimeSelection window(CalendarPeriod period, Moment moment) {
+    return new TimeSelection(new DateRange(period, moment, null, false));
+  }
+
+  /**
+   * A date range.
+   *
+   * @param end exclusive; null for now
+   */
+  public static TimeSelection between(Moment start, @Nullable Moment end) {
+    return new TimeSelection(new DateRange(null, start, end, false));
   }
 
   /**
@@ -71,8 +96,12 @@ public final class TimeSelection {
    * @throws IllegalArgumentException if it is a window
    */
   public TimeSelection around() {
+    if (range != null && range.period() == null) {
+      return new TimeSelection(new DateRange(null, range.start(), range.end(), true));
+    }
     if (span == null) {
-      throw new IllegalArgumentException("align: around (expected: only together with last)");
+      throw new IllegalArgumentException(
+          "align: around (expected: only together with last or start)");
     }
     return new TimeSelection(level, moment, span.around());
   }
@@ -94,6 +123,9 @@ public final class TimeSelection {
    */
   public Resolved resolve(
       long nowMillis, long latenessMillis, BucketWidth width, KeptBuckets kept) {
+    if (range != null) {
+      return range.resolve(new Now(nowMillis, latenessMillis), width, kept);
+    }
     return span == null
         ? window(nowMillis, latenessMillis, width, kept)
         : span.by(width.calendar()).resolve(new Now(nowMillis, latenessMillis), width, kept);
@@ -109,6 +141,9 @@ public final class TimeSelection {
    */
   public Comparison compare(
       long nowMillis, long latenessMillis, BucketWidth width, KeptBuckets kept) {
+    if (range != null) {
+      return range.compare(Earlier.PERIOD, false, new Now(nowMillis, latenessMillis), width, kept);
+    }
     Resolved present = resolve(nowMillis, latenessMillis, width, kept);
     if (kept.keeps(present.interval().before())) {
       return new Comparison(present, present.interval().before());
@@ -135,6 +170,9 @@ public final class TimeSelection {
    */
   public Comparison compare(
       Earlier earlier, long nowMillis, long latenessMillis, BucketWidth width, KeptBuckets kept) {
+    if (range != null) {
+      return range.compare(earlier, true, new Now(nowMillis, latenessMillis), width, kept);
+    }
     if (span == null && level == WindowLevel.ALL) {
       throw new IllegalArgumentException(
           "compare: given for all time (expected: a window or span that has a time before it)");
@@ -178,15 +216,19 @@ public final class TimeSelection {
         return new Comparison(new Resolved(part, true, Resolved.State.CHANGING), before);
       }
     }
-    return new Comparison(present, null);
+    // Across a change of the clock, whole days of real time do not start at midnight.
+    Comparison days =
+        span == null
+            ? null
+            : span.compareUntil(
+                WindowLevel.DAY, end, earlier, new Now(nowMillis, latenessMillis), width, kept);
+    return days == null ? new Comparison(present, null) : days;
   }
 
   /** The buckets of a level between two times; null if these are no edges, or some are not kept. */
   private static @Nullable Interval kept(
       WindowLevel level, BucketWidth width, long start, long end, KeptBuckets kept) {
-    boolean whole =
-        start < end && width.start(level, start) == start && width.start(level, end) == end;
-    Interval interval = whole ? new Interval(level, width, start, end) : null;
+    Interval interval = Interval.between(level, width, start, end);
     return interval != null && kept.keeps(interval) ? interval : null;
   }
 

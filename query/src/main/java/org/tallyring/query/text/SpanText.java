@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.web;
+package org.tallyring.query.text;
 
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -12,7 +12,7 @@ import org.tallyring.topology.window.TimeSelection;
  * Lengths of spans as people write them: {@code 1500ms}, {@code 90s}, {@code 24h}, {@code 7d},
  * {@code PT24H}.
  */
-final class SpanText {
+public final class SpanText {
 
   private static final Pattern NUMBER_AND_UNIT = Pattern.compile("(\\d{1,11})(ms|[smhd])");
 
@@ -24,7 +24,7 @@ final class SpanText {
    * @param name the parameter
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW, if it is none, or no span can be so long
    */
-  static Duration parse(String name, String text) {
+  public static Duration parse(String name, String text) {
     Duration length = length(text);
     if (!TimeSelection.isSpan(length)) {
       throw Errors.invalid(

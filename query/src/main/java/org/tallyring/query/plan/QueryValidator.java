@@ -1,0 +1,352 @@
+package org.tallyring.query.plan;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.Condition;
+import org.tallyring.proto.internal.v1.Period;
+import org.tallyring.proto.internal.v1.ScanColumn;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.namespace.MetricErrors;
+import org.tallyring.proto.v1.Dimension;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.v1.FilterScope;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.ScoreTerm;
+import org.tallyring.proto.v1.Ties;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.topology.name.NameRules;
+
+/** Checks a query against its namespace, and decides which counts shards read for it. */
+public final class QueryValidator {
+
+  /** The rows of a page whose size is not given. */
+  public static final int DEFAULT_PAGE_SIZE = 100;
+
+  private static final String KEY = "key";
+  private static final int DEFAULT_K = 10;
+
+  private static final long DEFAULT_MIN_COUNT = 10;
+
+  private final QueryRequest request;
+  private final NamespaceDefinition namespace;
+  private final Map<String, MetricDefinition> metrics = new LinkedHashMap<>();
+  private final MetricDefinition metric;
+  private final List<Filter> labelFilters = new ArrayList<>();
+  private final List<Filter> conditions = new ArrayList<>();
+  private final ScanPlan.Builder scan = ScanPlan.newBuilder();
+  private final List<Dimension> dimensions = new ArrayList<>();
+  private final List<String> notes = new ArrayList<>();
+  private @Nullable Cycle cycle;
+
+  private QueryValidator(QueryRequest request, NamespaceDefinition namespace) {
+    this.request = request;
+    this.namespace = namespace;
+    String name =
+        request.getFunnelCount() > 0
+            ? request.getFunnel(0)
+            : request.getMetric().isEmpty()
+                ? namespace.getMetrics(0).getName()
+                : request.getMetric();
+    metric = read("metric", name);
+  }
+
+  /**
+   * The plan of a query that has passed {@link RequestChecks}.
+   *
+   * @throws io.grpc.StatusRuntimeException with the reason why it is invalid
+   */
+  public static QueryPlan validate(QueryRequest request, NamespaceDefinition namespace) {
+    return new QueryValidator(request, namespace).plan();
+  }
+
+  private QueryPlan plan() {
+    request.getWhereList().forEach(this::classify);
+    group();
+    scan.addColumns(column(metric, true));
+    request.getFunnelList().stream()
+        .skip(1)
+        .forEach(step -> scan.addColumns(column(read("steps", step), true)));
+    List<Integer> included =
+        request.getIncludeList().stream().map(name -> index("include", name)).toList();
+    score();
+    scan.setOutputs(scan.getColumnsCount());
+    conditions.forEach(
+        filter ->
+            scan.addConditions(
+                Condition.newBuilder()
+                    .setColumn(index("where", filter.getName()))
+                    .setFilter(filter)));
+    scan.addAllKeys(new LinkedHashSet<>(request.getKeysList()))
+        .setPrefix(request.getPrefix())
+        .setContains(request.getContains())
+        .setAscending(request.getAscending())
+        .setCountKeys(request.getCountKeys());
+    List<String> unfiltered = checkLabels();
+    StrategyChecks.check(request, scan, metrics, dimensions.size());
+    noteIgnoredOptions();
+    return new QueryPlan(
+        request,
+        namespace,
+        List.copyOf(metrics.values()),
+        scan.build(),
+        List.copyOf(dimensions),
+        cycle,
+        included,
+        k(),
+        unfiltered,
+        List.copyOf(notes));
+  }
+
+  private Optional<MetricDefinition> find(String name) {
+    return namespace.getMetricsList().stream()
+        .filter(each -> each.getName().equals(name))
+        .findFirst();
+  }
+
+  /** Looks a metric up, and notes that the query reads it. */
+  private MetricDefinition read(String option, String name) {
+    MetricDefinition found =
+        find(name)
+            .orElseThrow(
+                () -> {
+                  String violation = NameRules.violation("metric", name);
+                  return name.isEmpty()
+                      ? QueryErrors.invalid(option, "no metric", "the name of one")
+                      : violation == null
+                          ? MetricErrors.notFound(name, namespace.getMetricsList().stream())
+                          : Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, option, violation);
+                });
+    metrics.put(name, found);
+    return found;
+  }
+
+  private void classify(Filter filter) {
+    String name = filter.getName();
+    boolean numeric =
+        filter.getValuesList().stream().allMatch(value -> FilterText.integer(value).isPresent());
+    boolean isLabel =
+        namespace.getMetricsList().stream().anyMatch(each -> each.getLabelsList().contains(name));
+    if (FilterText.isOrdering(filter.getOperator()) && isLabel) {
+      throw QueryErrors.invalid("where", FilterText.format(filter), "=, != or in, for a label");
+    }
+    if (find(name).isPresent()
+        || FilterText.isOrdering(filter.getOperator())
+        || (numeric && !isLabel && request.getRankKeys())) {
+      if (!numeric) {
+        throw QueryErrors.invalid(
+            "where",
+            FilterText.format(filter),
+            "after the name of a metric one of >= <= > < = != and an integer");
+      }
+      conditions.add(filter);
+    } else {
+      labelFilters.add(filter);
+    }
+  }
+
+  private void group() {
+    boolean byKey = request.getRankKeys() || !request.getRankOf().isEmpty();
+    for (String by : request.getByList()) {
+      Optional<Cycle> named =
+          Arrays.stream(Cycle.values()).filter(each -> each.text().equals(by)).findFirst();
+      if (metric.getLabelsList().contains(by)) {
+        if (!scan.getBy().isEmpty()) {
+          throw QueryErrors.invalid("by", scan.getBy() + "," + by, "at most one label");
+        }
+        scan.setBy(by);
+      } else if (named.isPresent()) {
+        if (cycle != null
+            || request.getStep() != Window.WINDOW_UNSPECIFIED
+            || request.hasTrend()
+            || RequestChecks.isPaged(request)) {
+          throw QueryErrors.conflict(
+              "by=" + by, "step, trending, pages or another grouping by time");
+        }
+        cycle = named.get();
+      } else if (by.equals(KEY)) {
+        byKey = true;
+      } else {
+        throw unknownLabel("by", by);
+      }
+    }
+    boolean ranks = RequestChecks.isPaged(request) || request.hasTrend();
+    scan.setRankKeys(byKey || (ranks && scan.getBy().isEmpty()));
+    if (RequestChecks.isPaged(request) && byKey && !scan.getBy().isEmpty()) {
+      throw QueryErrors.conflict(
+          "page_size", "keys within label values; filter by one value instead");
+    }
+    addDimension(!scan.getBy().isEmpty(), Dimension.Kind.KIND_LABEL, scan.getBy());
+    addDimension(request.getCohorts(), Dimension.Kind.KIND_COHORT, "");
+    addDimension(request.getStep() != Window.WINDOW_UNSPECIFIED, Dimension.Kind.KIND_TIME, "");
+    addDimension(cycle != null, Dimension.Kind.KIND_CYCLE, cycle == null ? "" : cycle.text());
+    addDimension(scan.getRankKeys(), Dimension.Kind.KIND_KEY, "");
+    addDimension(request.getFunnelCount() > 0, Dimension.Kind.KIND_FUNNEL_STEP, "");
+    scan.setKind(
+        request.getCohorts()
+            ? ScanPlan.Kind.KIND_COHORTS
+            : request.getFunnelCount() > 0 ? ScanPlan.Kind.KIND_FUNNEL : ScanPlan.Kind.KIND_GROUPS);
+  }
+
+  private void addDimension(boolean present, Dimension.Kind kind, String name) {
+    if (present) {
+      dimensions.add(Dimension.newBuilder().setKind(kind).setName(name).build());
+    }
+  }
+
+  private void score() {
+    for (ScoreTerm term : request.getScoreList()) {
+      scan.getScoringBuilder()
+          .addColumns(index("score", term.getMetric()))
+          .addWeightsMicros(term.getWeightMicros());
+    }
+    if (request.hasRatio()) {
+      scan.getScoringBuilder()
+          .setRatio(true)
+          .addColumns(index("score", request.getRatio().getNumerator()))
+          .addColumns(index("score", request.getRatio().getDenominator()));
+    }
+    if (request.hasTrend()) {
+      scan.getScoringBuilder()
+          .addColumns(0)
+          .addColumns(scan.getColumnsCount())
+          .setMinCount(
+              request.getTrend().hasMinCount()
+                  ? request.getTrend().getMinCount()
+                  : DEFAULT_MIN_COUNT);
+      scan.addColumns(scan.getColumns(0).toBuilder().setBaseline(Period.getDefaultInstance()));
+    }
+  }
+
+  private ScanColumn column(MetricDefinition of, boolean filtered) {
+    return ScanColumn.newBuilder()
+        .setMetric(of.getName())
+        .addAllFilters(
+            labelFilters.stream()
+                .filter(filter -> filtered && of.getLabelsList().contains(filter.getName()))
+                .toList())
+        .build();
+  }
+
+  /** The index of the column that an option reads, which is added if it is new. */
+  private int index(String option, String name) {
+    MetricDefinition of = read(option, name);
+    ScanColumn column =
+        column(
+            of,
+            request.getFilterScope() != FilterScope.FILTER_SCOPE_METRIC || option.equals("score"));
+    if (!column.equals(column(of, true))) {
+      note(
+          "the label filter applies only to the count of "
+              + metric.getName()
+              + ", not to include or count conditions; filter_scope=all applies it to them");
+    }
+    if (!scan.getColumnsList().contains(column)) {
+      scan.addColumns(column);
+    }
+    return scan.getColumnsList().indexOf(column);
+  }
+
+  /** Returns the metrics that a label filter does not apply to. */
+  private List<String> checkLabels() {
+    Set<String> unfiltered = new LinkedHashSet<>();
+    for (Filter filter : labelFilters) {
+      List<String> lacking = lacking(filter.getName(), metrics.keySet().stream());
+      if (lacking.size() == metrics.size()
+          || (request.getFilterScope() == FilterScope.FILTER_SCOPE_METRIC
+              && lacking.contains(metric.getName()))) {
+        throw unknownLabel("where", filter.getName());
+      }
+      if (!lacking.isEmpty() && request.getFilterScope() != FilterScope.FILTER_SCOPE_METRIC) {
+        unfiltered.addAll(lacking);
+        note(
+            "the filter on "
+                + filter.getName()
+                + " does not apply to metrics without that label: "
+                + String.join(", ", lacking));
+      }
+    }
+    if (!scan.getBy().isEmpty()) {
+      List<String> outputs =
+          lacking(
+              scan.getBy(),
+              scan.getColumnsList().stream().limit(scan.getOutputs()).map(ScanColumn::getMetric));
+      if (!outputs.isEmpty()) {
+        throw QueryErrors.invalid(
+            ErrorReason.ERROR_REASON_BAD_LABEL,
+            "by",
+            scan.getBy(),
+            "a label that every included and scored metric has; " + outputs.get(0) + " lacks it");
+      }
+    }
+    return List.copyOf(unfiltered);
+  }
+
+  private List<String> lacking(String label, Stream<String> names) {
+    return names.filter(name -> !find(name).orElseThrow().getLabelsList().contains(label)).toList();
+  }
+
+  private RuntimeException unknownLabel(String option, String name) {
+    List<String> labels = metric.getLabelsList();
+    return QueryErrors.invalid(
+        ErrorReason.ERROR_REASON_BAD_LABEL,
+        option,
+        name,
+        "a label of "
+            + metric.getName()
+            + (labels.isEmpty() ? ", which has none" : ": " + String.join(", ", labels)));
+  }
+
+  private void noteIgnoredOptions() {
+    if (!request.hasTrend()) {
+      RequestChecks.ignoredAt(request.getWindow()).ifPresent(this::note);
+    }
+    boolean ranks = scan.getRankKeys() || !scan.getBy().isEmpty();
+    noteIgnored(
+        request.hasK() && (!ranks || !request.getRankOf().isEmpty()),
+        "k",
+        "a list of top keys or label values");
+    noteIgnored(request.getAscending() && !ranks, "order", "a ranking");
+    noteIgnored(request.getTies() == Ties.TIES_EQUAL && !ranks, "ties", "a ranking");
+    noteIgnored(
+        request.getNeighbors() > 0 && request.getRankOf().isEmpty(),
+        "neighbors",
+        "the rank of a key");
+  }
+
+  private void noteIgnored(boolean ignored, String option, String needed) {
+    if (ignored) {
+      note(option + " has no effect without " + needed);
+    }
+  }
+
+  private void note(String text) {
+    if (!notes.contains(text)) {
+      notes.add(text);
+    }
+  }
+
+  private int k() {
+    if (RequestChecks.isPaged(request)) {
+      return request.hasPageSize()
+          ? Math.min(request.getPageSize(), Limits.RANKED_KEYS)
+          : DEFAULT_PAGE_SIZE;
+    }
+    return request.hasK()
+        ? request.getK()
+        : request.getKeysCount() > 0 && !scan.getRankKeys() ? Limits.RANKED_KEYS : DEFAULT_K;
+  }
+}

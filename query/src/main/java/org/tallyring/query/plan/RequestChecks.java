@@ -1,0 +1,253 @@
+package org.tallyring.query.plan;
+
+import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.v1.CompareWith;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.v1.FilterScope;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryRequestOrBuilder;
+import org.tallyring.proto.v1.ScoreTerm;
+import org.tallyring.proto.v1.Ties;
+import org.tallyring.proto.v1.Trend;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.proto.window.Selections;
+import org.tallyring.topology.name.KeyRules;
+
+/** The checks of a query that need no namespace definition, so that clients can make them too. */
+public final class RequestChecks {
+
+  /** The most neighbors on each side of a key. */
+  public static final int MAX_NEIGHBORS = 100;
+
+  /** The longest baseline of an hour, in hours. */
+  public static final int MAX_BASELINE_HOURS = 168;
+
+  private static final int MAX_PARTS = 8;
+  private static final int MAX_FILTERS = 16;
+  private static final int MAX_VALUES = 1_000;
+  private static final int MAX_KEYS = 10_000;
+
+  /** Keeps the sum of eight products with counts within 128 bits. */
+  private static final long MAX_WEIGHT_MICROS = 1_000_000_000_000_000L;
+
+  private RequestChecks() {}
+
+  /**
+   * Checks limits, and options that exclude each other.
+   *
+   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT
+   */
+  public static void check(QueryRequest request) {
+    checkNumbers(request);
+    checkKeys(request);
+    checkMetrics("include", request.getIncludeList());
+    checkMetrics("score", request.getScoreList().stream().map(ScoreTerm::getMetric).toList());
+    checkSize("steps", request.getFunnelCount(), MAX_PARTS);
+    for (ScoreTerm term : request.getScoreList()) {
+      long weight = term.getWeightMicros();
+      if (weight == 0 || weight > MAX_WEIGHT_MICROS || weight < -MAX_WEIGHT_MICROS) {
+        throw QueryErrors.invalid(
+            "score",
+            "weight of " + term.getMetric() + " " + weight + " millionths",
+            "not 0, from -10^15 to 10^15");
+      }
+    }
+    checkSize("where", request.getWhereCount(), MAX_FILTERS);
+    request.getWhereList().forEach(RequestChecks::checkFilter);
+    checkCombinations(request);
+  }
+
+  private static void checkNumbers(QueryRequest request) {
+    if (request.hasK() && (request.getK() < 1 || request.getK() > Limits.RANKED_KEYS)) {
+      throw QueryErrors.invalid(
+          ErrorReason.ERROR_REASON_BAD_K, "k", request.getK(), "1.." + Limits.RANKED_KEYS);
+    }
+    if (request.getNeighbors() < 0 || request.getNeighbors() > MAX_NEIGHBORS) {
+      throw QueryErrors.invalid("neighbors", request.getNeighbors(), "0.." + MAX_NEIGHBORS);
+    }
+    if (request.hasPageSize() && request.getPageSize() < 1) {
+      throw QueryErrors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SIZE, "page_size", request.getPageSize(), "at least 1");
+    }
+    Trend trend = request.getTrend();
+    if (trend.hasBaselineHours()
+        && (trend.getBaselineHours() < 1 || trend.getBaselineHours() > MAX_BASELINE_HOURS)) {
+      throw QueryErrors.invalid(
+          "baseline_hours", trend.getBaselineHours(), "1.." + MAX_BASELINE_HOURS);
+    }
+    if (trend.hasMinCount() && trend.getMinCount() < 1) {
+      throw QueryErrors.invalid("min_count", trend.getMinCount(), "at least 1");
+    }
+    if (request.getTies() == Ties.UNRECOGNIZED) {
+      throw QueryErrors.invalid("ties", request.getTiesValue(), "a known value");
+    }
+    if (request.getFilterScope() == FilterScope.UNRECOGNIZED) {
+      throw QueryErrors.invalid("filter_scope", request.getFilterScopeValue(), "a known value");
+    }
+  }
+
+  private static void checkKeys(QueryRequest request) {
+    checkSize("key", request.getKeysCount(), MAX_KEYS);
+    request.getKeysList().forEach(key -> checkKey("key", key));
+    Map.of(
+            "key",
+            request.getRankOf(),
+            "prefix",
+            request.getPrefix(),
+            "contains",
+            request.getContains())
+        .forEach(
+            (name, bytes) -> {
+              if (!bytes.isEmpty()) {
+                checkKey(name, bytes);
+              }
+            });
+  }
+
+  /** Rejects bytes that no key can have. */
+  public static void checkKey(String name, ByteString key) {
+    String violation = KeyRules.violation(name, key.toByteArray(), 0, key.size());
+    if (violation != null) {
+      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, name, violation);
+    }
+  }
+
+  private static void checkMetrics(String name, List<String> metrics) {
+    checkSize(name, metrics.size(), MAX_PARTS);
+    Set<String> seen = new HashSet<>();
+    for (String metric : metrics) {
+      if (!seen.add(metric)) {
+        throw QueryErrors.invalid(name, metric + " twice", "each metric once");
+      }
+    }
+  }
+
+  private static void checkFilter(Filter filter) {
+    if (filter.getOperator() == Filter.Operator.OPERATOR_UNSPECIFIED
+        || filter.getOperator() == Filter.Operator.UNRECOGNIZED) {
+      throw QueryErrors.invalid("where", filter.getName(), "one of >= <= > < = != in");
+    }
+    int most = FilterText.isOrdering(filter.getOperator()) ? 1 : MAX_VALUES;
+    if (filter.getValuesCount() < 1 || filter.getValuesCount() > most) {
+      throw QueryErrors.invalid(
+          "where", filter.getValuesCount() + " values for " + filter.getName(), "1.." + most);
+    }
+  }
+
+  private static void checkSize(String name, int size, int most) {
+    if (size > most) {
+      throw QueryErrors.invalid(name, size, "at most " + most);
+    }
+  }
+
+  private static void checkCombinations(QueryRequest request) {
+    Map<String, Boolean> given = new HashMap<>();
+    given.put("k", request.hasK());
+    given.put("by", request.getByCount() > 0 || request.getRankKeys());
+    given.put("step", request.getStep() != Window.WINDOW_UNSPECIFIED);
+    given.put("include", request.getIncludeCount() > 0);
+    given.put("score", request.getScoreCount() > 0 || request.hasRatio());
+    given.put("keys", request.getCountKeys());
+    given.put("compare", isCompared(request));
+    given.put("order=asc", request.getAscending());
+    given.put("rank_of", !request.getRankOf().isEmpty());
+    given.put("page_size", isPaged(request));
+    given.put("trending", request.hasTrend());
+    given.put("cohorts", request.getCohorts());
+    exclude(given, "page_size", isPaged(request), "k", "step", "rank_of");
+    exclude(given, "trending", request.hasTrend(), "step", "score", "compare", "order=asc");
+    exclude(
+        given,
+        "cohorts",
+        request.getCohorts(),
+        "by",
+        "include",
+        "score",
+        "keys",
+        "compare",
+        "rank_of",
+        "page_size",
+        "trending");
+    exclude(
+        given,
+        "funnel",
+        request.getFunnelCount() > 0,
+        "by",
+        "step",
+        "include",
+        "score",
+        "keys",
+        "compare",
+        "rank_of",
+        "page_size",
+        "trending",
+        "cohorts");
+    if (request.getScoreCount() > 0 && request.hasRatio()) {
+      throw QueryErrors.conflict("score", "a ratio");
+    }
+    if (request.getComparePrevious()
+        && request.getCompare() != CompareWith.COMPARE_WITH_UNSPECIFIED) {
+      throw QueryErrors.conflict("compare", "compare_previous");
+    }
+    if (request.getComparePrevious() && request.getStep() != Window.WINDOW_UNSPECIFIED) {
+      throw QueryErrors.conflict("compare=previous", "step; use compare=period");
+    }
+    if (request.getFunnelCount() == 1) {
+      throw QueryErrors.invalid("steps", request.getFunnel(0), "2 to " + MAX_PARTS + " metrics");
+    }
+    if (request.getCohorts() && request.getStep() == Window.WINDOW_UNSPECIFIED) {
+      throw QueryErrors.invalid("step", "none", "a step, for cohorts");
+    }
+  }
+
+  private static void exclude(
+      Map<String, Boolean> given, String name, boolean isGiven, String... others) {
+    for (String other : others) {
+      if (isGiven && given.getOrDefault(other, false)) {
+        throw QueryErrors.conflict(name, other);
+      }
+    }
+  }
+
+  /** Whether a query returns a page of a ranking. */
+  public static boolean isPaged(QueryRequestOrBuilder request) {
+    return request.hasPageSize() || !request.getPageToken().isEmpty();
+  }
+
+  /** Whether a query is compared with an earlier time. */
+  public static boolean isCompared(QueryRequestOrBuilder request) {
+    return request.getComparePrevious()
+        || request.getCompare() != CompareWith.COMPARE_WITH_UNSPECIFIED;
+  }
+
+  /** Whether a selector means all time, explicitly or by default. */
+  public static boolean isAllTime(WindowSelector window) {
+    return !window.hasLast()
+        && !Selections.isDateRange(window)
+        && (window.getWindow() == Window.WINDOW_ALL
+            || window.getWindow() == Window.WINDOW_UNSPECIFIED);
+  }
+
+  /** The note for a selector whose {@code at} has no effect. */
+  public static Optional<String> ignoredAt(WindowSelector window) {
+    // Clients have always selected all time as the current window of that kind.
+    boolean ignored =
+        isAllTime(window)
+            && window.getAtCase() != WindowSelector.AtCase.AT_NOT_SET
+            && !(window.getCurrent() && window.getWindow() == Window.WINDOW_ALL);
+    return ignored
+        ? Optional.of("at has no effect on all time; add window or last")
+        : Optional.empty();
+  }
+}

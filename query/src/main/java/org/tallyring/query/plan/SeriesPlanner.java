@@ -1,0 +1,187 @@
+package org.tallyring.query.plan;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.Period;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.CompareWith;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.proto.window.Intervals;
+import org.tallyring.proto.window.Selections;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.query.scan.ScanLimits;
+import org.tallyring.topology.window.BucketWidth;
+import org.tallyring.topology.window.Calendar;
+import org.tallyring.topology.window.CalendarPeriod;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.SeriesPeriod;
+import org.tallyring.topology.window.TimeSelection;
+import org.tallyring.topology.window.WindowLevel;
+
+/** Cuts the time of a series or of cohorts into whole steps. */
+final class SeriesPlanner {
+
+  /** Cohorts return a number for each pair of steps. */
+  private static final int MAX_COHORT_STEPS = 400;
+
+  private final QueryPlan plan;
+  private final QueryRequest request;
+  private final Timeline time;
+  private final @Nullable CalendarPeriod period;
+  private final WindowLevel level;
+  private final BucketWidth width;
+
+  SeriesPlanner(QueryPlan plan, Timeline time) {
+    this.plan = plan;
+    this.request = plan.request();
+    this.time = time;
+    Window step = request.getStep();
+    period = Windows.period(step).orElse(null);
+    level = period != null ? period.level() : Selections.step(step, time.width());
+    width = step == Window.WINDOW_BUCKET ? time.width() : BucketWidth.MINUTE.in(time.calendar());
+  }
+
+  TimedScan plan() {
+    Interval whole = whole();
+    Interval retained = retained(whole);
+    if (retained == null) {
+      throw QueryErrors.expired("step: " + Windows.name(request.getStep()), level, time);
+    }
+    List<Interval> steps = new ArrayList<>();
+    for (long start = retained.startMillis();
+        start < retained.endMillis();
+        start = steps.get(steps.size() - 1).endMillis()) {
+      steps.add(step(start));
+    }
+    ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(retained));
+    if (request.getCohorts()) {
+      if (steps.size() > MAX_COHORT_STEPS) {
+        throw ScanLimits.exceeded(MAX_COHORT_STEPS + " steps of cohorts");
+      }
+      addEarlierActivity(scan, retained);
+    }
+    steps.forEach(step -> scan.addSlices(time.period(step)));
+    return TimedScan.of(scan, time.span(retained))
+        .withSteps(request.getStep(), steps.stream().map(Interval::startMillis).toList())
+        .comparedWith(
+            request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED
+                ? null
+                : earlier(whole, steps))
+        .withNote(!retained.equals(whole), time.startsLater(retained.startMillis()));
+  }
+
+  private Interval step(long timeMillis) {
+    return period == null
+        ? width.window(level, width.start(level, timeMillis))
+        : period.containing(timeMillis, time.calendar());
+  }
+
+  /** The steps from the one that contains the start to the one that contains the last moment. */
+  private Interval whole() {
+    WindowSelector window = request.getWindow();
+    Calendar calendar = time.calendar();
+    // Rejects selectors that contradict themselves.
+    TimeSelection selection = time.selection(window);
+    long start;
+    long end;
+    if (window.hasLast()) {
+      end =
+          window.hasTime()
+              ? Selections.time(window.getTime(), window.getLocal(), calendar)
+              : window.getSealed()
+                  ? step(time.nowMillis() - time.latenessMillis()).startMillis()
+                  : time.nowMillis();
+      start = SeriesPeriod.start(level, width, ProtoTimes.duration(window.getLast()), end);
+    } else if (Selections.isDateRange(window)) {
+      end =
+          window.hasEndTime()
+              ? Selections.time(window.getEndTime(), window.getLocalEnd(), calendar)
+              : time.nowMillis();
+      start =
+          window.hasStartTime()
+              ? Selections.time(window.getStartTime(), window.getLocalStart(), calendar)
+              : Math.min(end - 1, time.extent().orElseThrow().startMillis());
+    } else if (RequestChecks.isAllTime(window)) {
+      // The limit on points is about those that can be returned.
+      end = time.extent().orElseThrow().endMillis();
+      start = time.extent().orElseThrow().startMillis();
+      start = time.kept().from(level) > start ? Math.min(end, time.kept().from(level)) - 1 : start;
+    } else {
+      Interval interval =
+          selection
+              .resolve(
+                  time.nowMillis(), time.latenessMillis(), time.width(), KeptBuckets.EVERYTHING)
+              .interval();
+      start = interval.startMillis();
+      end = interval.endMillis();
+    }
+    Interval buckets = SeriesPeriod.of(level, width, start, end);
+    return new Interval(
+        level,
+        width,
+        step(buckets.startMillis()).startMillis(),
+        step(buckets.endMillis() - 1).endMillis());
+  }
+
+  /** The steps that are retained as a whole; null if none is. */
+  private @Nullable Interval retained(Interval steps) {
+    long from = time.kept().from(level);
+    return from <= steps.startMillis()
+        ? steps
+        : Interval.between(level, width, step(from - 1).endMillis(), steps.endMillis());
+  }
+
+  /** The whole earlier step next to each step; an empty slice where there is none. */
+  private @Nullable TimedScan earlier(Interval whole, List<Interval> steps) {
+    Interval before = Selections.earlier(request.getCompare(), whole);
+    Interval retained = retained(before);
+    if (retained == null) {
+      return null;
+    }
+    int[] places = Selections.places(request.getCompare(), whole, before);
+    long[] presentStarts = starts(whole);
+    long[] earlierStarts = starts(before);
+    ScanPlan.Builder scan = plan.scan().toBuilder().setPeriod(time.period(retained));
+    for (Interval step : steps) {
+      int place = places[Arrays.binarySearch(presentStarts, step.startMillis())];
+      boolean exists =
+          place >= 0
+              && place < earlierStarts.length
+              && earlierStarts[place] >= retained.startMillis();
+      scan.addSlices(
+          exists ? time.period(step(earlierStarts[place])) : Period.getDefaultInstance());
+    }
+    return TimedScan.of(scan, time.span(retained)).withSteps(request.getStep(), List.of());
+  }
+
+  private static long[] starts(Interval interval) {
+    return LongStream.iterate(
+            interval.startMillis(), start -> start < interval.endMillis(), interval::end)
+        .toArray();
+  }
+
+  /** Months never expire, so they show which keys were active before the first step. */
+  private void addEarlierActivity(ScanPlan.Builder scan, Interval steps) {
+    long monthOfStart = width.start(WindowLevel.MONTH, steps.startMillis());
+    long month = width.start(WindowLevel.MONTH, time.extent().orElseThrow().startMillis());
+    for (; month < monthOfStart; month = width.end(WindowLevel.MONTH, month)) {
+      scan.addSlices(time.period(width.window(WindowLevel.MONTH, month)));
+    }
+    if (monthOfStart < steps.startMillis()) {
+      Interval partial = width.window(WindowLevel.MONTH, monthOfStart);
+      scan.addSlices(
+          time.period(partial).toBuilder()
+              .addSubtracted(
+                  Intervals.toProto(
+                      new Interval(level, width, steps.startMillis(), partial.endMillis()))));
+    }
+    scan.setEarlierSlices(scan.getSlicesCount());
+  }
+}

@@ -1,0 +1,53 @@
+package org.tallyring.query.plan;
+
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+
+/** Rejects queries that the strategy of a metric cannot answer. */
+final class StrategyChecks {
+
+  private StrategyChecks() {}
+
+  static void check(
+      QueryRequest request,
+      ScanPlanOrBuilder scan,
+      Map<String, MetricDefinition> metrics,
+      int dimensions) {
+    Set<Integer> deciding = new HashSet<>(scan.getScoring().getColumnsList());
+    scan.getConditionsList().forEach(condition -> deciding.add(condition.getColumn()));
+    boolean ofNamedKeys = scan.getKeysCount() > 0;
+    boolean isOneRanking = scan.getRankKeys() && dimensions == 1;
+    if (scan.getAscending()
+        || scan.getCountKeys()
+        || !request.getRankOf().isEmpty()
+        || RequestChecks.isPaged(request)
+        || (!ofNamedKeys && scan.getColumnsCount() > 1)) {
+      deciding.add(0);
+    }
+    for (int column = 0; column < scan.getColumnsCount(); column++) {
+      MetricDefinition metric =
+          Objects.requireNonNull(metrics.get(scan.getColumns(column).getMetric()));
+      if (metric.hasHeavyHitters()
+          && (deciding.contains(column) || scan.getKind() != ScanPlan.Kind.KIND_GROUPS)) {
+        throw QueryErrors.strategy(
+            metric,
+            "counts by heavy_hitters (expected: a strategy that holds every key, for ranks, scores, filters and trending; to stand beside, include it)");
+      }
+      if (metric.hasHeavyHitters() && !ofNamedKeys && !isOneRanking) {
+        throw QueryErrors.strategy(
+            metric, "holds heavy hitters only (expected: a metric whose counts add up)");
+      }
+      if (metric.hasDistinct() && request.getCohorts()) {
+        throw QueryErrors.strategy(
+            metric,
+            "counts distinct users (expected: a metric whose counts add up, in a namespace keyed by user)");
+      }
+    }
+  }
+}

@@ -1,0 +1,174 @@
+package org.tallyring.query.result;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.GroupId;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.Sum;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.scan.Aggregate;
+import org.tallyring.query.scan.RowOrder;
+import org.tallyring.query.scan.Scorer;
+
+/** The rows of the groups of one period. A group that no range returned has counts of 0. */
+final class GroupRows {
+
+  private final QueryPlan plan;
+  private final PeriodResult period;
+  private final Scorer scorer;
+  private final Map<GroupId, ScanGroup> groups = new HashMap<>();
+  private final Map<GroupId, Map<ByteString, QueryRow>> byKey = new HashMap<>();
+
+  GroupRows(QueryPlan plan, PeriodResult period) {
+    this.plan = plan;
+    this.period = period;
+    scorer = new Scorer(period.time().scan());
+    period.scan().getGroupsList().forEach(group -> groups.put(group.getId(), group));
+  }
+
+  ScanGroup group(GroupId id) {
+    return groups.getOrDefault(id, ScanGroup.getDefaultInstance());
+  }
+
+  /** Whether the period has the time of a group. */
+  boolean covers(GroupId id) {
+    return !id.hasSlice()
+        || plan.cycle() != null
+        || period.time().scan().getSlices(id.getSlice()).getAddedCount() > 0;
+  }
+
+  private long[] counts(GroupId id) {
+    long[] counts = new long[plan.scan().getOutputs()];
+    List<Sum> sums = group(id).getSumsList();
+    for (int column = 0; column < sums.size(); column++) {
+      counts[column] =
+          Aggregate.valueOf(sums.get(column))
+              .orElseThrow(
+                  () ->
+                      Errors.of(
+                          Status.Code.OUT_OF_RANGE,
+                          ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
+                          "total: over 64 bits (expected: a shorter time)"));
+    }
+    return counts;
+  }
+
+  /** The measures of a group. */
+  QueryRow.Builder row(GroupId id) {
+    long[] counts = counts(id);
+    QueryRow.Builder row = KeyRows.measures(plan, counts);
+    if (plan.request().hasTrend()) {
+      row.setScoreMicros(scorer.value(counts));
+    }
+    return withKeys(id, row);
+  }
+
+  /** The root. Only a total and a breakdown fail if their sums do not exist. */
+  QueryRow.Builder root() {
+    GroupId id = GroupId.getDefaultInstance();
+    List<Sum> sums = group(id).getSumsList();
+    boolean required = plan.dimensions().isEmpty() || !plan.scan().getBy().isEmpty();
+    if (required
+        || (!plan.isOneRanking()
+            && sums.stream().allMatch(sum -> Aggregate.valueOf(sum).isPresent()))) {
+      return row(id);
+    }
+    QueryRow.Builder row = QueryRow.newBuilder();
+    if (hasTotal()) {
+      Aggregate.valueOf(sums.isEmpty() ? Sum.getDefaultInstance() : sums.get(0))
+          .ifPresent(row::setCount);
+    }
+    return withKeys(id, row);
+  }
+
+  private boolean hasTotal() {
+    return !plan.isOneRanking()
+        || !(plan.metric().hasDistinct() || plan.metric().hasHeavyHitters());
+  }
+
+  /** The total before conditions. */
+  OptionalLong total() {
+    return hasTotal() ? Aggregate.valueOf(period.scan().getTotal()) : OptionalLong.empty();
+  }
+
+  private QueryRow.Builder withKeys(GroupId id, QueryRow.Builder row) {
+    QueryRequest request = plan.request();
+    boolean ranksKeys =
+        plan.scan().getRankKeys()
+            && id.hasValue() == !plan.scan().getBy().isEmpty()
+            && id.hasSlice() == (period.time().scan().getSlicesCount() > 0);
+    if (request.getCountKeys()
+        || (ranksKeys && (!request.getRankOf().isEmpty() || RequestChecks.isPaged(request)))) {
+      // A key that was just counted for the first time is not in the rankings that located it.
+      row.setKeys(
+          keys(id).stream().mapToLong(QueryRow::getRank).reduce(group(id).getKeys(), Math::max));
+    }
+    return row;
+  }
+
+  /** The ranked keys of a group. */
+  List<QueryRow> keys(GroupId id) {
+    return period.keyRows().getOrDefault(id, List.of());
+  }
+
+  /** A key in a group; with rank 0 and counts of 0 if it is not ranked there. */
+  QueryRow key(GroupId id, ByteString key) {
+    QueryRow row =
+        byKey
+            .computeIfAbsent(
+                id,
+                group ->
+                    keys(group).stream()
+                        .collect(
+                            Collectors.toMap(QueryRow::getKey, each -> each, (one, other) -> one)))
+            .get(key);
+    return row == null
+        ? KeyRows.measures(plan, new long[plan.scan().getOutputs()]).setKey(key).build()
+        : row;
+  }
+
+  /**
+   * All ranked label values, in order, as rows whose keys are the values. Where keys are ranked
+   * within values, these are the values that have any, by descending count.
+   */
+  List<KeyRow> labelValues() {
+    boolean ofKeys = plan.scan().getRankKeys();
+    Set<String> withKeys =
+        groups.values().stream()
+            .filter(group -> group.getKeys() > 0)
+            .map(group -> group.getId().getValue())
+            .collect(Collectors.toSet());
+    List<KeyRow> rows = new ArrayList<>();
+    for (GroupId id : groups.keySet()) {
+      if (id.hasValue() && !id.hasSlice()) {
+        long[] counts = counts(id);
+        boolean ranked =
+            ofKeys
+                ? withKeys.contains(id.getValue())
+                : scorer.isDefined(counts) && scorer.isRanked(counts, scorer.value(counts));
+        if (ranked) {
+          rows.add(
+              KeyRow.newBuilder()
+                  .setKey(id.getValueBytes())
+                  .setValue(ofKeys ? counts[0] : scorer.value(counts))
+                  .build());
+        }
+      }
+    }
+    rows.sort(RowOrder.of(!ofKeys && plan.scan().getAscending()));
+    return rows;
+  }
+}

@@ -1,0 +1,170 @@
+package org.tallyring.query.result;
+
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.Lists;
+import com.google.common.primitives.Longs;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.BiPredicate;
+import java.util.stream.IntStream;
+import org.tallyring.proto.internal.v1.GroupId;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.PageCursor;
+import org.tallyring.proto.internal.v1.Probe;
+import org.tallyring.proto.internal.v1.ProbePosition;
+import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.scan.Aggregate;
+import org.tallyring.query.scan.Scorer;
+
+/** Turns the keys that scans return into ranked rows. */
+public final class KeyRows {
+
+  private KeyRows() {}
+
+  /**
+   * The top rows of each group.
+   *
+   * @param cursor the end of the previous page; the default instance for the first
+   */
+  public static Map<GroupId, List<QueryRow>> top(
+      QueryPlan plan, ScanResponse scan, PageCursor cursor) {
+    Map<GroupId, List<QueryRow>> rows = new HashMap<>();
+    for (ScanGroup group : scan.getGroupsList()) {
+      long[] ranks = ranks(plan, group.getRowsList(), cursor);
+      rows.put(
+          group.getId(),
+          IntStream.range(0, ranks.length)
+              .mapToObj(i -> row(plan, group.getRows(i), ranks[i]))
+              .toList());
+    }
+    return rows;
+  }
+
+  /** The ranks of consecutive rows that follow a cursor. */
+  static long[] ranks(QueryPlan plan, List<KeyRow> rows, PageCursor cursor) {
+    long[] ranks = new long[rows.size()];
+    long lastRank = cursor.getLastRank();
+    long lastValue = cursor.getLast().getValue();
+    for (int i = 0; i < ranks.length; i++) {
+      long value = rows.get(i).getValue();
+      ranks[i] =
+          plan.hasEqualTies() && lastRank > 0 && value == lastValue
+              ? lastRank
+              : cursor.getRows() + i + 1;
+      lastRank = ranks[i];
+      lastValue = value;
+    }
+    return ranks;
+  }
+
+  /** A probe for each row of a scan that is wanted. */
+  public static List<Probe> probes(ScanResponse lookup, BiPredicate<GroupId, ByteString> wanted) {
+    return lookup.getGroupsList().stream()
+        .flatMap(
+            group ->
+                group.getRowsList().stream()
+                    .filter(row -> wanted.test(group.getId(), row.getKey()))
+                    .map(row -> Probe.newBuilder().setGroup(group.getId()).setRow(row).build()))
+        .toList();
+  }
+
+  /** Probes for the probed rows and their neighbors, in rank order. */
+  public static List<Probe> withNeighbors(List<Probe> probes, ScanResponse positions) {
+    List<Probe> all = new ArrayList<>();
+    forEach(
+        probes,
+        positions,
+        (probe, position) ->
+            around(probe, position).forEach(row -> all.add(probe.toBuilder().setRow(row).build())));
+    return all;
+  }
+
+  /** The probed rows and their neighbors, by group. Neighbors get consecutive ranks. */
+  public static Map<GroupId, List<QueryRow>> located(
+      QueryPlan plan, List<Probe> probes, ScanResponse positions) {
+    Map<GroupId, List<QueryRow>> rows = new HashMap<>();
+    forEach(
+        probes,
+        positions,
+        (probe, position) -> {
+          long rank = position.getBefore() - position.getAboveCount();
+          for (KeyRow row : around(probe, position)) {
+            rows.computeIfAbsent(probe.getGroup(), group -> new ArrayList<>())
+                .add(row(plan, row, ++rank));
+          }
+        });
+    return rows;
+  }
+
+  private static List<KeyRow> around(Probe probe, ProbePosition position) {
+    return ImmutableList.<KeyRow>builder()
+        .addAll(Lists.reverse(position.getAboveList()))
+        .add(probe.getRow())
+        .addAll(position.getBelowList())
+        .build();
+  }
+
+  private static void forEach(
+      List<Probe> probes, ScanResponse positions, BiConsumer<Probe, ProbePosition> action) {
+    Map<GroupId, Iterator<ProbePosition>> byGroup = new HashMap<>();
+    positions
+        .getGroupsList()
+        .forEach(group -> byGroup.put(group.getId(), group.getPositionsList().iterator()));
+    for (Probe probe : probes) {
+      Iterator<ProbePosition> ofGroup =
+          byGroup.getOrDefault(probe.getGroup(), Collections.emptyIterator());
+      action.accept(probe, ofGroup.hasNext() ? ofGroup.next() : ProbePosition.getDefaultInstance());
+    }
+  }
+
+  /** Adds the looked-up key with rank 0 to the groups in which it has counts but is not ranked. */
+  public static void addUnranked(
+      QueryPlan plan, ByteString key, ScanResponse lookup, Map<GroupId, List<QueryRow>> rows) {
+    for (ScanGroup group : lookup.getGroupsList()) {
+      rows.computeIfAbsent(
+          group.getId(),
+          id ->
+              List.of(
+                  measures(
+                          plan,
+                          group.getSumsList().stream()
+                              .mapToLong(sum -> Aggregate.valueOf(sum).orElse(0))
+                              .toArray())
+                      .setKey(key)
+                      .build()));
+    }
+  }
+
+  private static QueryRow row(QueryPlan plan, KeyRow row, long rank) {
+    QueryRow.Builder result =
+        counts(plan, Longs.toArray(row.getCountsList())).setKey(row.getKey()).setRank(rank);
+    return (plan.scan().hasScoring() ? result.setScoreMicros(row.getValue()) : result).build();
+  }
+
+  /** A row with the counts of the output columns. */
+  private static QueryRow.Builder counts(QueryPlan plan, long[] counts) {
+    QueryRow.Builder row = QueryRow.newBuilder().setCount(counts[0]);
+    plan.included().forEach(column -> row.addIncluded(counts[column]));
+    return plan.request().hasTrend()
+        ? row.setBaselineCount(counts[plan.scan().getScoring().getColumns(1)])
+        : row;
+  }
+
+  /** The same with its score, unless that is a growth, which depends on the period. */
+  static QueryRow.Builder measures(QueryPlan plan, long[] counts) {
+    QueryRow.Builder row = counts(plan, counts);
+    Scorer scorer = new Scorer(plan.scan());
+    return plan.scan().hasScoring() && !plan.request().hasTrend() && scorer.isDefined(counts)
+        ? row.setScoreMicros(scorer.value(counts))
+        : row;
+  }
+}

@@ -1,0 +1,212 @@
+package org.tallyring.query.result;
+
+import com.google.common.collect.Iterables;
+import com.google.protobuf.ByteString;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.GroupId;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.PageCursor;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.query.plan.Cycle;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.scan.RowOrder;
+import org.tallyring.query.scan.ScanLimits;
+
+/** Builds the response of a query from the results of its periods. */
+public final class ResultTree {
+
+  private final QueryPlan plan;
+  private final PeriodResult period;
+  private final GroupRows present;
+  private final @Nullable GroupRows earlier;
+  private final PageCursor cursor;
+  private final ScanLimits limits = new ScanLimits();
+
+  /** The rows of the ranked dimension that a page continues after. */
+  private List<KeyRow> ranked = List.of();
+
+  private long rankedTotal;
+
+  private ResultTree(
+      QueryPlan plan, PeriodResult present, @Nullable PeriodResult earlier, PageCursor cursor) {
+    this.plan = plan;
+    this.period = present;
+    this.present = new GroupRows(plan, present);
+    this.earlier = earlier == null ? null : new GroupRows(plan, earlier);
+    this.cursor = cursor;
+  }
+
+  /**
+   * The response.
+   *
+   * @param cursor where a page starts; the default instance if the query has no pages
+   * @throws io.grpc.StatusRuntimeException COUNT_OVERFLOW or QUERY_LIMIT
+   */
+  public static QueryResponse build(
+      QueryPlan plan, PeriodResult present, @Nullable PeriodResult earlier, PageCursor cursor) {
+    ResultTree tree = new ResultTree(plan, present, earlier, cursor);
+    QueryResponse.Builder response =
+        header(plan, present.label())
+            .addAllNotes(present.time().notes())
+            .setUnknown(present.scan().getUnknown());
+    if (present.scan().getUnknownBound() > 0) {
+      response.addNotes(
+          "increments that were recorded while a label had too many values match no filter or group; max_error bounds them");
+    }
+    if (present.time().baseline() != null) {
+      response.setBaseline(present.time().baseline());
+    }
+    if (plan.scan().getKind() != ScanPlan.Kind.KIND_GROUPS) {
+      return response.setTotal(ActivityRows.of(plan, present)).build();
+    }
+    QueryRow root = tree.root();
+    tree.present.total().ifPresent(response::setTotalCount);
+    if (!plan.scan().getBy().isEmpty()) {
+      response.setOthers(
+          root.getCount() - root.getRowsList().stream().mapToLong(QueryRow::getCount).sum());
+    }
+    if (earlier != null) {
+      response.getComparedBuilder().setLabel(earlier.label());
+      Objects.requireNonNull(tree.earlier)
+          .total()
+          .ifPresent(response.getComparedBuilder()::setTotalCount);
+    }
+    if (present.scan().hasPreviousStartMillis()
+        && plan.isOneRanking()
+        && present.label().getBucket() == Window.WINDOW_UNSPECIFIED
+        && Windows.period(present.label().getWindow()).isEmpty()) {
+      response.setPreviousStartTime(ProtoTimes.timestamp(present.scan().getPreviousStartMillis()));
+    }
+    if (RequestChecks.isPaged(plan.request())) {
+      response.setNextPageToken(tree.nextPageToken(root));
+    }
+    return response.setTotal(root).build();
+  }
+
+  /** A response without results. */
+  public static QueryResponse.Builder header(QueryPlan plan, AnswerLabel label) {
+    return QueryResponse.newBuilder()
+        .setLabel(label)
+        .setNamespace(plan.namespace().getName())
+        .setMetric(plan.metric().getName())
+        .addAllDimensions(plan.dimensions())
+        .addAllNotes(plan.notes())
+        .addAllUnfilteredMetrics(plan.unfiltered());
+  }
+
+  private QueryRow root() {
+    QueryRow.Builder root = present.root();
+    if (earlier != null) {
+      root.setCompared(earlier.root());
+    }
+    return withRows(root, GroupId.getDefaultInstance(), 0);
+  }
+
+  private QueryRow withRows(QueryRow.Builder parent, GroupId id, int depth) {
+    if (depth < plan.dimensions().size()) {
+      switch (plan.dimensions().get(depth).getKind()) {
+        case KIND_LABEL -> addLabelValues(parent, depth);
+        case KIND_KEY -> addKeys(parent, id);
+        default -> addSlices(parent, id, depth);
+      }
+    }
+    return parent.build();
+  }
+
+  private QueryRow.Builder row(GroupId id) {
+    limits.add(1, 0);
+    QueryRow.Builder row = present.row(id);
+    return earlier != null && earlier.covers(id) ? row.setCompared(earlier.row(id)) : row;
+  }
+
+  private void addLabelValues(QueryRow.Builder parent, int depth) {
+    List<KeyRow> all = present.labelValues();
+    Comparator<KeyRow> order = RowOrder.of(plan.scan().getAscending());
+    rankedTotal = all.size();
+    ranked =
+        all.stream()
+            .filter(value -> !cursor.hasLast() || order.compare(value, cursor.getLast()) > 0)
+            .limit(plan.scan().getRankKeys() ? Limits.RANKED_KEYS : plan.k())
+            .toList();
+    long[] ranks = KeyRows.ranks(plan, ranked, cursor);
+    Map<ByteString, Long> earlierRanks = earlierLabelRanks();
+    for (int i = 0; i < ranks.length; i++) {
+      GroupId id = GroupId.newBuilder().setValueBytes(ranked.get(i).getKey()).build();
+      QueryRow.Builder row = row(id).setValue(id.getValue()).setRank(ranks[i]);
+      if (row.hasCompared()) {
+        row.getComparedBuilder().setRank(earlierRanks.getOrDefault(id.getValueBytes(), 0L));
+      }
+      parent.addRows(withRows(row, id, depth + 1));
+    }
+  }
+
+  private Map<ByteString, Long> earlierLabelRanks() {
+    List<KeyRow> values = earlier == null ? List.of() : earlier.labelValues();
+    long[] ranks = KeyRows.ranks(plan, values, PageCursor.getDefaultInstance());
+    return IntStream.range(0, ranks.length)
+        .boxed()
+        .collect(Collectors.toMap(i -> values.get(i).getKey(), i -> ranks[i]));
+  }
+
+  private void addSlices(QueryRow.Builder parent, GroupId outer, int depth) {
+    Cycle cycle = plan.cycle();
+    for (int slice = 0; slice < period.time().scan().getSlicesCount(); slice++) {
+      GroupId id = outer.toBuilder().setSlice(slice).build();
+      QueryRow.Builder row =
+          cycle == null
+              ? row(id).setStartTime(ProtoTimes.timestamp(period.time().starts().get(slice)))
+              : row(id).setValue(cycle.groups().get(slice));
+      parent.addRows(withRows(row, id, depth + 1));
+    }
+  }
+
+  private void addKeys(QueryRow.Builder parent, GroupId id) {
+    ByteString subject = plan.request().getRankOf();
+    if (plan.isOneRanking()) {
+      ranked = present.group(id).getRowsList();
+      rankedTotal = present.group(id).getKeys();
+    }
+    for (QueryRow row :
+        present.keys(id).isEmpty() && !subject.isEmpty()
+            ? List.of(present.key(id, subject))
+            : present.keys(id)) {
+      boolean compared =
+          earlier != null
+              && earlier.covers(id)
+              && (subject.isEmpty() || subject.equals(row.getKey()));
+      parent.addRows(
+          earlier != null && compared
+              ? row.toBuilder()
+                  .setCompared(earlier.key(id, row.getKey()).toBuilder().clearKey())
+                  .build()
+              : row);
+    }
+  }
+
+  private String nextPageToken(QueryRow root) {
+    long rows = cursor.getRows() + ranked.size();
+    if (ranked.isEmpty() || rows >= rankedTotal) {
+      return "";
+    }
+    return PageTokens.of(
+        cursor.toBuilder()
+            .setRows(rows)
+            .setLast(Iterables.getLast(ranked).toBuilder().clearCounts())
+            .setLastRank(Iterables.getLast(root.getRowsList()).getRank())
+            .build());
+  }
+}

@@ -1,0 +1,71 @@
+package org.tallyring.query.scan;
+
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.OptionalLong;
+import org.apache.datasketches.hll.HllSketch;
+import org.apache.datasketches.hll.TgtHllType;
+import org.apache.datasketches.hll.Union;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.Sum;
+
+/** A sum of counts that may exceed 64 bits, plus a union of users. Not thread-safe. */
+public final class Aggregate {
+
+  /** The sum of a column that has none. */
+  static final Sum NONE = Sum.newBuilder().setNone(true).build();
+
+  private long count;
+  private long wraps;
+  private @Nullable Union users;
+  private boolean none;
+
+  void add(long delta) {
+    long sum = count + delta;
+    if (((count ^ sum) & (delta ^ sum)) < 0) {
+      wraps += Long.signum(delta);
+    }
+    count = sum;
+  }
+
+  void add(HllSketch sketch) {
+    if (users == null) {
+      users = new Union(sketch.getLgConfigK());
+    }
+    users.update(sketch);
+  }
+
+  /** Adds the sum of other keys. */
+  public void add(Sum sum) {
+    add(sum.getCount());
+    wraps += sum.getWraps();
+    none |= sum.getNone();
+    if (!sum.getUsers().isEmpty()) {
+      add(HllSketch.heapify(sum.getUsers().toByteArray()));
+    }
+  }
+
+  /** The message of this sum. */
+  public Sum toProto() {
+    Sum.Builder sum = Sum.newBuilder().setCount(count).setWraps(wraps).setNone(none);
+    if (users != null) {
+      sum.setUsers(
+          UnsafeByteOperations.unsafeWrap(users.getResult(TgtHllType.HLL_8).toCompactByteArray()));
+    }
+    return sum.build();
+  }
+
+  /** The value of a sum; empty if there is none, or if it exceeds 64 bits. */
+  public static OptionalLong valueOf(Sum sum) {
+    if (sum.getNone() || sum.getWraps() != 0) {
+      return OptionalLong.empty();
+    }
+    // Unlike the default estimator, this one does not depend on the order in which ranges
+    // responded.
+    return OptionalLong.of(
+        sum.getCount()
+            + (sum.getUsers().isEmpty()
+                ? 0
+                : Math.round(
+                    HllSketch.heapify(sum.getUsers().toByteArray()).getCompositeEstimate())));
+  }
+}

@@ -1,0 +1,234 @@
+package org.tallyring.query.scan;
+
+import com.google.common.primitives.ImmutableIntArray;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.function.IntToLongFunction;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.internal.v1.CountQuality;
+import org.tallyring.proto.internal.v1.ScanColumn;
+import org.tallyring.proto.internal.v1.Sum;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.topology.window.Interval;
+
+/** Reads one column of a scan, and applies its label filters and the scan's key filters. */
+final class ColumnReader {
+
+  /** The value of the only group when cells are not split by a label. */
+  private static final String UNSPLIT = "";
+
+  private static final int EXCLUDED = -1;
+
+  private final Scan scan;
+  private final ScanColumn column;
+  private final @Nullable BucketSet baseline;
+  private final @Nullable MetricCells cells;
+  private final int keys;
+  private final boolean @Nullable [] matching;
+  private final Runnable checkpoint;
+
+  /** The routes of combinations, by the label that splits them. */
+  private final Map<String, Routes> routes = new HashMap<>();
+
+  private @Nullable Long unknown;
+
+  /** The group of each combination, and the value of each group. */
+  private record Routes(ImmutableIntArray groups, List<String> values) {}
+
+  /**
+   * A reader.
+   *
+   * @param matching by slot, whether a key passes the key filters; null if all do
+   */
+  ColumnReader(
+      Scan scan,
+      int index,
+      RangeCounts counts,
+      boolean @Nullable [] matching,
+      Runnable checkpoint) {
+    this.scan = scan;
+    this.column = scan.plan().getColumns(index);
+    this.baseline = scan.baseline(index).orElse(null);
+    this.cells = counts.metric(column.getMetric());
+    this.keys = counts.keys().size();
+    this.matching = matching;
+    this.checkpoint = checkpoint;
+  }
+
+  /** Whether the metric has a label, as far as its counts show. */
+  boolean hasLabel(String label) {
+    return cells == null || cells.labels().contains(label);
+  }
+
+  GroupColumn read(BucketSet time, GroupColumn.Mode mode) {
+    if (column.getFiltersCount() == 0) {
+      return unlabelled(baseline == null ? time : baseline, mode);
+    }
+    return split(time, UNSPLIT, mode).getOrDefault(UNSPLIT, new GroupColumn(mode, keys));
+  }
+
+  private GroupColumn unlabelled(BucketSet time, GroupColumn.Mode mode) {
+    if (cells != null && cells.kind() == MetricCells.Kind.HEAVY_HITTERS) {
+      List<IntToLongFunction> parts = time.added().stream().map(cells::heavyHitters).toList();
+      return GroupColumn.ofHeavyHitters(
+          slot -> parts.stream().mapToLong(part -> part.applyAsLong(slot)).sum(), keys);
+    }
+    GroupColumn group = new GroupColumn(mode, keys);
+    Router router = new Router(new GroupColumn[] {group}, new int[] {0}, null);
+    visit(time, false, mode == GroupColumn.Mode.SUM && matching == null ? group : null, router);
+    return group;
+  }
+
+  /** The groups that have cells, by their value of a label. */
+  Map<String, GroupColumn> split(BucketSet groupTime, String label, GroupColumn.Mode mode) {
+    BucketSet time = baseline == null ? groupTime : baseline;
+    Routes route = routes.computeIfAbsent(label, this::route);
+    GroupColumn[] groups = new GroupColumn[route.values().size()];
+    Arrays.setAll(groups, group -> new GroupColumn(mode, keys));
+    boolean measures = unknown == null && groupTime.equals(scan.period());
+    GroupColumn labelled = measures ? new GroupColumn(GroupColumn.Mode.SUM, keys) : null;
+    visit(time, true, null, new Router(groups, route.groups().toArray(), labelled));
+    if (labelled != null) {
+      unknown = difference(unlabelled(time, GroupColumn.Mode.SUM), labelled);
+    }
+    Map<String, GroupColumn> byValue = new HashMap<>();
+    for (int group = 0; group < groups.length; group++) {
+      if (!groups[group].isEmpty()) {
+        byValue.put(route.values().get(group), groups[group]);
+      }
+    }
+    return byValue;
+  }
+
+  private static long difference(GroupColumn all, GroupColumn part) {
+    Sum whole = all.sum(slot -> true);
+    Sum known = part.sum(slot -> true);
+    // Sums may have wrapped, and their difference is right all the same.
+    return Aggregate.valueOf(whole).orElse(whole.getCount())
+        - Aggregate.valueOf(known).orElse(known.getCount());
+  }
+
+  private Routes route(String label) {
+    int[] groups = new int[cells == null ? 0 : cells.combinations()];
+    Map<String, Integer> values = new LinkedHashMap<>();
+    for (int combination = 0; cells != null && combination < groups.length; combination++) {
+      boolean accepted = true;
+      for (Filter filter : column.getFiltersList()) {
+        accepted &= FilterText.accepts(filter, cells.value(combination, filter.getName()));
+      }
+      groups[combination] =
+          accepted
+              ? values.computeIfAbsent(
+                  label.equals(UNSPLIT) ? UNSPLIT : cells.value(combination, label),
+                  added -> values.size())
+              : EXCLUDED;
+    }
+    return new Routes(ImmutableIntArray.copyOf(groups), List.copyOf(values.keySet()));
+  }
+
+  /**
+   * Visits the cells of some intervals.
+   *
+   * @param total takes the stored total of an interval instead of its cells, if there is one
+   */
+  private void visit(BucketSet time, boolean labelled, @Nullable GroupColumn total, Router router) {
+    if (cells == null) {
+      return;
+    }
+    for (Interval interval : time.added()) {
+      checkpoint.run();
+      OptionalLong stored = total == null ? OptionalLong.empty() : cells.total(interval);
+      if (total != null && stored.isPresent()) {
+        total.add(0, stored.getAsLong());
+      } else if (baseline != null && cells.kind() == MetricCells.Kind.DISTINCT) {
+        Router ofInterval = router.empty();
+        cells.visit(interval, labelled, ofInterval);
+        router.addEstimates(ofInterval);
+      } else {
+        cells.visit(interval, labelled, router);
+      }
+    }
+    router.sign = -1;
+    time.subtracted().forEach(interval -> cells.visit(interval, labelled, router));
+  }
+
+  /** The count over the whole period that has no label values; 0 if labels were not read. */
+  long unknown() {
+    return unknown == null ? 0 : unknown;
+  }
+
+  CountQuality quality() {
+    CountQuality quality = CountQuality.getDefaultInstance();
+    for (Interval interval : (baseline == null ? scan.period() : baseline).added()) {
+      quality = cells == null ? quality : Qualities.sum(quality, cells.quality(interval));
+    }
+    return quality;
+  }
+
+  /** Hands cells to the groups of their combinations. */
+  private final class Router implements MetricCells.Visitor {
+
+    private final GroupColumn[] groups;
+    private final int[] groupOf;
+
+    /** Also takes the cells that label filters exclude. */
+    private final @Nullable GroupColumn all;
+
+    private int sign = 1;
+
+    Router(GroupColumn[] groups, int[] groupOf, @Nullable GroupColumn all) {
+      this.groups = groups;
+      this.groupOf = groupOf;
+      this.all = all;
+    }
+
+    @Override
+    public void count(int slot, int combination, long count) {
+      if (matching == null || matching[slot]) {
+        if (all != null) {
+          all.add(slot, sign * count);
+        }
+        if (groupOf[combination] != EXCLUDED) {
+          groups[groupOf[combination]].add(slot, sign * count);
+        }
+      }
+    }
+
+    @Override
+    public void users(int slot, int combination, Users users) {
+      if (matching == null || matching[slot]) {
+        if (all != null) {
+          all.add(slot, users);
+        }
+        if (groupOf[combination] != EXCLUDED) {
+          groups[groupOf[combination]].add(slot, users);
+        }
+      }
+    }
+
+    /** A router with the same routes and empty groups. */
+    Router empty() {
+      return new Router(
+          Arrays.stream(groups)
+              .map(group -> new GroupColumn(group.mode(), keys))
+              .toArray(GroupColumn[]::new),
+          groupOf,
+          all == null ? null : new GroupColumn(GroupColumn.Mode.SUM, keys));
+    }
+
+    /** Adds the users of another router as numbers, so that a user counts once per interval. */
+    void addEstimates(Router other) {
+      for (int group = 0; group < groups.length; group++) {
+        groups[group].addEstimates(other.groups[group]);
+      }
+      if (all != null && other.all != null) {
+        all.addEstimates(other.all);
+      }
+    }
+  }
+}

@@ -1,0 +1,140 @@
+package org.tallyring.query.scan;
+
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
+import java.util.function.LongPredicate;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.Condition;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.Sum;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Filter;
+
+/** The columns of one group in one range, and the keys that its conditions select. */
+final class Group {
+
+  private static final int KEYS_PER_CHECKPOINT = 1 << 12;
+
+  private final ScanPlan plan;
+  private final RangeKeys keys;
+  private final List<GroupColumn> columns;
+  private final @Nullable IntToLongFunction[] byKey;
+  private final IntPredicate selected;
+
+  /**
+   * Applies the plan's conditions.
+   *
+   * @param matching by slot, whether a key passes the key filters; null if all do
+   */
+  Group(ScanPlan plan, RangeKeys keys, List<GroupColumn> columns, boolean @Nullable [] matching) {
+    this.plan = plan;
+    this.keys = keys;
+    this.columns = columns;
+    byKey = new IntToLongFunction[columns.size()];
+    boolean[] passing = plan.getConditionsCount() == 0 ? matching : applyConditions(matching);
+    selected = passing == null ? slot -> true : slot -> passing[slot];
+  }
+
+  private boolean[] applyConditions(boolean @Nullable [] matching) {
+    boolean[] passing = matching == null ? new boolean[keys.size()] : matching.clone();
+    if (matching == null) {
+      Arrays.fill(passing, true);
+    }
+    for (Condition condition : plan.getConditionsList()) {
+      IntToLongFunction counts = byKey(condition.getColumn());
+      LongPredicate holds = predicate(condition.getFilter());
+      for (int slot = 0; slot < passing.length; slot++) {
+        passing[slot] = passing[slot] && holds.test(counts.applyAsLong(slot));
+      }
+    }
+    return passing;
+  }
+
+  private static LongPredicate predicate(Filter filter) {
+    long[] values = filter.getValuesList().stream().mapToLong(Long::parseLong).sorted().toArray();
+    return switch (filter.getOperator()) {
+      case OPERATOR_IN -> count -> Arrays.binarySearch(values, count) >= 0;
+      case OPERATOR_NOT_IN -> count -> Arrays.binarySearch(values, count) < 0;
+      case OPERATOR_AT_LEAST -> count -> count >= values[0];
+      case OPERATOR_AT_MOST -> count -> count <= values[0];
+      case OPERATOR_ABOVE -> count -> count > values[0];
+      case OPERATOR_BELOW -> count -> count < values[0];
+      case OPERATOR_UNSPECIFIED, UNRECOGNIZED ->
+          throw Errors.invalid(
+              ErrorReason.ERROR_REASON_BAD_PARAMETER,
+              "where",
+              "where: " + filter.getName() + " (expected: a known operator)");
+    };
+  }
+
+  private IntToLongFunction byKey(int column) {
+    IntToLongFunction counts = byKey[column];
+    if (counts == null) {
+      counts = columns.get(column).byKey();
+      byKey[column] = counts;
+    }
+    return counts;
+  }
+
+  IntPredicate selected() {
+    return selected;
+  }
+
+  /** The sum of a column over the selected keys. */
+  Sum sum(int column) {
+    return sum(column, selected);
+  }
+
+  /** The sum of the first column before conditions. */
+  Sum total() {
+    return sum(0, slot -> true);
+  }
+
+  private Sum sum(int index, IntPredicate over) {
+    GroupColumn column = columns.get(index);
+    return column.isOfHeavyHitters() && plan.getKeysCount() == 0
+        ? Aggregate.NONE
+        : column.sum(over);
+  }
+
+  /** Ranks the selected keys. */
+  KeyRanking rank(Scorer scorer, Runnable checkpoint) {
+    int[] inputs = scorer.inputs();
+    IntToLongFunction[] counts =
+        Arrays.stream(inputs).mapToObj(this::byKey).toArray(IntToLongFunction[]::new);
+    long[] row = new long[columns.size()];
+    int[] slots = new int[keys.size()];
+    long[] values = new long[slots.length];
+    int size = 0;
+    for (int slot = 0; slot < slots.length; slot++) {
+      if (slot % KEYS_PER_CHECKPOINT == 0) {
+        checkpoint.run();
+      }
+      if (!selected.test(slot)) {
+        continue;
+      }
+      for (int i = 0; i < inputs.length; i++) {
+        row[inputs[i]] = counts[i].applyAsLong(slot);
+      }
+      if (scorer.isDefined(row)) {
+        slots[size] = slot;
+        values[size] = scorer.value(row);
+        size += scorer.isRanked(row, values[size]) ? 1 : 0;
+      }
+    }
+    List<IntToLongFunction> outputs =
+        plan.getOutputs() == 1 && !plan.hasScoring()
+            ? List.of()
+            : IntStream.range(0, plan.getOutputs()).mapToObj(this::byKey).toList();
+    return new KeyRanking(
+        keys,
+        plan.getAscending(),
+        Arrays.copyOf(slots, size),
+        Arrays.copyOf(values, size),
+        outputs);
+  }
+}

@@ -1,0 +1,178 @@
+package org.tallyring.query.scan;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.IntConsumer;
+import java.util.function.IntPredicate;
+import java.util.function.IntToLongFunction;
+import org.apache.datasketches.hll.Union;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.Sum;
+
+/** Collects the cells of one column in one group, in the form that the scan needs. */
+final class GroupColumn {
+
+  /** How cells are held. */
+  enum Mode {
+    /** Only their sum. */
+    SUM,
+    /** In an array by slot. */
+    DENSE,
+    /** In a list, for when many groups are filled at once or few keys have cells. */
+    LIST
+  }
+
+  private static final int INITIAL_CAPACITY = 16;
+  private static final long[] NO_COUNTS = {};
+  private static final int[] NO_SLOTS = {};
+
+  private final Mode mode;
+  private final int keys;
+  private final Aggregate sum = new Aggregate();
+  private final Map<Integer, List<Users>> users = new HashMap<>();
+
+  /** By slot if dense, otherwise next to {@link #slots}. */
+  private long[] counts = NO_COUNTS;
+
+  private int[] slots = NO_SLOTS;
+  private int size;
+  private boolean empty = true;
+
+  /** Replaces the cells of heavy hitters. */
+  private @Nullable IntToLongFunction lookup;
+
+  GroupColumn(Mode mode, int keys) {
+    this.mode = mode;
+    this.keys = keys;
+  }
+
+  static GroupColumn ofHeavyHitters(IntToLongFunction lookup, int keys) {
+    GroupColumn column = new GroupColumn(Mode.DENSE, keys);
+    column.lookup = lookup;
+    column.empty = false;
+    return column;
+  }
+
+  void add(int slot, long count) {
+    if (empty) {
+      empty = false;
+      counts = mode == Mode.DENSE ? new long[keys] : NO_COUNTS;
+    }
+    if (mode == Mode.DENSE) {
+      counts[slot] += count;
+    } else if (mode == Mode.SUM) {
+      sum.add(count);
+    } else {
+      if (size == slots.length) {
+        slots = Arrays.copyOf(slots, Math.max(INITIAL_CAPACITY, 2 * size));
+        counts = Arrays.copyOf(counts, slots.length);
+      }
+      slots[size] = slot;
+      counts[size++] = count;
+    }
+  }
+
+  void add(int slot, Users ofSlot) {
+    empty = false;
+    if (mode == Mode.SUM) {
+      sum.add(ofSlot.sketch());
+    } else {
+      users.computeIfAbsent(slot, none -> new ArrayList<>(1)).add(ofSlot);
+    }
+  }
+
+  /** Adds the estimated users of another column in the same mode. */
+  void addEstimates(GroupColumn other) {
+    if (mode == Mode.SUM && !other.empty) {
+      add(0, Aggregate.valueOf(other.sum.toProto()).orElse(0));
+    }
+    other.users.forEach((slot, parts) -> add(slot, estimate(parts)));
+  }
+
+  Mode mode() {
+    return mode;
+  }
+
+  boolean isEmpty() {
+    return empty;
+  }
+
+  boolean isOfHeavyHitters() {
+    return lookup != null;
+  }
+
+  boolean isAdditive() {
+    return lookup == null && users.isEmpty();
+  }
+
+  /** The count of each key. Users are estimated on each call. Not in mode {@link Mode#SUM}. */
+  IntToLongFunction byKey() {
+    if (lookup != null) {
+      return lookup;
+    }
+    if (counts.length == 0) {
+      return slot -> estimate(users.get(slot));
+    }
+    long[] dense = mode == Mode.DENSE ? counts : addTo(new long[keys]);
+    return slot -> dense[slot];
+  }
+
+  private long[] addTo(long[] dense) {
+    for (int i = 0; i < size; i++) {
+      dense[slots[i]] += counts[i];
+    }
+    return dense;
+  }
+
+  private static long estimate(@Nullable List<Users> parts) {
+    if (parts == null) {
+      return 0;
+    }
+    if (parts.size() == 1) {
+      return parts.get(0).users();
+    }
+    Union union = new Union(parts.get(0).sketch().getLgConfigK());
+    parts.forEach(part -> union.update(part.sketch()));
+    return Math.round(union.getEstimate());
+  }
+
+  /**
+   * Visits the slots whose count is above 0. Only in mode {@link Mode#LIST}.
+   *
+   * @param scratch one element per key, all 0 before and after
+   */
+  void forEachActive(long[] scratch, IntConsumer consumer) {
+    users.keySet().forEach(consumer::accept);
+    addTo(scratch);
+    for (int i = 0; i < size; i++) {
+      if (scratch[slots[i]] > 0) {
+        consumer.accept(slots[i]);
+      }
+      scratch[slots[i]] = 0;
+    }
+  }
+
+  /** The sum over selected keys. In mode {@link Mode#SUM} it is over all keys. */
+  Sum sum(IntPredicate selected) {
+    if (mode == Mode.SUM) {
+      return sum.toProto();
+    }
+    Aggregate total = new Aggregate();
+    int cells = lookup != null ? keys : mode == Mode.DENSE ? counts.length : size;
+    for (int i = 0; i < cells; i++) {
+      if (selected.test(mode == Mode.DENSE ? i : slots[i])) {
+        total.add(lookup == null ? counts[i] : lookup.applyAsLong(i));
+      }
+    }
+    users.forEach(
+        (slot, parts) -> {
+          if (selected.test(slot)) {
+            parts.forEach(part -> total.add(part.sketch()));
+          }
+        });
+    return total.toProto();
+  }
+}

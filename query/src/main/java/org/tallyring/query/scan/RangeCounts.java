@@ -1,0 +1,13 @@
+package org.tallyring.query.scan;
+
+import org.jspecify.annotations.Nullable;
+
+/** An immutable view of one namespace in one range. Its methods may block on history files. */
+public interface RangeCounts {
+
+  /** The keys that the scan can see: those that its plan names, or else all. */
+  RangeKeys keys();
+
+  /** The counts of a metric of the plan; null if the range has never counted it. */
+  @Nullable MetricCells metric(String name);
+}

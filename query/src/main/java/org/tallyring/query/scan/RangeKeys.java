@@ -1,0 +1,46 @@
+package org.tallyring.query.scan;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+
+/** Keys, numbered by slot from 0. Immutable. */
+public interface RangeKeys {
+
+  /** The keys of a list, whose indexes are their slots. */
+  static RangeKeys of(List<ByteString> keys) {
+    return new RangeKeys() {
+      @Override
+      public int size() {
+        return keys.size();
+      }
+
+      @Override
+      public int slotOf(ByteString key) {
+        return keys.indexOf(key);
+      }
+
+      @Override
+      public byte[] get(int slot) {
+        return keys.get(slot).toByteArray();
+      }
+
+      @Override
+      public int compare(int slot, int other) {
+        return ByteString.unsignedLexicographicalComparator()
+            .compare(keys.get(slot), keys.get(other));
+      }
+    };
+  }
+
+  /** The number of keys. */
+  int size();
+
+  /** The slot of a key, or -1. It may take a pass over all keys. */
+  int slotOf(ByteString key);
+
+  /** A copy of a key. */
+  byte[] get(int slot);
+
+  /** Compares two keys as unsigned bytes. */
+  int compare(int slot, int other);
+}

@@ -1,0 +1,261 @@
+package org.tallyring.query.scan;
+
+import com.google.common.primitives.Bytes;
+import com.google.protobuf.ByteString;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.CountQuality;
+import org.tallyring.proto.internal.v1.GroupId;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.Probe;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.window.Intervals;
+
+/**
+ * Evaluates a scan on one range. A key lives wholly in one range, so the results of ranges merge
+ * exactly.
+ *
+ * <p>Each group is computed like the whole query restricted to the group's time and label value. An
+ * instance runs once, on one thread.
+ */
+public final class RangeScan {
+
+  private final Scan scan;
+  private final ScanPlan plan;
+  private final RangeCounts counts;
+  private final Runnable checkpoint;
+  private final Scorer scorer;
+  private final boolean @Nullable [] matching;
+  private final List<ColumnReader> readers;
+  private final ScanLimits limits = new ScanLimits();
+  private final ScanResponse.Builder response = ScanResponse.newBuilder();
+
+  /**
+   * Prepares a scan.
+   *
+   * @param checkpoint called often; it stops the scan by throwing
+   */
+  public RangeScan(Scan scan, RangeCounts counts, Runnable checkpoint) {
+    this.scan = scan;
+    this.plan = scan.plan();
+    this.counts = counts;
+    this.checkpoint = checkpoint;
+    scorer = new Scorer(plan);
+    matching =
+        matching(counts.keys(), plan.getPrefix().toByteArray(), plan.getContains().toByteArray());
+    readers =
+        IntStream.range(0, plan.getColumnsCount())
+            .mapToObj(column -> new ColumnReader(scan, column, counts, matching, checkpoint))
+            .toList();
+  }
+
+  private static boolean @Nullable [] matching(RangeKeys keys, byte[] prefix, byte[] part) {
+    if (prefix.length + part.length == 0) {
+      return null;
+    }
+    boolean[] matching = new boolean[keys.size()];
+    for (int slot = 0; slot < matching.length; slot++) {
+      byte[] key = keys.get(slot);
+      matching[slot] =
+          key.length >= prefix.length
+              && Arrays.equals(key, 0, prefix.length, prefix, 0, prefix.length)
+              && Bytes.indexOf(key, part) >= 0;
+    }
+    return matching;
+  }
+
+  /**
+   * The result, without the range and the time of the view.
+   *
+   * @param inRange whether a key belongs to this range
+   */
+  public ScanResponse run(RowSelection selection, Predicate<ByteString> inRange) {
+    if (scan.isOneRanking()) {
+      return view().select(selection, inRange);
+    }
+    switch (plan.getKind()) {
+      case KIND_GROUPS -> groups(selection, inRange);
+      case KIND_COHORTS -> response.addAllGroups(activity().cohorts());
+      case KIND_FUNNEL -> response.addGroups(activity().funnel());
+      case KIND_EXTENT ->
+          scan.bounds().keySet().stream()
+              .map(counts::metric)
+              .filter(Objects::nonNull)
+              .forEach(
+                  metric ->
+                      metric
+                          .extents()
+                          .forEach(extent -> response.addExtents(Intervals.toProto(extent))));
+      case UNRECOGNIZED ->
+          throw Errors.invalid(
+              ErrorReason.ERROR_REASON_BAD_PARAMETER,
+              "kind",
+              "kind: "
+                  + plan.getKindValue()
+                  + " (expected: one that this release knows; upgrade the shards first)");
+    }
+    return finish();
+  }
+
+  /** The result of a scan that {@linkplain Scan#isOneRanking is one ranking}. */
+  public RankedView view() {
+    List<GroupColumn> columns = read(scan.period(), GroupColumn.Mode.DENSE);
+    Group group = new Group(plan, counts.keys(), columns, matching);
+    KeyRanking ranking = group.rank(scorer, checkpoint);
+    ScanGroup.Builder root = response.addGroupsBuilder().setKeys(ranking.size());
+    if (plan.getKeysCount() > 0) {
+      IntStream.range(0, plan.getOutputs()).forEach(column -> root.addSums(group.sum(column)));
+      response.setTotal(group.total());
+    } else {
+      // A union of all users costs more than their ranking, and rankings do not report it.
+      boolean additive = columns.get(0).isAdditive();
+      root.addSums(additive ? group.sum(0) : Aggregate.NONE);
+      response.setTotal(
+          additive && plan.getConditionsCount() > 0 ? group.total() : root.getSums(0));
+    }
+    return new RankedView(finish(), ranking);
+  }
+
+  private ActivityScan activity() {
+    IntPredicate selected =
+        plan.getConditionsCount() == 0
+            ? slot -> true
+            : new Group(plan, counts.keys(), read(scan.period(), GroupColumn.Mode.DENSE), matching)
+                .selected();
+    // Measures what label filters cannot see, which reads of single slices do not.
+    read(scan.period(), GroupColumn.Mode.SUM);
+    return new ActivityScan(scan, readers, counts.keys().size(), selected);
+  }
+
+  private void groups(RowSelection selection, Predicate<ByteString> inRange) {
+    Map<GroupId, List<KeyRow>> probes =
+        selection.getProbesList().stream()
+            .collect(
+                Collectors.groupingBy(
+                    Probe::getGroup, Collectors.mapping(Probe::getRow, Collectors.toList())));
+    BiConsumer<ScanGroup.Builder, KeyRanking> ranked =
+        (group, ranking) ->
+            ranking.select(
+                selection, probes.getOrDefault(group.getId(), List.of()), inRange, group);
+    BiConsumer<ScanGroup.Builder, KeyRanking> innermost = plan.getRankKeys() ? ranked : null;
+    boolean byLabel = !plan.getBy().isEmpty();
+    GroupId root = GroupId.getDefaultInstance();
+    level(root, scan.period(), false, null);
+    if (byLabel) {
+      level(root, scan.period(), true, scan.slices().isEmpty() ? innermost : null);
+    }
+    for (int slice = 0; slice < scan.slices().size(); slice++) {
+      level(
+          GroupId.newBuilder().setSlice(slice).build(),
+          scan.slices().get(slice),
+          byLabel,
+          innermost);
+    }
+  }
+
+  /**
+   * Adds the group of a time, or one for each label value.
+   *
+   * @param rows selects rows from the group's ranking; null if it has none
+   */
+  private void level(
+      GroupId id,
+      BucketSet time,
+      boolean byLabel,
+      @Nullable BiConsumer<ScanGroup.Builder, KeyRanking> rows) {
+    boolean byKey = rows != null || plan.getCountKeys() || plan.getConditionsCount() > 0;
+    GroupColumn.Mode mode = byKey ? GroupColumn.Mode.DENSE : GroupColumn.Mode.SUM;
+    if (!byLabel) {
+      add(id, read(time, mode), rows);
+      return;
+    }
+    List<Function<String, GroupColumn>> columns = new ArrayList<>();
+    Set<String> values = new TreeSet<>();
+    GroupColumn empty = new GroupColumn(mode, counts.keys().size());
+    for (ColumnReader reader : readers) {
+      if (reader.hasLabel(plan.getBy())) {
+        Map<String, GroupColumn> split =
+            reader.split(time, plan.getBy(), byKey ? GroupColumn.Mode.LIST : mode);
+        values.addAll(split.keySet());
+        columns.add(value -> split.getOrDefault(value, empty));
+      } else {
+        GroupColumn whole = reader.read(time, mode);
+        columns.add(value -> whole);
+      }
+    }
+    for (String value : values) {
+      add(
+          id.toBuilder().setValue(value).build(),
+          columns.stream().map(column -> column.apply(value)).toList(),
+          rows);
+    }
+  }
+
+  private List<GroupColumn> read(BucketSet time, GroupColumn.Mode mode) {
+    return readers.stream().map(reader -> reader.read(time, mode)).toList();
+  }
+
+  private void add(
+      GroupId id,
+      List<GroupColumn> columns,
+      @Nullable BiConsumer<ScanGroup.Builder, KeyRanking> rows) {
+    if (columns.stream().limit(plan.getOutputs()).allMatch(GroupColumn::isEmpty)) {
+      return;
+    }
+    checkpoint.run();
+    Group group = new Group(plan, counts.keys(), columns, matching);
+    ScanGroup.Builder message = ScanGroup.newBuilder().setId(id);
+    IntStream.range(0, plan.getOutputs()).forEach(column -> message.addSums(group.sum(column)));
+    if (id.equals(GroupId.getDefaultInstance())) {
+      response.setTotal(plan.getConditionsCount() == 0 ? message.getSums(0) : group.total());
+    }
+    if (rows != null || plan.getCountKeys()) {
+      KeyRanking ranking = group.rank(scorer, checkpoint);
+      message.setKeys(ranking.size());
+      if (rows != null) {
+        rows.accept(message, ranking);
+      }
+    }
+    limits.add(message);
+    response.addGroups(message);
+  }
+
+  private ScanResponse finish() {
+    List<CountQuality> qualities = readers.stream().map(ColumnReader::quality).toList();
+    response
+        .setQuality(
+            qualities.stream()
+                .reduce(
+                    CountQuality.newBuilder().setMaxError(scorer.maxError(qualities)).build(),
+                    Qualities::worse))
+        .setUnknown(readers.get(0).unknown())
+        .setUnknownBound(
+            readers.stream()
+                .mapToLong(reader -> Math.abs(Math.max(reader.unknown(), -Long.MAX_VALUE)))
+                .max()
+                .orElse(0));
+    MetricCells metric = counts.metric(plan.getColumns(0).getMetric());
+    if (metric != null) {
+      response.setRevision(scan.period().added().stream().mapToLong(metric::revision).sum());
+      metric.previousStartMillis().ifPresent(response::setPreviousStartMillis);
+    }
+    return response.build();
+  }
+}

@@ -1,0 +1,117 @@
+package org.tallyring.query.scan;
+
+import java.util.Collections;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.tallyring.proto.internal.v1.Condition;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.topology.window.Calendar;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/** A plan, decoded once for all ranges, and what it needs of each of them. Immutable. */
+public final class Scan {
+
+  private final ScanPlan plan;
+  private final BucketSet period;
+  private final List<BucketSet> slices;
+  private final List<Optional<BucketSet>> baselines;
+  private final Map<String, List<Interval>> bounds = new LinkedHashMap<>();
+
+  /** Decodes a plan in the calendar of its namespace. */
+  public Scan(ScanPlan plan, Calendar calendar) {
+    this.plan = plan;
+    period = BucketSet.of(plan.getPeriod(), calendar);
+    slices = plan.getSlicesList().stream().map(slice -> BucketSet.of(slice, calendar)).toList();
+    baselines =
+        plan.getColumnsList().stream()
+            .map(
+                column ->
+                    column.hasBaseline()
+                        ? Optional.of(BucketSet.of(column.getBaseline(), calendar))
+                        : Optional.<BucketSet>empty())
+            .toList();
+    List<Interval> shared =
+        enclosing(Stream.concat(Stream.of(period), slices.stream()).flatMap(BucketSet::intervals));
+    for (int i = 0; i < baselines.size(); i++) {
+      bounds.merge(
+          plan.getColumns(i).getMetric(),
+          baselines.get(i).map(baseline -> enclosing(baseline.intervals())).orElse(shared),
+          (one, other) -> enclosing(Stream.concat(one.stream(), other.stream())));
+    }
+  }
+
+  /** For each level, the smallest interval that contains all those of that level. */
+  private static List<Interval> enclosing(Stream<Interval> intervals) {
+    Map<WindowLevel, Interval> byLevel = new EnumMap<>(WindowLevel.class);
+    intervals.forEach(
+        interval ->
+            byLevel.merge(
+                interval.level(),
+                interval,
+                (one, other) ->
+                    new Interval(
+                        one.level(),
+                        one.width(),
+                        Math.min(one.startMillis(), other.startMillis()),
+                        Math.max(one.endMillis(), other.endMillis()))));
+    return List.copyOf(byLevel.values());
+  }
+
+  /** The plan. */
+  public ScanPlan plan() {
+    return plan;
+  }
+
+  /** The metrics that are read, each with one interval per level that contains all that is read. */
+  public Map<String, List<Interval>> bounds() {
+    return Collections.unmodifiableMap(bounds);
+  }
+
+  /** The first interval of the whole time. */
+  public Interval firstInterval() {
+    return period.added().get(0);
+  }
+
+  /** Whether the labelled counts of a metric are read. */
+  public boolean readsLabels(String metric) {
+    return !plan.getBy().isEmpty()
+        || plan.getColumnsList().stream()
+            .anyMatch(column -> column.getMetric().equals(metric) && column.getFiltersCount() > 0);
+  }
+
+  /** Whether the result is wrong unless a metric has a count for every key. */
+  public boolean needsEveryKey(String metric) {
+    IntStream deciding =
+        IntStream.concat(
+            IntStream.concat(
+                plan.getConditionsList().stream().mapToInt(Condition::getColumn),
+                plan.getScoring().getColumnsList().stream().mapToInt(Integer::intValue)),
+            plan.getColumnsCount() > 1 && plan.getKeysCount() == 0
+                ? IntStream.of(0)
+                : IntStream.empty());
+    return deciding.anyMatch(column -> plan.getColumns(column).getMetric().equals(metric));
+  }
+
+  /** Whether the result is one ranking of keys, which a {@link RankedView} can hold. */
+  public boolean isOneRanking() {
+    return plan.getRankKeys() && plan.getBy().isEmpty() && slices.isEmpty();
+  }
+
+  BucketSet period() {
+    return period;
+  }
+
+  List<BucketSet> slices() {
+    return slices;
+  }
+
+  Optional<BucketSet> baseline(int column) {
+    return baselines.get(column);
+  }
+}

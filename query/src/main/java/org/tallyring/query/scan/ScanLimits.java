@@ -1,0 +1,55 @@
+package org.tallyring.query.scan;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.ScanGroupOrBuilder;
+import org.tallyring.proto.internal.v1.Sum;
+import org.tallyring.proto.v1.ErrorReason;
+
+/** Stops a scan whose result gets too large. One instance counts for one result. */
+public final class ScanLimits {
+
+  /** The most groups, and the most ranked keys, in a result. */
+  public static final int MAX_ROWS = 100_000;
+
+  /** The most bytes of sketches in a result. */
+  private static final long MAX_SKETCH_BYTES = 32 << 20;
+
+  private long groups;
+  private long rows;
+  private long sketchBytes;
+
+  /** The error of a query that exceeds a limit. */
+  public static StatusRuntimeException exceeded(String limit) {
+    return Errors.of(
+        Status.Code.OUT_OF_RANGE,
+        ErrorReason.ERROR_REASON_QUERY_LIMIT,
+        "the query exceeds the limit of "
+            + limit
+            + ". Add a filter, or use a shorter time, a longer step or a smaller k");
+  }
+
+  /** Counts groups and rows, and throws once there are too many. */
+  public void add(int newGroups, int newRows) {
+    groups += newGroups;
+    rows += newRows;
+    if (groups > MAX_ROWS || rows > MAX_ROWS) {
+      throw exceeded("100,000 " + (groups > MAX_ROWS ? "groups" : "ranked keys"));
+    }
+  }
+
+  void add(ScanGroupOrBuilder group) {
+    int neighbors =
+        group.getPositionsList().stream()
+            .mapToInt(position -> position.getAboveCount() + position.getBelowCount())
+            .sum();
+    add(1, group.getRowsCount() + neighbors);
+    for (Sum sum : group.getSumsList()) {
+      sketchBytes += sum.getUsers().size();
+    }
+    if (sketchBytes > MAX_SKETCH_BYTES) {
+      throw exceeded("32 MiB of sketches of distinct users");
+    }
+  }
+}

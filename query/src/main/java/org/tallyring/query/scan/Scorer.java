@@ -1,0 +1,137 @@
+package org.tallyring.query.scan;
+
+import com.google.common.math.BigIntegerMath;
+import com.google.common.math.LongMath;
+import com.google.common.primitives.Ints;
+import com.google.common.primitives.Longs;
+import io.grpc.Status;
+import java.math.BigInteger;
+import java.math.RoundingMode;
+import java.util.List;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.CountQuality;
+import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
+import org.tallyring.proto.internal.v1.Scoring;
+import org.tallyring.proto.v1.ErrorReason;
+
+/** Computes the value that ranks a key or a group from its counts. Immutable. */
+public final class Scorer {
+
+  private static final long MICROS = 1_000_000;
+
+  /** Anscombe's constant, which stabilizes the variance of small Poisson counts. */
+  private static final double SMOOTHING = 3.0 / 8.0;
+
+  private final Scoring scoring;
+  private final int[] inputs;
+  private final long[] weights;
+
+  /** The scorer of a plan. */
+  public Scorer(ScanPlanOrBuilder plan) {
+    scoring = plan.getScoring();
+    inputs = plan.hasScoring() ? Ints.toArray(scoring.getColumnsList()) : new int[] {0};
+    weights = Longs.toArray(scoring.getWeightsMicrosList());
+  }
+
+  /** The columns that the value depends on. */
+  int[] inputs() {
+    return inputs.clone();
+  }
+
+  /** Whether a row has a value: all do, except for ratios with a zero denominator. */
+  public boolean isDefined(long[] counts) {
+    return !scoring.getRatio() || counts[inputs[1]] != 0;
+  }
+
+  /** Whether a row with a defined value is ranked. */
+  public boolean isRanked(long[] counts, long value) {
+    if (scoring.getBaselineMillis() > 0) {
+      return value > 0 && counts[inputs[0]] >= scoring.getMinCount();
+    }
+    return value != 0 || scoring.getRatio();
+  }
+
+  /**
+   * The count, or the score in millionths.
+   *
+   * @param counts by column
+   * @throws io.grpc.StatusRuntimeException COUNT_OVERFLOW if the score exceeds 64 bits
+   */
+  public long value(long[] counts) {
+    if (weights.length > 0) {
+      return weighted(counts);
+    }
+    if (inputs.length == 1) {
+      return counts[0];
+    }
+    return scoring.getRatio()
+        ? ratio(counts[inputs[0]], counts[inputs[1]])
+        : growth(counts[inputs[0]], counts[inputs[1]]);
+  }
+
+  /** Sums in 128 bits, so that terms may cancel out and their order does not matter. */
+  private long weighted(long[] counts) {
+    long high = 0;
+    long low = 0;
+    for (int i = 0; i < weights.length; i++) {
+      long sum = low + weights[i] * counts[inputs[i]];
+      high +=
+          Math.multiplyHigh(weights[i], counts[inputs[i]])
+              + (Long.compareUnsigned(sum, low) < 0 ? 1 : 0);
+      low = sum;
+    }
+    if (high != low >> (Long.SIZE - 1)) {
+      throw overflow();
+    }
+    return low;
+  }
+
+  /** Rounds half away from zero. */
+  private static long ratio(long numerator, long denominator) {
+    if (numerator == (int) numerator && denominator == (int) denominator) {
+      return LongMath.divide(numerator * MICROS, denominator, RoundingMode.HALF_UP);
+    }
+    BigInteger quotient =
+        BigIntegerMath.divide(
+            BigInteger.valueOf(numerator).multiply(BigInteger.valueOf(MICROS)),
+            BigInteger.valueOf(denominator),
+            RoundingMode.HALF_UP);
+    if (quotient.bitLength() >= Long.SIZE) {
+      throw overflow();
+    }
+    return quotient.longValue();
+  }
+
+  /**
+   * The two-sample Poisson statistic that {@code TopKService.GetTrending} defines. Division and
+   * square roots of doubles are exactly specified, so every server gets the same value.
+   */
+  private long growth(long count, long baseline) {
+    double ratio = (double) scoring.getElapsedMillis() / scoring.getBaselineMillis();
+    double now = Math.sqrt(Math.max(0, count) + SMOOTHING);
+    double before = Math.sqrt(ratio * (Math.max(0, baseline) + SMOOTHING));
+    return Math.round(2.0 * MICROS * (now - before) / Math.sqrt(1 + ratio));
+  }
+
+  /** How much a weighted sum may differ from the true one, in whole counts. */
+  long maxError(List<CountQuality> byColumn) {
+    BigInteger sum = BigInteger.ZERO;
+    for (int i = 0; i < weights.length; i++) {
+      sum =
+          sum.add(
+              BigInteger.valueOf(weights[i])
+                  .abs()
+                  .multiply(BigInteger.valueOf(byColumn.get(inputs[i]).getMaxError())));
+    }
+    return BigIntegerMath.divide(sum, BigInteger.valueOf(MICROS), RoundingMode.CEILING)
+        .min(BigInteger.valueOf(Long.MAX_VALUE))
+        .longValue();
+  }
+
+  private static RuntimeException overflow() {
+    return Errors.of(
+        Status.Code.OUT_OF_RANGE,
+        ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
+        "score: beyond 64 bits of millionths (expected: smaller weights)");
+  }
+}

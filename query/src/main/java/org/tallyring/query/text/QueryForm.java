@@ -1,0 +1,168 @@
+package org.tallyring.query.text;
+
+import com.google.common.base.Splitter;
+import com.google.common.collect.ImmutableList;
+import com.google.common.collect.ImmutableSet;
+import com.google.protobuf.ByteString;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.v1.FilterScope;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.proto.window.Selections;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.query.plan.QueryErrors;
+import org.tallyring.query.plan.QueryValidator;
+import org.tallyring.query.plan.RequestChecks;
+
+/** A kind of query as a REST route and a command offer it: its parameters and their defaults. */
+public enum QueryForm {
+  /** The top keys or label values. */
+  TOP(
+      "window last at align start end where prefix contains filter_scope by step include score keys compare k order ties"),
+  /** The sum over keys. */
+  TOTAL(
+      "window last at align start end where prefix contains by include score keys compare k order ties"),
+  /** The count of one key. */
+  COUNT("window last at align start end where by include score compare k order ties neighbors"),
+  /** The rank of one key. */
+  RANK(
+      "window last at align start end where prefix contains by step include score compare order ties neighbors"),
+  /** A page of the whole ranking. */
+  RANKING(
+      "window last at align start end where prefix contains by include score keys compare order ties page_size page_token"),
+  /** The counts of one key or of all, step by step. */
+  SERIES(
+      "step window last at start end where prefix contains by include score keys compare k order ties"),
+  /** The keys or label values that grow most. */
+  TRENDING("window at where prefix contains by include keys k ties min_count baseline_hours"),
+  /** Keys by their first and later active steps. */
+  COHORTS("step window last at start end where prefix contains"),
+  /** Keys that were active in several metrics in order. */
+  FUNNEL("steps window last at align start end where prefix contains"),
+  /** Any query. */
+  QUERY(
+      "metric key window last at align start end where prefix contains filter_scope by step include score keys compare k order ties rank_of neighbors page_size page_token trending min_count baseline_hours cohorts steps");
+
+  /** The parameters that may be given more than once. */
+  public static final ImmutableSet<String> REPEATABLE =
+      ImmutableSet.of("where", "include", "by", "key", "steps");
+
+  private static final Duration DEFAULT_SERIES_LENGTH = Duration.ofDays(1);
+
+  private final ImmutableList<String> parameters;
+
+  QueryForm(String parameters) {
+    this.parameters =
+        ImmutableList.copyOf(Splitter.on(' ').split(parameters + " require_complete"));
+  }
+
+  /** The names of its parameters. */
+  public List<String> parameters() {
+    return parameters;
+  }
+
+  /**
+   * Parses parameters, of which the caller has checked that they belong to this form.
+   *
+   * @param key the key of a count, rank or series; empty otherwise
+   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT, with a message that starts with a
+   *     parameter's name
+   */
+  public QueryRequest.Builder parse(Map<String, List<String>> values, ByteString key) {
+    QueryRequest.Builder request = new QueryParameters(values).parse();
+    boolean grouped = request.getByCount() > 0;
+    switch (this) {
+      case TOP -> {
+        request.setRankKeys(!grouped);
+        if (request.getFilterScope() == FilterScope.FILTER_SCOPE_UNSPECIFIED
+            && hasReleasedScope(request)) {
+          request.setFilterScope(FilterScope.FILTER_SCOPE_METRIC);
+        }
+      }
+      case TOTAL -> {
+        if (grouped && !request.hasK() && !QueryParameters.groupsOnlyByTime(request)) {
+          request.setK(Limits.RANKED_KEYS);
+        }
+      }
+      // A count is compared together with its rank.
+      case COUNT -> {
+        if (RequestChecks.isCompared(request) && !grouped) {
+          request.setRankOf(key);
+        } else {
+          request.addKeys(key);
+        }
+      }
+      case RANK -> request.setRankOf(key);
+      case RANKING -> {
+        if (!request.hasPageSize()) {
+          request.setPageSize(QueryValidator.DEFAULT_PAGE_SIZE);
+        }
+      }
+      case SERIES -> series(key.isEmpty() ? request : request.addKeys(key));
+      case TRENDING -> request.getTrendBuilder();
+      case COHORTS ->
+          request
+              .setCohorts(true)
+              .setStep(
+                  request.getStep() == Window.WINDOW_UNSPECIFIED
+                      ? Window.WINDOW_MONTH
+                      : request.getStep());
+      case FUNNEL -> {
+        if (request.getFunnelCount() == 0) {
+          throw QueryErrors.invalid("steps", "none", "2 to 8 metrics");
+        }
+      }
+      case QUERY -> {}
+    }
+    RequestChecks.check(request.build());
+    return request;
+  }
+
+  /**
+   * A series is by the hour, and of the day before its end unless its steps are longer than that.
+   */
+  private static void series(QueryRequest.Builder request) {
+    if (request.getStep() == Window.WINDOW_UNSPECIFIED) {
+      request.setStep(Window.WINDOW_HOUR);
+    }
+    WindowSelector.Builder window = request.getWindowBuilder();
+    if (window.getWindow() == Window.WINDOW_UNSPECIFIED
+        && !window.hasLast()
+        && !window.hasStartTime()
+        && Windows.period(request.getStep()).isEmpty()) {
+      QueryParameters.setLast(window, DEFAULT_SERIES_LENGTH);
+    }
+  }
+
+  /**
+   * Whether a ranking uses only options that existed before {@code filter_scope}. Its label filters
+   * then keep their released scope.
+   */
+  public static boolean hasReleasedScope(QueryRequest.Builder request) {
+    WindowSelector window = request.getWindow();
+    boolean releasedFilters =
+        request.getWhereList().stream()
+            .allMatch(
+                filter ->
+                    filter.getValuesCount() == 1
+                        && filter.getOperator() != Filter.Operator.OPERATOR_NOT_IN);
+    return releasedFilters
+        && !Selections.isDateRange(window)
+        && Windows.period(window.getWindow()).isEmpty()
+        && DirectLookups.isPlain(
+            request
+                .clone()
+                .clearRankKeys()
+                .clearK()
+                .clearWhere()
+                .clearInclude()
+                .clearCompare()
+                .clearTies());
+  }
+}

@@ -1,0 +1,244 @@
+package org.tallyring.query.text;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
+import java.time.DateTimeException;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+import org.tallyring.proto.criterion.CriterionText;
+import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.time.TimeText;
+import org.tallyring.proto.v1.Align;
+import org.tallyring.proto.v1.CompareWith;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.FilterScope;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.Ties;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.proto.window.Selections;
+import org.tallyring.query.plan.Cycle;
+import org.tallyring.query.plan.QueryErrors;
+import org.tallyring.query.plan.RequestChecks;
+
+/** Parses the parameters of a query. REST and the CLI spell them the same way. */
+final class QueryParameters {
+
+  private static final List<String> WINDOWS =
+      List.of("hour", "day", "week", "month", "quarter", "year", "all");
+  private static final List<String> STEPS =
+      List.of("bucket", "minute", "hour", "day", "week", "month", "quarter", "year");
+  private static final String TIME_RULE =
+      "a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z";
+
+  private final Map<String, List<String>> values;
+  private final QueryRequest.Builder request = QueryRequest.newBuilder();
+
+  QueryParameters(Map<String, List<String>> values) {
+    this.values = values;
+  }
+
+  QueryRequest.Builder parse() {
+    window(request.getWindowBuilder());
+    text("metric").ifPresent(request::setMetric);
+    all("key").forEach(key -> request.addKeys(ByteString.copyFromUtf8(key)));
+    all("where")
+        .forEach(where -> request.addAllWhere(parsed("where", () -> FilterText.parse(where))));
+    bytes("prefix").ifPresent(request::setPrefix);
+    bytes("contains").ifPresent(request::setContains);
+    choice("filter_scope", "all", "metric")
+        .ifPresent(
+            scope -> request.setFilterScope(FilterScope.valueOf(constant("FILTER_SCOPE_", scope))));
+    request.addAllBy(names("by")).addAllInclude(names("include")).addAllFunnel(names("steps"));
+    kind("step", STEPS).ifPresent(request::setStep);
+    text("score").ifPresent(score -> parsed("score", () -> CriterionText.rankBy(score, request)));
+    if (text("compare").equals(Optional.of("previous"))) {
+      request.setComparePrevious(true);
+    } else {
+      choice("compare", "week", "period", "year")
+          .ifPresent(
+              with -> request.setCompare(CompareWith.valueOf(constant("COMPARE_WITH_", with))));
+    }
+    number("k", ErrorReason.ERROR_REASON_BAD_K, "1.." + Limits.RANKED_KEYS)
+        .ifPresent(request::setK);
+    request.setAscending(choice("order", "asc", "desc").equals(Optional.of("asc")));
+    choice("ties", "equal").ifPresent(equal -> request.setTies(Ties.TIES_EQUAL));
+    bytes("rank_of").ifPresent(request::setRankOf);
+    number("neighbors", ErrorReason.ERROR_REASON_BAD_PARAMETER, "0.." + RequestChecks.MAX_NEIGHBORS)
+        .ifPresent(request::setNeighbors);
+    number("page_size", ErrorReason.ERROR_REASON_BAD_SIZE, "at least 1")
+        .ifPresent(request::setPageSize);
+    text("page_token").ifPresent(request::setPageToken);
+    if (flag("trending")) {
+      request.getTrendBuilder();
+    }
+    text("min_count")
+        .ifPresent(
+            text ->
+                request
+                    .getTrendBuilder()
+                    .setMinCount(
+                        FilterText.integer(text)
+                            .orElseThrow(
+                                () -> QueryErrors.invalid("min_count", text, "at least 1"))));
+    number(
+            "baseline_hours",
+            ErrorReason.ERROR_REASON_BAD_PARAMETER,
+            "1.." + RequestChecks.MAX_BASELINE_HOURS)
+        .ifPresent(hours -> request.getTrendBuilder().setBaselineHours(hours));
+    return request
+        .setCountKeys(flag("keys"))
+        .setCohorts(flag("cohorts"))
+        .setRequireComplete(flag("require_complete"));
+  }
+
+  static boolean groupsOnlyByTime(QueryRequest.Builder request) {
+    return request.getByList().stream()
+        .allMatch(by -> Arrays.stream(Cycle.values()).anyMatch(cycle -> cycle.text().equals(by)));
+  }
+
+  private void window(WindowSelector.Builder window) {
+    exclude("last", "window");
+    exclude("start", "window", "last", "at");
+    exclude("end", "window", "at");
+    kind("window", WINDOWS).ifPresent(window::setWindow);
+    text("start")
+        .ifPresent(
+            start ->
+                window
+                    .setStartTime(time("start", start, TIME_RULE))
+                    .setLocalStart(!TimeText.hasOffset(start)));
+    text("end")
+        .ifPresent(
+            end ->
+                window
+                    .setEndTime(time("end", end, TIME_RULE))
+                    .setLocalEnd(!TimeText.hasOffset(end)));
+    text("last").ifPresent(last -> setLast(window, SpanText.parse("last", last)));
+    text("at")
+        .ifPresent(
+            at -> {
+              switch (at) {
+                case "current" -> window.setCurrent(true);
+                case "sealed" -> window.setSealed(true);
+                default ->
+                    window
+                        .setTime(time("at", at, "current, sealed or " + TIME_RULE))
+                        .setLocal(!TimeText.hasOffset(at));
+              }
+            });
+    if (choice("align", "around").isPresent()) {
+      if (!window.hasLast() && !Selections.isDateRange(window.build())) {
+        throw badWindow("align", "around", "only together with last or start");
+      }
+      window.setAlign(Align.ALIGN_AROUND);
+    }
+  }
+
+  /** Makes a selector a span. An end that it has becomes the end of the span. */
+  static void setLast(WindowSelector.Builder window, Duration length) {
+    window.setLast(ProtoTimes.duration(length));
+    if (window.hasEndTime()) {
+      window
+          .setTime(window.getEndTime())
+          .setLocal(window.getLocalEnd())
+          .clearEndTime()
+          .clearLocalEnd();
+    }
+  }
+
+  private void exclude(String name, String... others) {
+    for (String other : others) {
+      if (values.containsKey(name) && values.containsKey(other)) {
+        throw badWindow(
+            name, text(name).orElse(""), "either " + name + " or " + other + ", not both");
+      }
+    }
+  }
+
+  private static Timestamp time(String name, String text, String rule) {
+    try {
+      return ProtoTimes.timestamp(TimeText.parse(text).toEpochMilli());
+    } catch (DateTimeException malformed) {
+      throw badWindow(name, text, rule);
+    }
+  }
+
+  private Optional<Window> kind(String name, List<String> kinds) {
+    return choice(ErrorReason.ERROR_REASON_BAD_WINDOW, name, kinds)
+        .map(kind -> Window.valueOf(constant("WINDOW_", kind)));
+  }
+
+  private static String constant(String prefix, String name) {
+    return prefix + name.toUpperCase(Locale.ROOT);
+  }
+
+  private List<String> all(String name) {
+    return values.getOrDefault(name, List.of());
+  }
+
+  private List<String> names(String name) {
+    return all(name).stream().flatMap(list -> CriterionText.names(list).stream()).toList();
+  }
+
+  private Optional<String> text(String name) {
+    return all(name).stream().findFirst();
+  }
+
+  private Optional<ByteString> bytes(String name) {
+    Optional<ByteString> bytes = text(name).map(ByteString::copyFromUtf8);
+    bytes.ifPresent(given -> RequestChecks.checkKey(name, given));
+    return bytes;
+  }
+
+  private boolean flag(String name) {
+    return choice(name, "true", "false").equals(Optional.of("true"));
+  }
+
+  private Optional<String> choice(String name, String... choices) {
+    return choice(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, List.of(choices));
+  }
+
+  private Optional<String> choice(ErrorReason reason, String name, List<String> choices) {
+    Optional<String> value = text(name);
+    if (value.isPresent() && !choices.contains(value.get())) {
+      int last = choices.size() - 1;
+      throw QueryErrors.invalid(
+          reason,
+          name,
+          value.get(),
+          (last == 0 ? "" : String.join(", ", choices.subList(0, last)) + " or ")
+              + choices.get(last));
+    }
+    return value;
+  }
+
+  private Optional<Integer> number(String name, ErrorReason reason, String expected) {
+    try {
+      return text(name).map(Integer::valueOf);
+    } catch (NumberFormatException malformed) {
+      throw QueryErrors.invalid(reason, name, text(name).orElse(""), expected);
+    }
+  }
+
+  private static <T> T parsed(String name, Supplier<T> parser) {
+    try {
+      return parser.get();
+    } catch (IllegalArgumentException malformed) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER, name, String.valueOf(malformed.getMessage()));
+    }
+  }
+
+  private static RuntimeException badWindow(String name, String value, String expected) {
+    return QueryErrors.invalid(ErrorReason.ERROR_REASON_BAD_WINDOW, name, value, expected);
+  }
+}

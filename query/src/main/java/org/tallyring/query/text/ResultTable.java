@@ -1,0 +1,148 @@
+package org.tallyring.query.text;
+
+import com.google.common.collect.Iterables;
+import com.google.protobuf.Timestamp;
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.tallyring.proto.criterion.CriterionText;
+import org.tallyring.proto.v1.Dimension;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.topology.name.SpreadsheetText;
+
+/**
+ * The result of a query as a flat table: one row per innermost row of the tree, led by the values
+ * of its dimensions. A cell is a string, a number, or an empty string where there is no value.
+ */
+public record ResultTable(List<String> columns, List<List<Object>> rows) {
+
+  private static final Pattern NEEDS_QUOTES = Pattern.compile("[\",;\\t\\r\\n]|^ | $");
+
+  /** A column, as a function of the path from the root to a row. */
+  private record Column(String name, Function<List<QueryRow>, Object> cell) {}
+
+  /** The table of a response. */
+  public static ResultTable of(QueryRequest request, QueryResponse response) {
+    List<Column> columns = dimensions(response);
+    Dimension.Kind innermost =
+        response.getDimensionsCount() == 0
+            ? Dimension.Kind.KIND_UNSPECIFIED
+            : Iterables.getLast(response.getDimensionsList()).getKind();
+    if (request.getCohorts() || request.getFunnelCount() > 0) {
+      columns.add(ofRow("users", QueryRow::getCount));
+    } else {
+      List<Column> measures = measures(request, response, innermost != Dimension.Kind.KIND_KEY);
+      columns.addAll(measures);
+      if (RequestChecks.isCompared(request)) {
+        if (innermost == Dimension.Kind.KIND_KEY || innermost == Dimension.Kind.KIND_LABEL) {
+          columns.add(compared(ofRow("rank", QueryRow::getRank)));
+        }
+        measures.forEach(measure -> columns.add(compared(measure)));
+      }
+    }
+    List<List<Object>> rows =
+        paths(List.of(response.getTotal()), response.getDimensionsCount())
+            .map(path -> columns.stream().map(column -> column.cell().apply(path)).toList())
+            .toList();
+    return new ResultTable(columns.stream().map(Column::name).toList(), rows);
+  }
+
+  private static Stream<List<QueryRow>> paths(List<QueryRow> path, int depth) {
+    return depth == 0
+        ? Stream.of(path)
+        : Iterables.getLast(path).getRowsList().stream()
+            .flatMap(
+                row -> paths(Stream.concat(path.stream(), Stream.of(row)).toList(), depth - 1));
+  }
+
+  private static List<Column> dimensions(QueryResponse response) {
+    Function<Timestamp, String> boundaries = MetadataFields.boundaries(response.getLabel());
+    List<Column> columns = new ArrayList<>();
+    for (int i = 0; i < response.getDimensionsCount(); i++) {
+      int depth = i + 1;
+      Dimension dimension = response.getDimensions(i);
+      switch (dimension.getKind()) {
+        case KIND_KEY -> {
+          columns.add(ofRow("rank", QueryRow::getRank));
+          columns.add(ofRow("key", row -> row.getKey().toStringUtf8()));
+        }
+        case KIND_TIME ->
+            columns.add(
+                new Column("start", path -> boundaries.apply(path.get(depth).getStartTime())));
+        case KIND_COHORT ->
+            columns.add(
+                new Column("cohort", path -> boundaries.apply(path.get(depth).getStartTime())));
+        case KIND_FUNNEL_STEP -> columns.add(ofRow("step", QueryRow::getValue));
+        default -> columns.add(new Column(dimension.getName(), path -> path.get(depth).getValue()));
+      }
+    }
+    return columns;
+  }
+
+  private static List<Column> measures(
+      QueryRequest request, QueryResponse response, boolean ofGroups) {
+    List<Column> columns = new ArrayList<>(List.of(ofRow("count", QueryRow::getCount)));
+    if (request.hasTrend()) {
+      columns.add(ofRow("baseline_count", QueryRow::getBaselineCount));
+      columns.add(
+          ofRow(
+              "baseline_mean",
+              row ->
+                  BigDecimal.valueOf(row.getBaselineCount() / response.getBaseline().getHours())
+                      .setScale(2, RoundingMode.HALF_UP)));
+    }
+    if (request.hasTrend() || request.hasRatio() || request.getScoreCount() > 0) {
+      columns.add(
+          ofRow(
+              "score",
+              row -> row.hasScoreMicros() ? CriterionText.decimal(row.getScoreMicros()) : ""));
+    }
+    for (int i = 0; i < request.getIncludeCount(); i++) {
+      int index = i;
+      columns.add(ofRow(request.getInclude(i), row -> row.getIncluded(index)));
+    }
+    if (request.getCountKeys() && ofGroups) {
+      columns.add(ofRow("keys", QueryRow::getKeys));
+    }
+    return columns;
+  }
+
+  private static Column ofRow(String name, Function<QueryRow, Object> cell) {
+    return new Column(name, path -> cell.apply(Iterables.getLast(path)));
+  }
+
+  private static Column compared(Column column) {
+    return ofRow(
+        "compared_" + column.name(),
+        row -> row.hasCompared() ? column.cell().apply(List.of(row.getCompared())) : "");
+  }
+
+  /**
+   * The table as CSV with a header. Strings that a spreadsheet would evaluate get an apostrophe.
+   */
+  public String csv() {
+    return Stream.concat(Stream.of(columns), rows.stream())
+        .map(
+            row ->
+                row.stream().map(ResultTable::csvCell).collect(Collectors.joining(",", "", "\n")))
+        .collect(Collectors.joining());
+  }
+
+  private static String csvCell(Object cell) {
+    if (!(cell instanceof String text)) {
+      return cell.toString();
+    }
+    String escaped = SpreadsheetText.escape(text);
+    return NEEDS_QUOTES.matcher(escaped).find()
+        ? '"' + escaped.replace("\"", "\"\"") + '"'
+        : escaped;
+  }
+}
