@@ -73,9 +73,9 @@ public final class Scan {
     return Collections.unmodifiableMap(bounds);
   }
 
-  /** The first interval of the whole time. */
-  public Interval firstInterval() {
-    return period.added().get(0);
+  /** The intervals of the whole time. */
+  public List<Interval> intervals() {
+    return period.added();
   }
 
   /** Whether the labelled counts of a metric are read. */

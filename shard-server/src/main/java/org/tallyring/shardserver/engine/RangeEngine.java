@@ -36,7 +36,7 @@ import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.engine.query.RankingPublisher;
-import org.tallyring.shardserver.engine.query.RankingReads;
+import org.tallyring.shardserver.engine.query.ScanReads;
 import org.tallyring.shardserver.engine.snapshot.NamespaceMerge;
 import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.engine.snapshot.SnapshotReader;
@@ -582,9 +582,9 @@ public final class RangeEngine {
         .sum();
   }
 
-  /** Everything about rankings that {@link #ranking} does not answer. */
-  public RankingReads rankings() {
-    return new RankingReads(state);
+  /** What queries read. */
+  public ScanReads scans() {
+    return new ScanReads(state);
   }
 
   /** The highest event time seen in a namespace; the least number if there is none. */

@@ -119,6 +119,12 @@ final class CountsReader {
             Namespaces.latenessMillis(namespace),
             NamespaceDirectory.bucketWidth(namespace, request.getMetric()),
             kept);
+    if (!kept.keeps(resolved.interval())) {
+      throw Errors.of(
+          Code.NOT_FOUND,
+          ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
+          "window: this date range is retained only in buckets of several lengths. Use QueryService.Query");
+    }
     return query(request.getMetric(), resolved.interval(), namespace, keys)
         .thenCompose(
             found -> {

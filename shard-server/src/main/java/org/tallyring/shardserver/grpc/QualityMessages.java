@@ -15,19 +15,8 @@ final class QualityMessages {
   static void write(
       CountQuality quality, Consumer<org.tallyring.proto.internal.v1.CountQuality> field) {
     if (!quality.equals(CountQuality.EXACT)) {
-      field.accept(toProto(quality));
+      field.accept(quality.toProto());
     }
-  }
-
-  private static org.tallyring.proto.internal.v1.CountQuality toProto(CountQuality quality) {
-    org.tallyring.proto.internal.v1.CountQuality.Builder message =
-        org.tallyring.proto.internal.v1.CountQuality.newBuilder()
-            .setMaxError(quality.maxError())
-            .setStandardError(quality.standardError());
-    if (quality.sinceMillis() != CountQuality.NOTHING_MISSING) {
-      message.setSinceMillis(quality.sinceMillis());
-    }
-    return message.build();
   }
 
   /** Says in a label how good counts are that come from several ranges, each from one of them. */

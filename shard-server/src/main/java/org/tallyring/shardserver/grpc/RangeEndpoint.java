@@ -53,6 +53,8 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.HandOffCalls;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.ForwardedBatches;
+import org.tallyring.shardserver.grpc.scan.LegacyQueries;
+import org.tallyring.shardserver.grpc.scan.RangeScans;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
@@ -64,8 +66,8 @@ final class RangeEndpoint extends RangeServiceImplBase {
   private final ShardRanges ranges;
   private final RangeReads reads;
   private final RangeRankings rankings;
-  private final RangePages pages;
-  private final RangeBreakdowns breakdowns;
+  private final RangeScans scans;
+  private final LegacyQueries legacy;
   private final BatchRouter router;
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
@@ -79,6 +81,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       ShardRanges ranges,
       RangeReads reads,
       RangeRankings rankings,
+      RangeScans scans,
       BatchRouter router,
       NamespaceDirectory namespaces,
       ReadGuard guard,
@@ -88,8 +91,8 @@ final class RangeEndpoint extends RangeServiceImplBase {
     this.ranges = ranges;
     this.reads = reads;
     this.rankings = rankings;
-    this.pages = new RangePages(ranges);
-    this.breakdowns = new RangeBreakdowns(ranges, reads);
+    this.scans = scans;
+    this.legacy = new LegacyQueries(scans);
     this.router = router;
     this.namespaces = namespaces;
     this.guard = guard;
@@ -105,7 +108,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
 
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     guard.check();
-    pages.forgetIdle();
+    scans.expireViews();
     return rankings.collect(request).thenApply(guard::checked);
   }
 
@@ -140,27 +143,44 @@ final class RangeEndpoint extends RangeServiceImplBase {
   @Override
   public void queryTopK(QueryTopKRequest request, StreamObserver<QueryTopKResponse> call) {
     guard.check();
-    answerOf(request.getNamespace(), request.getMetric(), call, rankings.topK(request));
+    answerOf(
+        request.getNamespace(),
+        request.getMetric(),
+        call,
+        namespace -> legacy.topK(namespace, request));
   }
 
   @Override
   public void queryRank(QueryRankRequest request, StreamObserver<QueryRankResponse> call) {
     guard.check();
-    answerOf(request.getNamespace(), request.getMetric(), call, rankings.rank(request));
+    CountsReader.checkKeys(List.of(request.getKey()));
+    answerOf(
+        request.getNamespace(),
+        request.getMetric(),
+        call,
+        namespace -> legacy.rank(namespace, request));
   }
 
   @Override
   public void queryRankingPage(
       QueryRankingPageRequest request, StreamObserver<QueryRankingPageResponse> call) {
     guard.check();
-    answerOf(request.getNamespace(), request.getMetric(), call, pages.page(request));
+    answerOf(
+        request.getNamespace(),
+        request.getMetric(),
+        call,
+        namespace -> legacy.page(namespace, request));
   }
 
   @Override
   public void queryBreakdown(
       QueryBreakdownRequest request, StreamObserver<QueryBreakdownResponse> call) {
     guard.check();
-    answerOf(request.getNamespace(), request.getMetric(), call, breakdowns.breakdown(request));
+    answerOf(
+        request.getNamespace(),
+        request.getMetric(),
+        call,
+        namespace -> legacy.breakdown(namespace, request));
   }
 
   /** Answers a read about a metric when its namespace is known. */

@@ -38,6 +38,7 @@ import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.Forwarding;
 import org.tallyring.shardserver.grpc.record.RowRecorder;
+import org.tallyring.shardserver.grpc.scan.RangeScans;
 import org.tallyring.shardserver.grpc.snapshot.NamedSnapshots;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.grpc.snapshot.SnapshotCalls;
@@ -56,6 +57,7 @@ final class ShardServices implements AutoCloseable {
   private final BatchRouter router;
   private final TopologyEndpoint topology;
   private final RangeEndpoint rangeEndpoint;
+  private final RangeScans scans;
   private final EventWatches events;
 
   /** One thread for each call about snapshots, and for what such a call does at once. */
@@ -120,11 +122,13 @@ final class ShardServices implements AutoCloseable {
         Executors.newCachedThreadPool(task -> new Thread(task, shardId + "-snapshot-call"));
     NamedSnapshots snapshots = new NamedSnapshots(coordination.snapshots(), archive);
     OwnerCalls ownerCalls = new OwnerCalls(coordination.watch(), peers, snapshotCalls);
+    scans = new RangeScans(shardId, table, ranges, clock);
     rangeEndpoint =
         new RangeEndpoint(
             ranges,
             reads,
-            new RangeRankings(shardId, ranges, reads, clock),
+            new RangeRankings(shardId, ranges, clock),
+            scans,
             router,
             namespaces,
             guard,
@@ -151,6 +155,7 @@ final class ShardServices implements AutoCloseable {
                         shardId, coordination.watch(), namespaces, ranges, peers, guard),
                     executor)),
             rangeEndpoint,
+            new ScanEndpoint(scans, namespaces, guard),
             new AdminEndpoint(
                 shardId,
                 coordination.watch(),
@@ -225,5 +230,6 @@ final class ShardServices implements AutoCloseable {
   @Override
   public void close() {
     snapshotCalls.shutdownNow();
+    scans.close();
   }
 }

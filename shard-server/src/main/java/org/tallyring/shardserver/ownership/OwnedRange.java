@@ -6,7 +6,6 @@ import java.util.Collection;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -26,8 +25,6 @@ import org.tallyring.shardserver.ownership.memory.InFlightBudget;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quota;
 import org.tallyring.shardserver.ownership.quota.Quotas;
-import org.tallyring.shardserver.ownership.view.NumberedView;
-import org.tallyring.shardserver.ownership.view.RankedInterval;
 import org.tallyring.topology.range.RangeTable;
 
 /**
@@ -264,25 +261,6 @@ public final class OwnedRange implements EventSource {
    */
   public <T> CompletableFuture<@Nullable T> read(Function<RangeEngine, T> question) {
     return questions.ask(open -> open.ask(question));
-  }
-
-  /**
-   * Reads from a sorted view that lags at most a second behind; null when the range answers
-   * nothing.
-   */
-  public <T> CompletableFuture<@Nullable T> readRanked(
-      RankedInterval interval, BiFunction<RangeEngine, NumberedView, T> question) {
-    return questions.ask(open -> open.askRanked(interval, question));
-  }
-
-  /**
-   * Reads from the sorted view of a number, which is given to the question as null if it is kept no
-   * more; answers null when the range answers nothing.
-   */
-  public <T> CompletableFuture<@Nullable T> readPinned(
-      long number, Function<@Nullable NumberedView, T> question) {
-    return questions.ask(
-        open -> CompletableFuture.completedFuture(question.apply(open.pinned(number))));
   }
 
   /**

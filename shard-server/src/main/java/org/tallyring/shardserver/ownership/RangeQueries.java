@@ -4,16 +4,12 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
-import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.limit.Limits;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
-import org.tallyring.shardserver.ownership.view.NumberedView;
-import org.tallyring.shardserver.ownership.view.RankedInterval;
-import org.tallyring.shardserver.ownership.view.RankedViews;
 import org.tallyring.topology.window.Elapsed;
 
 /**
@@ -33,7 +29,7 @@ final class RangeQueries {
   private final RangeEngine engine;
   private final long epoch;
   private final InstantSource clock;
-  private final RankedViews views;
+
   private final HistoryQueries queries;
   private final long publishedBytes;
 
@@ -58,7 +54,6 @@ final class RangeQueries {
     this.clock = clock;
     this.publishedBytes = publishedBytes;
     this.queries = new HistoryQueries(engine, loop, historyReader, () -> !ended);
-    this.views = new RankedViews(engine, clock, loop, () -> !ended, queries::run);
   }
 
   /**
@@ -79,27 +74,10 @@ final class RangeQueries {
     return queries.run(() -> question.apply(engine));
   }
 
-  /** Answers from a sorted view, or null if this ends before there is one. */
-  <T> CompletableFuture<@Nullable T> askRanked(
-      RankedInterval interval, BiFunction<RangeEngine, NumberedView, T> question) {
-    return views
-        .read(interval)
-        .thenCompose(
-            view ->
-                view == null
-                    ? CompletableFuture.completedFuture(null)
-                    : queries.run(() -> question.apply(engine, view)));
-  }
-
-  /** The sorted view of a number, null if it is kept no more. */
-  @Nullable NumberedView pinned(long number) {
-    return views.pinned(number);
-  }
-
   /** See {@link OwnedRange#published}. */
   PublishedRankings published(RankingFloors floors) {
     long now = clock.millis();
-    views.drop(now);
+
     PublishedRankings known = latest;
     if (known != null
         && !Elapsed.atLeast(PUBLISH_EVERY.toMillis(), known.publishedAtMillis(), now)

@@ -259,6 +259,37 @@ public final class BucketCounts {
     return ((ExactCounts) counts).frozen();
   }
 
+  /**
+   * A copy that later additions do not change, to be read on another thread.
+   *
+   * @param only the slots that will be read; null for all. A few counts are copied, because sharing
+   *     pages would make the writer copy each page that it adds to.
+   * @param reader the copy's access to history files
+   */
+  BucketCounts frozen(int @Nullable [] only, History reader) {
+    BucketCounts copy = new BucketCounts(interval);
+    if (only != null && counts instanceof ExactCounts && !isSealed()) {
+      SparseCounts some = new SparseCounts(SparseCounts.capacityFor(only.length));
+      for (int slot : only) {
+        some.put(slot, counts.get(slot));
+      }
+      copy.counts = some;
+    } else if (counts instanceof MorrisCounts morris) {
+      copy.counts = morris.frozen();
+    } else if (counts instanceof DistinctCounts distinct) {
+      copy.counts = distinct.frozen();
+    } else {
+      copy.counts = frozenCounts();
+    }
+    copy.frequent = frequent == null ? null : frequent.frozen();
+    copy.inherited = inherited;
+    copy.revision = revision;
+    copy.total = total;
+    copy.layers = layers;
+    copy.history = reader;
+    return copy;
+  }
+
   /** The immutable part of the counts. */
   public List<Layer> layers() {
     return layers;

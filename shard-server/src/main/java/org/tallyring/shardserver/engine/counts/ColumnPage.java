@@ -91,15 +91,6 @@ final class ColumnPage implements CountPage {
   }
 
   @Override
-  public void addTo(long[] sums, int[] groups, int from) {
-    int places = Math.min(SLOTS, groups.length - from);
-    int[] data = page.data;
-    for (int place = 0, at = column; place < places; place++, at += OpenPage.COLUMNS) {
-      sums[groups[from + place]] += data[at];
-    }
-  }
-
-  @Override
   public long bytes() {
     return IntPage.BYTES;
   }

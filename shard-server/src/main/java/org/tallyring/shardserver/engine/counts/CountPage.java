@@ -48,15 +48,6 @@ sealed interface CountPage permits SparseCounts, IntPage, LongPage, ColumnPage {
   /** See {@link SlotCounts#addTo}. */
   void addTo(CountSum sum, int firstSlot, int sign);
 
-  /**
-   * Adds the count of each place to the sum of its group.
-   *
-   * @param groups that of place 0 is at {@code from}; places behind the end have no count
-   */
-  default void addTo(long[] sums, int[] groups, int from) {
-    forEach(0, Long.MIN_VALUE, (place, count) -> sums[groups[from + place]] += count);
-  }
-
   /** What the structure takes, about. */
   long bytes();
 }

@@ -34,4 +34,13 @@ public record CountQuality(long maxError, double standardError, long sinceMillis
         Math.max(standardError, other.standardError),
         Math.max(sinceMillis, other.sinceMillis));
   }
+
+  /** The message of this quality. */
+  public org.tallyring.proto.internal.v1.CountQuality toProto() {
+    org.tallyring.proto.internal.v1.CountQuality.Builder message =
+        org.tallyring.proto.internal.v1.CountQuality.newBuilder()
+            .setMaxError(maxError)
+            .setStandardError(standardError);
+    return (sinceMillis == NOTHING_MISSING ? message : message.setSinceMillis(sinceMillis)).build();
+  }
 }

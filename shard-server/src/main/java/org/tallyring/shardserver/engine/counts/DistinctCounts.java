@@ -51,7 +51,7 @@ public final class DistinctCounts implements SlotCounts {
   }
 
   /** The sketch of a slot, or null. */
-  @Nullable UserSketch sketch(int slot) {
+  public @Nullable UserSketch sketch(int slot) {
     return sketches.get(slot);
   }
 
@@ -92,12 +92,6 @@ public final class DistinctCounts implements SlotCounts {
   @Override
   public int size() {
     return sketches.size();
-  }
-
-  /** An estimate. */
-  @Override
-  public int cost() {
-    return 64;
   }
 
   @Override

@@ -47,12 +47,6 @@ public final class DistinctUnion implements SlotCounts {
     return lower;
   }
 
-  /** A union and an estimate. */
-  @Override
-  public int cost() {
-    return 64 * buckets.size();
-  }
-
   /** Nothing: the sketches are the buckets'. */
   @Override
   public long bytes() {

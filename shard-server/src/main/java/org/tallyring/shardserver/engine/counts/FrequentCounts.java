@@ -33,12 +33,7 @@ public final class FrequentCounts implements SlotCounts {
    */
   @Override
   public int forEach(long lowest, Consumer consumer) {
-    throw keysNotHeld();
-  }
-
-  /** Says why not. */
-  public KeysNotHeldException keysNotHeld() {
-    return new KeysNotHeldException(metric);
+    throw new KeysNotHeldException(metric);
   }
 
   /** Nothing: the counters are the buckets'. */

@@ -76,14 +76,6 @@ final class IntPage implements CountPage {
   }
 
   @Override
-  public void addTo(long[] sums, int[] groups, int from) {
-    int places = Math.min(SLOTS, groups.length - from);
-    for (int place = 0; place < places; place++) {
-      sums[groups[from + place]] += counts[place];
-    }
-  }
-
-  @Override
   public long bytes() {
     return BYTES;
   }

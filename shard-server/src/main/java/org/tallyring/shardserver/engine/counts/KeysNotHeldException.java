@@ -8,7 +8,8 @@ public final class KeysNotHeldException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  KeysNotHeldException(String metric) {
+  /** The failure for a metric. */
+  public KeysNotHeldException(String metric) {
     super(
         "metric: "
             + metric

@@ -55,20 +55,6 @@ public final class LabelSetStore {
     return combinations[set >>> PAGE_BITS][set & PAGE_MASK];
   }
 
-  /**
-   * The combinations of sets that follow each other, and maybe of others.
-   *
-   * @param first a multiple of {@link CountPage#SLOTS}; its combination is at {@link #placeOf}
-   */
-  int[] combinationsFrom(int first) {
-    return combinations[first >>> PAGE_BITS];
-  }
-
-  /** Where the combination of a set is among those of {@link #combinationsFrom}. */
-  static int placeOf(int set) {
-    return set & PAGE_MASK;
-  }
-
   /** The set that the key got before, or {@link KeyTable#NO_SLOT}. */
   public int before(int set) {
     return pages[set >>> PAGE_BITS][(set & PAGE_MASK) * COLUMNS + 1];

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
@@ -260,6 +261,47 @@ public final class MetricBuckets {
     List<BucketCounts> all = new ArrayList<>();
     byLevel.forEach(ofLevel -> all.addAll(ofLevel.values()));
     return all;
+  }
+
+  /** For each level that has buckets and an end, the interval from the first to the last. */
+  public List<Interval> extents() {
+    return Arrays.stream(WindowLevel.values())
+        .filter(level -> level != WindowLevel.ALL && !of(level).isEmpty())
+        .map(
+            level ->
+                new Interval(
+                    level,
+                    width,
+                    of(level).firstKey(),
+                    of(level).lastEntry().getValue().endMillis()))
+        .toList();
+  }
+
+  /**
+   * Immutable copies of the buckets that reads within some intervals need. See {@link
+   * BucketCounts#frozen}.
+   */
+  public MetricBuckets frozen(List<Interval> bounds, int @Nullable [] only, History reader) {
+    MetricBuckets copy = new MetricBuckets(edges.copy(), new UncompressedBuckets(), width);
+    copy.finestFromMillis = finestFromMillis;
+    for (Interval bound : bounds) {
+      long start = bound.startMillis();
+      long end = bound.endMillis();
+      int coarsest = Math.max(bound.level().ordinal(), WindowLevel.MONTH.ordinal());
+      for (int i = bound.level().ordinal(); i <= coarsest; i++) {
+        WindowLevel level = WindowLevel.values()[i];
+        if (i < coarsest) {
+          // BucketSum may read the whole next coarser bucket, and subtract what lies outside.
+          start = width.start(WindowLevel.values()[i + 1], start);
+          end = width.endAtOrAfter(WindowLevel.values()[i + 1], end);
+        }
+        for (BucketCounts bucket : between(level, start, end)) {
+          copy.of(level)
+              .computeIfAbsent(bucket.startMillis(), absent -> bucket.frozen(only, reader));
+        }
+      }
+    }
+    return copy;
   }
 
   /** The buckets of a level that start in {@code [start, end)}, in the order of time. */

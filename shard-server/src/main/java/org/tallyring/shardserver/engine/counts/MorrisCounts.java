@@ -105,12 +105,6 @@ public final class MorrisCounts implements SlotCounts {
     return size;
   }
 
-  /** An exponential function. */
-  @Override
-  public int cost() {
-    return 2;
-  }
-
   @Override
   public long bytes() {
     return (long) pages.size() * PAGE_SLOTS * Character.BYTES + pages.bytes();

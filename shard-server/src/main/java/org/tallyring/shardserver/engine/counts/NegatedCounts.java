@@ -34,11 +34,6 @@ final class NegatedCounts implements SlotCounts {
     counts.addTo(sum, -sign);
   }
 
-  @Override
-  public int cost() {
-    return counts.cost();
-  }
-
   /** Nothing: the counts are the bucket's. */
   @Override
   public long bytes() {

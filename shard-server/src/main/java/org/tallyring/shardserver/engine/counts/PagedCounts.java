@@ -197,17 +197,6 @@ final class PagedCounts implements ExactCounts {
     }
   }
 
-  @Override
-  public void addTo(long[] sums, LabelSetStore sets) {
-    for (int index = 0; index < pages.length; index++) {
-      CountPage page = pages[index];
-      if (page != null) {
-        int first = index << CountPage.BITS;
-        page.addTo(sums, sets.combinationsFrom(first), LabelSetStore.placeOf(first));
-      }
-    }
-  }
-
   /**
    * The best {@code k}. The first time all counts are scanned; from then on those that may be among
    * the best are known, so that however many counts there are, a few thousand are looked at.

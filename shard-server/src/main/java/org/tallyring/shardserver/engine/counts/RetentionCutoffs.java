@@ -84,6 +84,12 @@ public final class RetentionCutoffs {
     edges[level.ordinal()] = edge;
   }
 
+  RetentionCutoffs copy() {
+    RetentionCutoffs copy = new RetentionCutoffs();
+    System.arraycopy(edges, 0, copy.edges, 0, edges.length);
+    return copy;
+  }
+
   private static long later(
       long present,
       WindowLevel level,

@@ -12,9 +12,6 @@ public sealed interface SlotCounts
         FrequentCounts,
         NegatedCounts {
 
-  /** The {@link #cost} of plain numbers. */
-  int PLAIN = 1;
-
   /** The count of a slot. */
   long get(int slot);
 
@@ -38,14 +35,6 @@ public sealed interface SlotCounts
     return lower + highest[0];
   }
 
-  /**
-   * How many times longer it takes to find a count than to pass by one in {@link #forEach} of plain
-   * numbers, about; {@value #PLAIN} where it takes so little that all can be found at once.
-   */
-  default int cost() {
-    return PLAIN;
-  }
-
   /** What the structures take, about. */
   long bytes();
 
@@ -56,11 +45,6 @@ public sealed interface SlotCounts
    */
   default void addTo(CountSum sum, int sign) {
     forEach(Long.MIN_VALUE, (slot, count) -> sum.add(slot, sign * count));
-  }
-
-  /** Adds each count, of which the slots are those of sets, to the sum of its combination. */
-  default void addTo(long[] sums, LabelSetStore sets) {
-    forEach(Long.MIN_VALUE, (set, count) -> sums[sets.combination(set)] += count);
   }
 
   /** Takes counts. */

@@ -115,7 +115,7 @@ public final class KeyStore {
   }
 
   /** Whether the key of a slot is {@code bytes[offset, offset + length)}. */
-  boolean matches(int slot, byte[] bytes, int offset, int length) {
+  public boolean matches(int slot, byte[] bytes, int offset, int length) {
     long[] page = pages[slot >>> PAGE_BITS];
     int at = (slot & PAGE_MASK) * WORDS;
     if (page[at] != word(bytes, offset, length, 0)) {
@@ -128,7 +128,7 @@ public final class KeyStore {
   }
 
   /** Compares two keys byte by byte as unsigned numbers; a prefix comes before what it begins. */
-  int compare(int slot, int other) {
+  public int compare(int slot, int other) {
     long[] page = pages[slot >>> PAGE_BITS];
     int at = (slot & PAGE_MASK) * WORDS;
     long[] otherPage = pages[other >>> PAGE_BITS];

@@ -5,9 +5,9 @@ import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.topology.name.KeyRules;
@@ -76,11 +76,6 @@ public final class LabelSets {
     return combinations.size();
   }
 
-  /** The values of a label, by its place in the metric's definition. */
-  LabelValues values(int label) {
-    return labels.get(label);
-  }
-
   /** The slot of the key that a set is of. */
   int keySlot(int set) {
     return store.keySlot(set);
@@ -91,19 +86,14 @@ public final class LabelSets {
     return store.combination(set);
   }
 
-  /** Adds the counts of all sets to the sums of their combinations. */
-  void addUp(SlotCounts counts, long[] sums) {
-    counts.addTo(sums, store);
-  }
-
   /** The set that a key got last, or {@link KeyTable#NO_SLOT}. */
   int latestOf(int keySlot) {
     return 2 * keySlot < ofKeys.length ? ofKeys[2 * keySlot] - 1 : KeyTable.NO_SLOT;
   }
 
-  /** The set that the key of a set got before it, or {@link KeyTable#NO_SLOT}. */
-  int before(int set) {
-    return store.before(set);
+  /** The sets of a key. */
+  public IntStream setsOf(int keySlot) {
+    return IntStream.iterate(latestOf(keySlot), set -> set != KeyTable.NO_SLOT, store::before);
   }
 
   private int sizeOf(int keySlot) {
@@ -352,6 +342,19 @@ public final class LabelSets {
     public int copy(int set, byte[] to) {
       int length = keys.copy(store.keySlot(set), to, 0);
       return length + combinations.copy(store.combination(set), to, length);
+    }
+
+    /** The value of a label, by its index, in a combination. */
+    public String value(int combination, int label) {
+      byte[] values = combinations.get(combination);
+      int start = 1;
+      for (int skipped = 0; skipped < label; skipped++) {
+        start = partEnd(values, start, values.length) + 1;
+      }
+      int end = partEnd(values, start, values.length);
+      return start == end
+          ? LabelRules.NONE
+          : new String(values, start, end - start, StandardCharsets.UTF_8);
     }
   }
 }

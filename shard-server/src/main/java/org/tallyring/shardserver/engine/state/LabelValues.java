@@ -42,11 +42,6 @@ final class LabelValues {
     return texts.size();
   }
 
-  /** A value; that of increments without one has a name too. */
-  String text(int number) {
-    return texts.get(number);
-  }
-
   /** The number of a value; null if nothing was counted with it. */
   @Nullable Integer numberOf(String value) {
     return numbers.get(LabelRules.isNone(value) ? "" : value);

@@ -3,7 +3,6 @@ package org.tallyring.shardserver.engine.state;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -12,19 +11,14 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.ReceivedLabels;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
-import org.tallyring.shardserver.engine.counts.CountOverflowException;
-import org.tallyring.shardserver.engine.counts.CountSum;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
-import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.History;
-import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerSum;
 import org.tallyring.topology.name.LabelRules;
-import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -37,19 +31,14 @@ import org.tallyring.topology.window.WindowLevel;
  */
 public final class LabelledCounts {
 
-  /** In place of a key's slot: all keys. */
-  public static final int ALL_KEYS = -2;
-
   /** Corrections of final windows are told of once, by the metric itself. */
   private static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
 
   private record ByCombination(LayerSum layers, int keySlot) {}
 
-  private record ByKey(LayerSum layers, Map<String, String> where) {}
-
   private final List<String> labels;
   private final LabelSets sets;
-  private final MetricCounts metric;
+
   private final MetricCounts counts;
   private final History history;
   private final DailyLabelLimits limits;
@@ -84,9 +73,14 @@ public final class LabelledCounts {
     this.limits = new DailyLabelLimits(labels.size());
     this.labels = List.copyOf(labels);
     this.sets = new LabelSets(keys, labels.size());
-    this.metric = metric;
+
     // Nobody asks for these by key: the slots are those of the sets.
     this.counts = new MetricCounts("", metric.name(), new KeyTable(""), buckets, metric.strategy());
+  }
+
+  /** The names of the labels. */
+  public List<String> labels() {
+    return labels;
   }
 
   public LabelSets sets() {
@@ -285,120 +279,16 @@ public final class LabelledCounts {
         : sets.wouldAdd(keySlot, ofRow);
   }
 
-  /**
-   * How the counts of an interval spread.
-   *
-   * @param by the label; empty to tell no values apart
-   * @param where the values that sets must have
-   * @param keySlot of the key, or {@link #ALL_KEYS}
-   * @throws CountOverflowException if the total does not fit in 64 bits
-   */
-  public Breakdown breakdown(Interval interval, String by, Map<String, String> where, int keySlot) {
-    long[] sums = new long[sets.combinations()];
-    LayeredCounts layered = LayeredCounts.of(counts.parts(interval));
-    long[] stored = byCombination(layered, keySlot);
-    System.arraycopy(stored, 0, sums, 0, stored.length);
-    List<SlotCounts> parts = layered.heads();
-    if (keySlot == ALL_KEYS) {
-      parts.forEach(part -> sets.addUp(part, sums));
-    } else {
-      for (int set = sets.latestOf(keySlot); set != KeyTable.NO_SLOT; set = sets.before(set)) {
-        for (SlotCounts part : parts) {
-          sums[sets.combination(set)] += part.get(set);
-        }
-      }
-    }
-    return spread(by, taken(where), sums, total(metric, interval, keySlot));
-  }
-
-  /** The sums of the layers by combination, for one key or {@link #ALL_KEYS}. */
+  /** The sums of the layers by combination, for one key. */
   private long[] byCombination(LayeredCounts layered, int keySlot) {
     LayerSum layers = layered.layers();
     int size = sets.combinations();
     Supplier<long[]> task =
         () -> {
           long[] sums = new long[size];
-          Layer.CellConsumer add = (slot, combination, count) -> sums[combination] += count;
-          if (keySlot == ALL_KEYS) {
-            layers.forEach(add);
-          } else {
-            layers.forEachOf(keySlot, add);
-          }
+          layers.forEachOf(keySlot, (slot, combination, count) -> sums[combination] += count);
           return sums;
         };
     return layered.reads().get(new ByCombination(layers, keySlot), task, new long[0]);
-  }
-
-  private static CountSum byKey(LayerSum layers, boolean[] taken) {
-    CountSum sum = new CountSum();
-    layers.forEach(
-        (slot, combination, count) -> {
-          if (taken[combination]) {
-            sum.add(slot, count);
-          }
-        });
-    return sum;
-  }
-
-  /** The count of a key or of all in an interval. */
-  public static long total(MetricCounts metric, Interval interval, int keySlot) {
-    return keySlot == ALL_KEYS
-        ? metric.total(interval).orElseThrow(CountOverflowException::new)
-        : metric.count(interval, keySlot);
-  }
-
-  private Breakdown spread(String by, boolean[] taken, long[] sums, long total) {
-    LabelValues valuesOfLabel = by.isEmpty() ? null : sets.values(labels.indexOf(by));
-    Map<String, Long> rows = new HashMap<>();
-    long known = 0;
-    for (int combination = 0; combination < sums.length; combination++) {
-      known += sums[combination];
-      if (taken[combination]) {
-        String value =
-            valuesOfLabel == null
-                ? LabelRules.NONE
-                : valuesOfLabel.text(valuesOfLabel.of(combination));
-        rows.merge(value, sums[combination], Long::sum);
-      }
-    }
-    rows.values().removeIf(count -> count == 0);
-    return new Breakdown(rows, total - known);
-  }
-
-  /** The counts of keys in an interval, of those sets alone that have some values. */
-  public CountSum byKey(Interval interval, Map<String, String> where) {
-    boolean[] taken = taken(where);
-    CountSum sum = new CountSum();
-    LayeredCounts layered = LayeredCounts.of(counts.parts(interval));
-    LayerSum layers = layered.layers();
-    layered
-        .reads()
-        .get(new ByKey(layers, where), () -> byKey(layers, taken), new CountSum())
-        .addTo(sum, 1);
-    for (SlotCounts part : layered.heads()) {
-      part.forEach(
-          Long.MIN_VALUE,
-          (set, count) -> {
-            if (taken[sets.combination(set)]) {
-              sum.add(sets.keySlot(set), count);
-            }
-          });
-    }
-    return sum;
-  }
-
-  /** By the number of a combination, whether it has some values. */
-  private boolean[] taken(Map<String, String> where) {
-    boolean[] taken = new boolean[sets.combinations()];
-    Arrays.fill(taken, true);
-    where.forEach(
-        (label, value) -> {
-          LabelValues valuesOfLabel = sets.values(labels.indexOf(label));
-          Integer wanted = valuesOfLabel.numberOf(value);
-          for (int combination = 0; combination < taken.length; combination++) {
-            taken[combination] &= wanted != null && valuesOfLabel.of(combination) == wanted;
-          }
-        });
-    return taken;
   }
 }

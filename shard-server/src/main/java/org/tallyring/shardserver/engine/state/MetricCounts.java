@@ -352,7 +352,7 @@ public final class MetricCounts {
    * The counts of an interval, part by part: a count is the sum of the parts'. For one question,
    * since they change with the next batch.
    */
-  List<SlotCounts> parts(Interval interval) {
+  public List<SlotCounts> parts(Interval interval) {
     if (log != null && interval.level() != WindowLevel.ALL) {
       return List.of(new HitCounts(log, interval.startMillis(), interval.endMillis()));
     }
@@ -382,16 +382,34 @@ public final class MetricCounts {
   }
 
   /**
-   * The buckets that are added to whenever the counts of an interval change: its own, or the total
-   * of a sliding window, to which every hit is added too.
+   * Identifies the state of an interval's counts. Batch numbers only rise, so the highest one
+   * changes with every addition, and dropping buckets changes their number.
    */
-  Collection<BucketCounts> changing(Interval interval) {
-    return buckets.within(log == null ? interval : Interval.window(WindowLevel.ALL, 0));
+  public CountsVersion version(Interval interval) {
+    // Every hit of a sliding window is also added to its total.
+    Collection<BucketCounts> changing =
+        buckets.within(log == null ? interval : Interval.window(WindowLevel.ALL, 0));
+    return new CountsVersion(
+        changing.size(),
+        changing.stream().mapToLong(BucketCounts::lastBatch).max().orElse(0),
+        swaps);
   }
 
-  /** How often the strategy was swapped in this process. */
-  int swaps() {
-    return swaps;
+  /**
+   * A copy that another thread can read within some intervals, by slot. See {@link
+   * MetricBuckets#frozen}.
+   */
+  public MetricCounts frozen(List<Interval> bounds, int @Nullable [] only, History reader) {
+    MetricCounts copy =
+        new MetricCounts(namespace, name, keys, buckets.frozen(bounds, only, reader), strategy);
+    copy.log = log == null ? null : log.frozen();
+    copy.since = since;
+    return copy;
+  }
+
+  /** The keys with the highest counts of an interval, if the metric counts heavy hitters. */
+  public FrequentKeys frequent(Interval interval) {
+    return frequent((Strategy.HeavyHitters) strategy, buckets.covering(interval));
   }
 
   private static FrequentKeys frequent(Strategy.HeavyHitters hitters, List<BucketCounts> covering) {

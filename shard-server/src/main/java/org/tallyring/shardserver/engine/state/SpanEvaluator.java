@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.strategy.FreezableTree;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -103,8 +104,9 @@ public final class SpanEvaluator extends RuleEvaluator {
     }
     Interval span = spanOf(metric, namespace.watermarkMillis());
     if (metric.keeps(span)) {
-      IntervalCounts.of(namespace, rule().getMetric(), span)
+      LayeredCounts.of(metric.parts(span))
           .forEach(
+              Long.MIN_VALUE,
               (slot, count) -> {
                 if (count >= limit() && isAbout(slot, namespace.keys())) {
                   told.put(slot, span.endMillis());

@@ -6,6 +6,7 @@ import org.apache.datasketches.hll.HllSketch;
 import org.apache.datasketches.hll.TgtHllType;
 import org.apache.datasketches.hll.Union;
 import org.apache.datasketches.memory.Memory;
+import org.tallyring.query.scan.Users;
 
 /**
  * How many different users there were, about: HyperLogLog (P. Flajolet et al.: HyperLogLog: the
@@ -15,7 +16,7 @@ import org.apache.datasketches.memory.Memory;
  * <p>Registers have 8 bits: the type with the simplest state. Its stored form is the layout in
  * memory, bit by bit, so that replay goes on from it as if there had been no snapshot.
  */
-public final class UserSketch {
+public final class UserSketch implements Users {
 
   /** The logarithm of the number of registers when none is given: an error of 1.6 %. */
   public static final int DEFAULT_LOG2_REGISTERS = 12;
@@ -58,7 +59,12 @@ public final class UserSketch {
     sketch.update(user);
   }
 
-  /** How many different users were noted, about. */
+  @Override
+  public HllSketch sketch() {
+    return sketch;
+  }
+
+  @Override
   public long users() {
     return Math.round(sketch.getEstimate());
   }

@@ -17,7 +17,6 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.engine.counts.CountOverflowException;
 import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
-import org.tallyring.shardserver.engine.query.ScoreOverflowException;
 
 /** The seam between gRPC's observers and futures and ours. */
 public final class Calls {
@@ -92,7 +91,7 @@ public final class Calls {
 
   /** A question that the engine cannot answer, as an error of the API. */
   private static Throwable refused(Throwable failure) {
-    if (failure instanceof ScoreOverflowException || failure instanceof CountOverflowException) {
+    if (failure instanceof CountOverflowException) {
       return Errors.of(
           Code.OUT_OF_RANGE,
           ErrorReason.ERROR_REASON_COUNT_OVERFLOW,

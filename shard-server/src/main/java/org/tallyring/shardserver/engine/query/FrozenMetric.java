@@ -1,0 +1,250 @@
+package org.tallyring.shardserver.engine.query;
+
+import com.google.common.primitives.Ints;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.function.IntToLongFunction;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.CountQuality;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.query.scan.MetricCells;
+import org.tallyring.query.scan.RangeKeys;
+import org.tallyring.query.scan.Scan;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.DistinctCounts;
+import org.tallyring.shardserver.engine.counts.LayeredCounts;
+import org.tallyring.shardserver.engine.counts.SlotCounts;
+import org.tallyring.shardserver.engine.layer.History;
+import org.tallyring.shardserver.engine.state.LabelSets;
+import org.tallyring.shardserver.engine.state.LabelledCounts;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.strategy.FreezableTree;
+import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.engine.strategy.UserSketch;
+import org.tallyring.topology.name.LabelRules;
+import org.tallyring.topology.window.Interval;
+
+/**
+ * One metric of a {@link FrozenRange}. Created on the range's writer, and read by one other thread.
+ */
+final class FrozenMetric implements MetricCells {
+
+  /** A lookup decodes a whole block per layer, so this many cost about as much as a scan. */
+  private static final int LOOKUPS_PER_SCAN = 64;
+
+  private final Source plain;
+  private final @Nullable Source labelled;
+  private final List<String> labels;
+  private final List<Interval> extents;
+  private final OptionalLong previousStartMillis;
+  private final Supplier<RangeKeys> keys;
+  private final Map<Interval, FrequentKeys> frequent = new HashMap<>();
+
+  /** The index in the plan of each key that it names, by slot; null if it reads all keys. */
+  private final @Nullable Map<Integer, Integer> named;
+
+  /** Counts whose heads go by key, or by label set. Layers always go by key and combination. */
+  private static final class Source {
+    final MetricCounts counts;
+    final LabelSets.@Nullable Frozen sets;
+
+    /** The slots of the heads to read; null for all. */
+    final int @Nullable [] only;
+
+    Source(
+        MetricCounts live,
+        LabelSets.@Nullable Frozen sets,
+        int @Nullable [] only,
+        List<Interval> bounds,
+        History reader) {
+      this.counts = live.frozen(bounds, only, reader);
+      this.sets = sets;
+      this.only = only;
+    }
+
+    int keySlot(int slot) {
+      return sets == null ? slot : sets.store().keySlot(slot);
+    }
+
+    int combination(int slot) {
+      return sets == null ? 0 : sets.store().combination(slot);
+    }
+  }
+
+  FrozenMetric(
+      NamespaceCounts namespace,
+      MetricCounts live,
+      Scan scan,
+      @Nullable Map<Integer, Integer> named,
+      Supplier<RangeKeys> keys) {
+    this.named = named;
+    this.keys = keys;
+    boolean ofExtent = scan.plan().getKind() == ScanPlan.Kind.KIND_EXTENT;
+    List<Interval> bounds =
+        ofExtent ? List.of() : scan.bounds().getOrDefault(live.name(), List.of());
+    History reader = new History(namespace.history().files());
+    plain =
+        new Source(live, null, named == null ? null : Ints.toArray(named.keySet()), bounds, reader);
+    LabelledCounts byLabel = namespace.labelled(live.name());
+    labels = byLabel == null ? List.of() : byLabel.labels();
+    labelled =
+        byLabel == null || !scan.readsLabels(live.name())
+            ? null
+            : new Source(
+                byLabel.counts(),
+                byLabel.sets().frozen(),
+                named == null
+                    ? null
+                    : named.keySet().stream().flatMapToInt(byLabel.sets()::setsOf).toArray(),
+                bounds,
+                reader);
+    extents = ofExtent ? live.buckets().extents() : List.of();
+    previousStartMillis = live.previousWindow(scan.intervals().get(0));
+  }
+
+  @Override
+  public Kind kind() {
+    return plain.counts.strategy() instanceof Strategy.HeavyHitters
+        ? Kind.HEAVY_HITTERS
+        : plain.counts.countsUsers() ? Kind.DISTINCT : Kind.ADDITIVE;
+  }
+
+  @Override
+  public List<String> labels() {
+    return labels;
+  }
+
+  @Override
+  public int combinations() {
+    return labelled == null ? 0 : sets().combinationCount();
+  }
+
+  @Override
+  public String value(int combination, String label) {
+    return labels.contains(label)
+        ? sets().value(combination, labels.indexOf(label))
+        : LabelRules.NONE;
+  }
+
+  private LabelSets.Frozen sets() {
+    return Objects.requireNonNull(Objects.requireNonNull(labelled).sets);
+  }
+
+  @Override
+  public void visit(Interval interval, boolean byLabel, Visitor visitor) {
+    Source source = byLabel ? labelled : plain;
+    if (source == null) {
+      return;
+    }
+    if (source.counts.countsUsers()) {
+      for (BucketCounts bucket : source.counts.buckets().covering(interval)) {
+        if (bucket.counts() instanceof DistinctCounts sketches) {
+          visitUsers(source, sketches, visitor);
+        }
+      }
+      return;
+    }
+    LayeredCounts layered = LayeredCounts.of(source.counts.parts(interval));
+    layered.heads().forEach(head -> visitHead(source, head, visitor));
+    Map<Integer, Integer> indexes = named;
+    if (indexes == null) {
+      layered.layers().forEach(visitor::count);
+    } else if (indexes.size() <= LOOKUPS_PER_SCAN) {
+      indexes.forEach(
+          (slot, index) ->
+              layered
+                  .layers()
+                  .forEachOf(
+                      slot,
+                      (same, combination, count) -> visitor.count(index, combination, count)));
+    } else {
+      layered
+          .layers()
+          .forEach(
+              (slot, combination, count) -> {
+                if (indexes.containsKey(slot)) {
+                  visitor.count(index(slot), combination, count);
+                }
+              });
+    }
+  }
+
+  private void visitHead(Source source, SlotCounts head, Visitor visitor) {
+    SlotCounts.Consumer cells =
+        (slot, count) ->
+            visitor.count(index(source.keySlot(slot)), source.combination(slot), count);
+    if (source.only == null) {
+      head.forEach(Long.MIN_VALUE, cells);
+      return;
+    }
+    for (int slot : source.only) {
+      long count = head.get(slot);
+      if (count != 0) {
+        cells.accept(slot, count);
+      }
+    }
+  }
+
+  private void visitUsers(Source source, DistinctCounts sketches, Visitor visitor) {
+    FreezableTree.Consumer<UserSketch> cells =
+        (slot, sketch) ->
+            visitor.users(index(source.keySlot(slot)), source.combination(slot), sketch);
+    if (source.only == null) {
+      sketches.forEachSketch(cells);
+      return;
+    }
+    for (int slot : source.only) {
+      UserSketch sketch = sketches.sketch(slot);
+      if (sketch != null) {
+        cells.accept(slot, sketch);
+      }
+    }
+  }
+
+  private int index(int keySlot) {
+    return named == null ? keySlot : Objects.requireNonNull(named.get(keySlot));
+  }
+
+  FrequentKeys frequent(Interval interval) {
+    return frequent.computeIfAbsent(interval, plain.counts::frequent);
+  }
+
+  @Override
+  public IntToLongFunction heavyHitters(Interval interval) {
+    FrequentKeys held = frequent(interval);
+    RangeKeys bySlot = keys.get();
+    return slot -> held.count(UnsafeByteOperations.unsafeWrap(bySlot.get(slot)));
+  }
+
+  @Override
+  public OptionalLong total(Interval interval) {
+    return named == null ? plain.counts.total(interval) : OptionalLong.empty();
+  }
+
+  @Override
+  public CountQuality quality(Interval interval) {
+    return plain.counts.quality(interval).toProto();
+  }
+
+  @Override
+  public long revision(Interval interval) {
+    return plain.counts.revision(interval);
+  }
+
+  @Override
+  public List<Interval> extents() {
+    return extents;
+  }
+
+  @Override
+  public OptionalLong previousStartMillis() {
+    return previousStartMillis;
+  }
+}

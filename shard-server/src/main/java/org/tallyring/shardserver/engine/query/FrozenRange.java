@@ -1,0 +1,106 @@
+package org.tallyring.shardserver.engine.query;
+
+import com.google.protobuf.ByteString;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.query.scan.MetricCells;
+import org.tallyring.query.scan.RangeCounts;
+import org.tallyring.query.scan.RangeKeys;
+import org.tallyring.query.scan.Scan;
+import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
+import org.tallyring.shardserver.engine.key.KeyStore;
+import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.strategy.FrequentKeys;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+
+/** The counts that a scan reads, as they were when the range's writer created this. */
+final class FrozenRange implements RangeCounts {
+
+  private final Scan scan;
+  private final RangeKeys stored;
+  private final Map<String, FrozenMetric> metrics = new HashMap<>();
+  private @Nullable RangeKeys keys;
+
+  FrozenRange(NamespaceCounts namespace, Scan scan) {
+    this.scan = scan;
+    KeyTable table = namespace.keys();
+    stored = new StoredKeys(table.frozenKeys(), table.size());
+    List<ByteString> named = scan.plan().getKeysList();
+    Map<Integer, Integer> indexes = new HashMap<>();
+    for (int index = 0; index < named.size(); index++) {
+      indexes.put(table.slotOf(named.get(index).toByteArray()), index);
+    }
+    indexes.remove(KeyTable.NO_SLOT);
+    for (String name : scan.bounds().keySet()) {
+      MetricCounts counts = namespace.metric(name);
+      if (counts != null
+          && counts.strategy() instanceof Strategy.HeavyHitters
+          && scan.needsEveryKey(name)) {
+        throw new KeysNotHeldException(name);
+      }
+      if (counts != null) {
+        metrics.put(
+            name,
+            new FrozenMetric(
+                namespace, counts, scan, named.isEmpty() ? null : indexes, this::keys));
+      }
+    }
+  }
+
+  @Override
+  public RangeKeys keys() {
+    if (keys == null) {
+      keys = visibleKeys();
+    }
+    return keys;
+  }
+
+  private RangeKeys visibleKeys() {
+    if (scan.plan().getKeysCount() > 0) {
+      return RangeKeys.of(scan.plan().getKeysList());
+    }
+    FrozenMetric ranked = metrics.get(scan.plan().getColumns(0).getMetric());
+    // The keys of heavy hitters have no slots in the namespace.
+    return ranked == null || ranked.kind() != MetricCells.Kind.HEAVY_HITTERS
+        ? stored
+        : RangeKeys.of(
+            scan.intervals().stream()
+                .flatMap(interval -> ranked.frequent(interval).entries().stream())
+                .map(FrequentKeys.Entry::key)
+                .distinct()
+                .toList());
+  }
+
+  @Override
+  public @Nullable MetricCells metric(String name) {
+    return metrics.get(name);
+  }
+
+  private record StoredKeys(KeyStore store, int size) implements RangeKeys {
+
+    @Override
+    public int slotOf(ByteString key) {
+      byte[] bytes = key.toByteArray();
+      for (int slot = 0; slot < size; slot++) {
+        if (store.matches(slot, bytes, 0, bytes.length)) {
+          return slot;
+        }
+      }
+      return KeyTable.NO_SLOT;
+    }
+
+    @Override
+    public byte[] get(int slot) {
+      return store.get(slot);
+    }
+
+    @Override
+    public int compare(int slot, int other) {
+      return store.compare(slot, other);
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package org.tallyring.shardserver.engine.query;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import org.tallyring.query.scan.RangeCounts;
+import org.tallyring.query.scan.Scan;
+import org.tallyring.shardserver.engine.state.CountsVersion;
+import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.MetricCounts;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.KeptBuckets;
+import org.tallyring.topology.window.WindowLevel;
+
+/** What a scan needs from the range's writer. None of it reads counts or files. */
+public final class ScanReads {
+
+  private final EngineState state;
+
+  /** The reads of a state. */
+  public ScanReads(EngineState state) {
+    this.state = state;
+  }
+
+  /** What is retained of a scan's metrics, if some of the scan's buckets are not. */
+  public Optional<KeptBuckets> lacking(long namespaceUid, Scan scan) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    KeptBuckets all = KeptBuckets.EVERYTHING;
+    boolean lacks = false;
+    for (Map.Entry<String, List<Interval>> metric : scan.bounds().entrySet()) {
+      for (Interval bound : metric.getValue()) {
+        KeptBuckets kept =
+            namespace == null ? KeptBuckets.EVERYTHING : namespace.kept(metric.getKey(), bound);
+        lacks |= !kept.keeps(bound);
+        all = all.and(kept);
+      }
+    }
+    return lacks ? Optional.of(all) : Optional.empty();
+  }
+
+  /** What is retained of a scan's metrics at every level. */
+  public KeptBuckets retained(long namespaceUid, Scan scan) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return namespace == null
+        ? KeptBuckets.EVERYTHING
+        : scan.bounds().keySet().stream()
+            .map(
+                metric ->
+                    namespace.kept(
+                        metric,
+                        namespace
+                            .bucketWidth(metric)
+                            .window(
+                                WindowLevel.MINUTE,
+                                namespace.bucketWidth(metric).start(WindowLevel.MINUTE, 0))))
+            .reduce(KeptBuckets.EVERYTHING, KeptBuckets::and);
+  }
+
+  /** Equal as long as the counts that a scan reads have not changed. */
+  public List<CountsVersion> version(long namespaceUid, Scan scan) {
+    List<CountsVersion> versions = new ArrayList<>();
+    scan.bounds()
+        .forEach(
+            (metric, bounds) -> {
+              MetricCounts counts = state.metric(namespaceUid, metric);
+              if (counts != null) {
+                bounds.forEach(bound -> versions.add(counts.version(bound)));
+              }
+            });
+    return versions;
+  }
+
+  /**
+   * Freezes what a scan reads, so that another thread can run it while the writer continues.
+   *
+   * @throws KeysNotHeldException if it needs every key of a metric that counts heavy hitters
+   */
+  public RangeCounts freeze(long namespaceUid, Scan scan) {
+    NamespaceCounts namespace = state.held(namespaceUid);
+    return new FrozenRange(
+        namespace == null ? new NamespaceCounts(namespaceUid, "", state.history) : namespace, scan);
+  }
+}

@@ -1,0 +1,45 @@
+package org.tallyring.shardserver.grpc;
+
+import io.grpc.Context;
+import io.grpc.stub.StreamObserver;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.grpc.scan.RangeScans;
+
+/** ScanService: the queries of aggregators. */
+final class ScanEndpoint extends ScanServiceGrpc.ScanServiceImplBase {
+
+  private final RangeScans scans;
+  private final NamespaceDirectory namespaces;
+  private final ReadGuard guard;
+
+  ScanEndpoint(RangeScans scans, NamespaceDirectory namespaces, ReadGuard guard) {
+    this.scans = scans;
+    this.namespaces = namespaces;
+    this.guard = guard;
+  }
+
+  @Override
+  public void scan(ScanRequest request, StreamObserver<ScanResponse> call) {
+    guard.check();
+    if (request.getPlan().getColumnsCount() == 0
+        || request.getPlan().getPeriod().getAddedCount() == 0) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          "plan",
+          "plan: empty (expected: a column and a period)");
+    }
+    Context context = Context.current();
+    Calls.answer(
+        call,
+        namespaces
+            .findWithMetric(request.getNamespace(), request.getPlan().getColumns(0).getMetric())
+            .thenCompose(namespace -> scans.merged(namespace, request, context::isCancelled))
+            .thenApply(guard::checked));
+  }
+}
