@@ -4,7 +4,10 @@ import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Ticker;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.topology.window.KeptBuckets;
 
 /**
@@ -25,7 +28,14 @@ final class KnownRetention {
 
   private static final long MAX_ENTRIES = 10_000;
 
-  private final Cache<QueriedMetrics, KeptBuckets> known;
+  /** What ranges retain depends on the strategies of the metrics. */
+  private record Metrics(long namespaceUid, List<MetricDefinition> definitions) {
+    Metrics(QueryPlan plan) {
+      this(plan.namespace().getUid(), plan.metrics());
+    }
+  }
+
+  private final Cache<Metrics, KeptBuckets> known;
 
   /**
    * Nothing known.
@@ -43,13 +53,13 @@ final class KnownRetention {
   }
 
   /** What is known to be kept. */
-  KeptBuckets of(QueriedMetrics metrics) {
-    @Nullable KeptBuckets kept = known.getIfPresent(metrics);
+  KeptBuckets of(QueryPlan plan) {
+    @Nullable KeptBuckets kept = known.getIfPresent(new Metrics(plan));
     return kept == null ? KeptBuckets.EVERYTHING : kept;
   }
 
   /** Takes in what ranges have said. */
-  void learn(QueriedMetrics metrics, KeptBuckets kept) {
-    known.asMap().merge(metrics, kept, KeptBuckets::and);
+  void learn(QueryPlan plan, KeptBuckets kept) {
+    known.asMap().merge(new Metrics(plan), kept, KeptBuckets::and);
   }
 }

@@ -1,44 +1,67 @@
 package org.tallyring.aggregator.cache;
 
-import com.github.benmanes.caffeine.cache.AsyncCache;
+import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
 import com.github.benmanes.caffeine.cache.Expiry;
 import com.github.benmanes.caffeine.cache.Ticker;
-import io.micrometer.core.instrument.FunctionCounter;
+import com.google.common.collect.Comparators;
+import com.google.common.primitives.Ints;
+import com.google.protobuf.ByteString;
+import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.collect.ClusterScans;
 
-/*
- * A final window changes only when a late event corrects it, and then the shards' counters of late
- * corrections rise, which the collection brings here within a period. The counters are part of the
- * key, as are the changes of owners: nothing has to be invalidated, an outdated answer is simply not
- * found any more and leaves when its place is needed.
+/**
+ * Caches the results of scans, and lets concurrent queries share one. Thread-safe.
  *
- * The counters are read *before* the shards are asked. A correction in between is then in the answer
- * but not in the key, which costs one question too many; the other way round an answer without the
- * correction would be kept under a key that has it.
- *
- * An event that a shard accepted just in time is no correction, but may still be on its way into the
- * journal when the window has become final here; or the shard's clock is a little behind ours. So for
- * its first seconds a final window is kept no longer than one that is not final. Spans of minutes are
- * asked for at just that moment all the time.
+ * <p>A final window changes only through a late correction, which raises a counter that the
+ * collector receives within a period. The counters and the ownership changes are part of the key,
+ * so an outdated result is never found again. They are read before the scan: a correction in
+ * between costs one scan too many, and never hides.
  */
-
-/** Answers about windows that are not held in memory. Thread-safe. */
 public final class AnswerCache {
 
-  /** How long an answer is served that may change at any moment or lacks a range. */
-  static final Duration LIVE_LIFETIME = Duration.ofSeconds(1);
-
-  /** How long a complete answer about a final window is kept at most. */
-  static final Duration FINAL_LIFETIME = Duration.ofHours(1);
+  /** The longest that a result which lacks a range is served. */
+  private static final Duration INCOMPLETE_LIFETIME = Duration.ofSeconds(1);
 
   private static final long MAX_BYTES = 64L << 20;
   private static final int BYTES_PER_ENTRY = 500;
 
-  private final AsyncCache<TopKCacheKey, CachedTopK> answers;
+  /** Messages take about this many times their encoded size on the heap. */
+  private static final int HEAP_FACTOR = 6;
+
+  /**
+   * A scan, and everything that can change its result.
+   *
+   * @param request the encoded {@code ScanRequest}
+   * @param lifetime how long a complete result is served
+   */
+  public record Key(
+      long namespaceUid,
+      long definitionRevision,
+      ByteString request,
+      Duration lifetime,
+      long lateCorrections,
+      long ownershipChanges) {}
+
+  /** A scan in progress. */
+  private static final class Flight {
+    final CompletableFuture<ClusterScans.Result> result = new CompletableFuture<>();
+    final CompletableFuture<Void> abandoned = new CompletableFuture<>();
+    int waiters;
+  }
+
+  private final Cache<Key, ClusterScans.Result> results;
+  private final Map<Key, Flight> flights = new HashMap<>();
+  private final Counter hits;
+  private final Counter misses;
 
   /**
    * An empty cache.
@@ -46,46 +69,89 @@ public final class AnswerCache {
    * @param ticker a monotonic clock, in nanoseconds
    */
   public AnswerCache(Ticker ticker, MeterRegistry registry) {
-    answers =
+    results =
         Caffeine.newBuilder()
             .ticker(ticker)
             .maximumWeight(MAX_BYTES)
             .weigher(
-                (TopKCacheKey question, CachedTopK answer) ->
-                    answer.merged().ranking().byteSize() + BYTES_PER_ENTRY)
-            .expireAfter(Expiry.creating(AnswerCache::lifetime))
-            .recordStats()
+                (Key key, ClusterScans.Result result) ->
+                    Ints.saturatedCast(
+                        BYTES_PER_ENTRY
+                            + key.request().size()
+                            + (long) HEAP_FACTOR * result.response().getSerializedSize()))
+            .expireAfter(
+                Expiry.writing(
+                    (Key key, ClusterScans.Result result) ->
+                        result.isComplete()
+                            ? key.lifetime()
+                            : Comparators.min(key.lifetime(), INCOMPLETE_LIFETIME)))
             // Its upkeep takes microseconds; a thread pool would cost more.
             .executor(Runnable::run)
-            .buildAsync();
-    for (Outcome outcome : Outcome.values()) {
-      FunctionCounter.builder(
-              "tallyring.answer.cache.requests",
-              answers.synchronous(),
-              cache ->
-                  outcome == Outcome.HIT ? cache.stats().hitCount() : cache.stats().missCount())
-          .description("Questions about windows that are not collected")
-          .tag("outcome", outcome == Outcome.HIT ? "hit" : "miss")
-          .register(registry);
-    }
+            .build();
+    hits = requests(registry, "hit");
+    misses = requests(registry, "miss");
   }
 
-  private enum Outcome {
-    HIT,
-    MISS
-  }
-
-  private static Duration lifetime(TopKCacheKey question, CachedTopK answer) {
-    return question.isSettled() && answer.isComplete() ? FINAL_LIFETIME : LIVE_LIFETIME;
+  private static Counter requests(MeterRegistry registry, String outcome) {
+    return Counter.builder("tallyring.answer.cache.requests")
+        .description("Scans of windows that are not collected")
+        .tag("outcome", outcome)
+        .register(registry);
   }
 
   /**
-   * The answer kept, or else the one that {@code shards} gives. Callers who ask the same at the
-   * same time share one question to the shards.
+   * The cached result, or that of a scan.
+   *
+   * @param abandoned completes when the caller stops waiting
+   * @param scan gets a future that completes when all callers have
    */
-  public CompletableFuture<CachedTopK> get(
-      TopKCacheKey question, Supplier<CompletableFuture<CachedTopK>> shards) {
-    // A copy: a caller who gives up must not take the answer away from the others.
-    return answers.get(question, (key, executor) -> shards.get()).copy();
+  public CompletableFuture<ClusterScans.Result> get(
+      Key key,
+      CompletableFuture<?> abandoned,
+      Function<CompletableFuture<?>, CompletableFuture<ClusterScans.Result>> scan) {
+    Flight flight;
+    boolean first;
+    synchronized (this) {
+      ClusterScans.Result cached = results.getIfPresent(key);
+      first = cached == null && !flights.containsKey(key);
+      (first ? misses : hits).increment();
+      if (cached != null) {
+        return CompletableFuture.completedFuture(cached);
+      }
+      flight = flights.computeIfAbsent(key, added -> new Flight());
+      flight.waiters++;
+    }
+    var unused = abandoned.thenRun(() -> leave(key, flight));
+    if (first) {
+      var unusedScan =
+          CompletableFuture.completedFuture(flight.abandoned)
+              .thenCompose(scan)
+              .whenComplete((result, failure) -> land(key, flight, result, failure));
+    }
+    return flight.result.copy();
+  }
+
+  private void land(
+      Key key, Flight flight, ClusterScans.@Nullable Result result, @Nullable Throwable failure) {
+    synchronized (this) {
+      flights.remove(key, flight);
+      if (result != null) {
+        results.put(key, result);
+      }
+    }
+    if (result == null) {
+      flight.result.completeExceptionally(Objects.requireNonNull(failure));
+    } else {
+      flight.result.complete(result);
+    }
+  }
+
+  private void leave(Key key, Flight flight) {
+    synchronized (this) {
+      if (--flight.waiters > 0 || !flights.remove(key, flight)) {
+        return;
+      }
+    }
+    flight.abandoned.complete(null);
   }
 }

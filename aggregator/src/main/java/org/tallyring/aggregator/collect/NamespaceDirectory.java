@@ -1,6 +1,5 @@
 package org.tallyring.aggregator.collect;
 
-import io.grpc.Status;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -13,10 +12,8 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetNamespaceRequest;
-import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.ListNamespacesResponse;
-import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.name.NameRules;
 
@@ -68,24 +65,24 @@ public final class NamespaceDirectory implements AutoCloseable {
   }
 
   /**
-   * The metric that a request means.
+   * The definition of a namespace that has a metric.
    *
    * @param namespace the namespace's name; empty for {@link Namespaces#DEFAULT}
    * @param metric the metric's name; empty for the first of the namespace
    * @return fails with NOT_FOUND if one of them does not exist, and with INVALID_ARGUMENT if its
    *     name breaks the rule for names
    */
-  public CompletableFuture<CountedMetric> resolve(String namespace, String metric) {
+  public CompletableFuture<NamespaceDefinition> resolve(String namespace, String metric) {
     wanted = true;
     return rested
         ? read().thenCompose(done -> resolveKnown(namespace, metric))
         : resolveKnown(namespace, metric);
   }
 
-  private CompletableFuture<CountedMetric> resolveKnown(String namespace, String metric) {
+  private CompletableFuture<NamespaceDefinition> resolveKnown(String namespace, String metric) {
     String name = namespace.isEmpty() ? Namespaces.DEFAULT : namespace;
-    CountedMetric known = find(definitions.get(name), metric);
-    if (known != null) {
+    NamespaceDefinition known = definitions.get(name);
+    if (known != null && has(known, metric)) {
       return CompletableFuture.completedFuture(known);
     }
     String violation = NameRules.violation("namespace", name);
@@ -98,51 +95,29 @@ public final class NamespaceDirectory implements AutoCloseable {
       return CompletableFuture.failedFuture(
           Errors.invalid(ErrorReason.ERROR_REASON_BAD_NAME, "metric", violation));
     }
+    return reload(name)
+        .thenApply(
+            definition -> {
+              if (!has(definition, metric)) {
+                throw MetricErrors.notFound(metric, definition.getMetricsList().stream());
+              }
+              return definition;
+            });
+  }
+
+  /** Reads a definition from a shard, for a request that names something which may be new. */
+  public CompletableFuture<NamespaceDefinition> reload(String name) {
     return calls
         .toAny(
             AdminServiceGrpc.getGetNamespaceMethod(),
             GetNamespaceRequest.newBuilder().setName(name).build(),
             TIMEOUT,
             ShardCalls.Repeat.SAFE)
-        .thenApply(GetNamespaceResponse::getNamespace)
         .thenApply(
-            definition -> {
-              put(definition);
-              CountedMetric found = find(definition, metric);
-              if (found == null) {
-                throw MetricErrors.notFound(metric, definition.getMetricsList().stream());
-              }
-              return found;
+            response -> {
+              put(response.getNamespace());
+              return response.getNamespace();
             });
-  }
-
-  /**
-   * The metric that a question for ranks, scores, filters or growth means. These are about every
-   * key.
-   *
-   * @return fails as {@link #resolve}, and with FAILED_PRECONDITION if the metric does not hold
-   *     every key
-   */
-  public CompletableFuture<CountedMetric> resolveRanked(String namespace, String metric) {
-    return resolve(namespace, metric).thenApply(NamespaceDirectory::requireEveryKey);
-  }
-
-  /**
-   * The same metric.
-   *
-   * @throws io.grpc.StatusRuntimeException FAILED_PRECONDITION, if it does not hold every key
-   */
-  public static CountedMetric requireEveryKey(CountedMetric metric) {
-    if (metric.holdsEveryKey()) {
-      return metric;
-    }
-    throw Errors.of(
-        Status.Code.FAILED_PRECONDITION,
-        ErrorReason.ERROR_REASON_BAD_STRATEGY,
-        "metric: "
-            + metric.metric()
-            + " counts by heavy_hitters (expected: a strategy that holds every key, for ranks,"
-            + " scores, filters and trending; to stand beside, include it)");
   }
 
   /**
@@ -213,22 +188,8 @@ public final class NamespaceDirectory implements AutoCloseable {
     definitions = newer;
   }
 
-  private static @Nullable CountedMetric find(
-      @Nullable NamespaceDefinition definition, String metric) {
-    if (definition == null) {
-      return null;
-    }
-    for (MetricDefinition candidate : definition.getMetricsList()) {
-      if (metric.isEmpty() || candidate.getName().equals(metric)) {
-        return new CountedMetric(
-            definition.getName(),
-            definition.getUid(),
-            definition.getRevision(),
-            Namespaces.latenessMillis(definition),
-            Namespaces.calendar(definition),
-            candidate);
-      }
-    }
-    return null;
+  private static boolean has(NamespaceDefinition definition, String metric) {
+    return definition.getMetricsList().stream()
+        .anyMatch(each -> metric.isEmpty() || each.getName().equals(metric));
   }
 }

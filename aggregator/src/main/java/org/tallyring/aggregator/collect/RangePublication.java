@@ -54,8 +54,7 @@ record RangePublication(
             0,
             Ranking.EMPTY,
             RangePart.NO_FLOOR,
-            OptionalLong.of(0),
-            OptionalLong.empty()),
+            OptionalLong.of(0)),
         corrections(Map.of(), collected.getLateCorrectionsList()));
   }
 
@@ -124,17 +123,14 @@ record RangePublication(
    *
    * @throws IllegalArgumentException if the ranking's columns are damaged
    */
-  static RangePart part(int rangeId, long epoch, RangeRanking received) {
+  private static RangePart part(int rangeId, long epoch, RangeRanking received) {
     return new RangePart(
         rangeId,
         epoch,
         received.getRevision(),
         ranking(received),
         received.hasFloor() ? received.getFloor() : RangePart.NO_FLOOR,
-        received.hasTotal() ? OptionalLong.of(received.getTotal()) : OptionalLong.empty(),
-        received.hasPreviousStartMillis()
-            ? OptionalLong.of(received.getPreviousStartMillis())
-            : OptionalLong.empty());
+        received.hasTotal() ? OptionalLong.of(received.getTotal()) : OptionalLong.empty());
   }
 
   private static Ranking ranking(RangeRanking received) {
@@ -142,8 +138,7 @@ record RangePublication(
         Ranking.of(
             received.getKeys().toByteArray(),
             received.getKeyLengthsList(),
-            received.getCountsList(),
-            received.getBesideList());
+            received.getCountsList());
     return ranking.with(QualityMessages.of(received.getQuality()));
   }
 

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import org.tallyring.aggregator.answer.TopKWatches;
+import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -82,11 +82,11 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
   private final Cluster cluster;
   private final ShardCalls calls;
   private final DefinitionChanges changes;
-  private final TopKWatches watches;
+  private final QueryWatches watches;
 
   /** A service in front of the shards of a cluster. */
   public ForwardedAdminService(
-      Cluster cluster, ShardCalls calls, DefinitionChanges changes, TopKWatches watches) {
+      Cluster cluster, ShardCalls calls, DefinitionChanges changes, QueryWatches watches) {
     this.cluster = cluster;
     this.calls = calls;
     this.changes = changes;

@@ -12,16 +12,9 @@ import java.util.OptionalLong;
  *     if none did
  * @param total the sum of the counts of all keys; empty if some range has none, or if it does not
  *     fit in 64 bits
- * @param previousStartMillis the start of the latest earlier window in which any range counted
- *     anything; empty if there is none
  */
 public record MergedTopK(
-    Ranking ranking,
-    long revision,
-    int rangesIncluded,
-    long floor,
-    OptionalLong total,
-    OptionalLong previousStartMillis) {
+    Ranking ranking, long revision, int rangesIncluded, long floor, OptionalLong total) {
 
   /** Whether it holds the best {@code k}: they are there, or there are no others. */
   public boolean holds(int k) {

@@ -3,6 +3,7 @@ package org.tallyring.aggregator.merge;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -15,10 +16,6 @@ import java.util.PriorityQueue;
  * best of the cluster, fewer than K keys come before it anywhere, hence fewer than K in its own range,
  * so it is among the K best of its range: the K best of every range contain the K best of all. Nothing
  * is added up and no key appears twice, which leaves a merge of sorted lists.
- *
- * Nothing in the argument is about counts: it holds for any order that a range can tell of a key by
- * itself, hence for scores and growth too, as long as each range chose its K by the same order. The
- * numbers beside a key travel with its row.
  *
  * A range may leave out keys below a floor that whoever asks does not need. Among the keys that reach
  * the highest floor of all ranges nobody is missing, so these are the best of all as far as they go, and
@@ -39,7 +36,9 @@ public final class RangeMerge {
 
   /** The {@code k} best over all parts; of several parts of a range the highest epoch counts. */
   public static MergedTopK merge(Collection<RangePart> parts, int k) {
-    Map<Integer, RangePart> newest = OfRange.newest(parts);
+    Map<Integer, RangePart> newest = new HashMap<>();
+    parts.forEach(
+        part -> newest.merge(part.rangeId(), part, (a, b) -> a.epoch() >= b.epoch() ? a : b));
     List<Ranking> rankings = new ArrayList<>(newest.size());
     long revision = 0;
     long floor = RangePart.NO_FLOOR;
@@ -49,24 +48,7 @@ public final class RangeMerge {
       floor = Math.max(floor, part.floor());
     }
     return new MergedTopK(
-        top(rankings, k).downTo(floor),
-        revision,
-        newest.size(),
-        floor,
-        total(newest.values()),
-        previousStart(newest.values()));
-  }
-
-  /** The latest that any range knows of. */
-  private static OptionalLong previousStart(Collection<RangePart> parts) {
-    OptionalLong latest = OptionalLong.empty();
-    for (RangePart part : parts) {
-      OptionalLong start = part.previousStartMillis();
-      if (start.isPresent() && (latest.isEmpty() || start.getAsLong() > latest.getAsLong())) {
-        latest = start;
-      }
-    }
-    return latest;
+        top(rankings, k).downTo(floor), revision, newest.size(), floor, total(newest.values()));
   }
 
   private static OptionalLong total(Collection<RangePart> parts) {
@@ -87,16 +69,15 @@ public final class RangeMerge {
     PriorityQueue<Cursor> heap = new PriorityQueue<>(Math.max(1, rankings.size()));
     int rows = 0;
     Quality quality = Quality.EXACT;
-    int besideEach = 0;
+
     for (Ranking ranking : rankings) {
       quality = quality.or(ranking.quality());
       if (ranking.size() > 0) {
         heap.add(new Cursor(ranking));
         rows += ranking.size();
-        besideEach = ranking.besideEach();
       }
     }
-    Ranking.Builder best = new Ranking.Builder(Math.min(k, rows), besideEach);
+    Ranking.Builder best = new Ranking.Builder(Math.min(k, rows));
     while (best.size() < k) {
       Cursor cursor = heap.poll();
       if (cursor == null) {

@@ -12,24 +12,10 @@ import java.util.OptionalLong;
  * @param floor the count below which keys were left out; {@link #NO_FLOOR} if these are the best of
  *     all
  * @param total the sum of the counts of all keys, ranked or not; empty if there is none
- * @param previousStartMillis the start of the latest earlier window in which the range counted
- *     anything; empty if there is none
  */
 public record RangePart(
-    int rangeId,
-    long epoch,
-    long revision,
-    Ranking ranking,
-    long floor,
-    OptionalLong total,
-    OptionalLong previousStartMillis)
-    implements OfRange {
+    int rangeId, long epoch, long revision, Ranking ranking, long floor, OptionalLong total) {
 
   /** In place of a floor: nothing was left out. */
   public static final long NO_FLOOR = Long.MIN_VALUE;
-
-  /** Rows without a total, of which nothing was left out. */
-  public RangePart(int rangeId, long epoch, long revision, Ranking ranking) {
-    this(rangeId, epoch, revision, ranking, NO_FLOOR, OptionalLong.empty(), OptionalLong.empty());
-  }
 }

@@ -40,6 +40,7 @@ import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
@@ -284,6 +285,7 @@ public final class AggregatorServer implements AutoCloseable {
     GrpcHealthCheckServiceBuilder service = GrpcHealthCheckService.builder().checkers(health);
     for (String name :
         List.of(
+            QueryServiceGrpc.SERVICE_NAME,
             TopKServiceGrpc.SERVICE_NAME,
             CounterServiceGrpc.SERVICE_NAME,
             AdminServiceGrpc.SERVICE_NAME,

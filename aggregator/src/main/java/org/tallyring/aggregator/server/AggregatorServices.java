@@ -10,15 +10,10 @@ import java.util.concurrent.TimeUnit;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
 import org.tallyring.aggregator.answer.AnswerMetrics;
-import org.tallyring.aggregator.answer.BreakdownAnswers;
-import org.tallyring.aggregator.answer.BucketSelector;
-import org.tallyring.aggregator.answer.RankAnswers;
-import org.tallyring.aggregator.answer.RankingPages;
-import org.tallyring.aggregator.answer.TopKAnswers;
-import org.tallyring.aggregator.answer.TopKWatches;
-import org.tallyring.aggregator.answer.TrendingAnswers;
+import org.tallyring.aggregator.answer.Queries;
+import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.cache.AnswerCache;
-import org.tallyring.aggregator.collect.BreakdownQueries;
+import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.Collector;
 import org.tallyring.aggregator.collect.CollectorMetrics;
@@ -26,13 +21,12 @@ import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.InProcessShard;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.OpenRankings;
-import org.tallyring.aggregator.collect.RankQueries;
 import org.tallyring.aggregator.collect.SeededCluster;
 import org.tallyring.aggregator.collect.ShardCalls;
-import org.tallyring.aggregator.collect.WindowQueries;
 import org.tallyring.aggregator.grpc.ForwardedAdminService;
 import org.tallyring.aggregator.grpc.ForwardedCounterService;
 import org.tallyring.aggregator.grpc.OpenStreams;
+import org.tallyring.aggregator.grpc.QueryService;
 import org.tallyring.aggregator.grpc.TopKService;
 import org.tallyring.aggregator.grpc.TopologyService;
 import org.tallyring.aggregator.web.RestServices;
@@ -60,12 +54,8 @@ public final class AggregatorServices implements AutoCloseable {
   private final NamespaceDirectory namespaces;
   private final Collector collector;
   private final DefinitionChanges changes;
-  private final TopKAnswers answers;
-  private final TopKWatches watches;
-  private final RankAnswers ranks;
-  private final RankingPages pages;
-  private final TrendingAnswers trending;
-  private final BreakdownAnswers breakdowns;
+  private final Queries queries;
+  private final QueryWatches watches;
 
   private AggregatorServices(AggregatorConfig config) {
     loop = NetworkLoop.start("tallyring-aggregator");
@@ -94,32 +84,17 @@ public final class AggregatorServices implements AutoCloseable {
     namespaces.start();
     collector.start();
     changes = new DefinitionChanges(calls, namespaces);
-    WindowQueries windowQueries = new WindowQueries(cluster, calls, loop);
-    RankQueries rankQueries = new RankQueries(cluster, calls, loop);
-    BucketSelector choices = new BucketSelector(System::nanoTime);
-    AnswerCache cache = new AnswerCache(System::nanoTime, config.metrics());
-    answers =
-        new TopKAnswers(
+    queries =
+        new Queries(
             config.clock(),
             namespaces,
             holdings,
             rankings,
-            windowQueries,
-            cache,
-            choices,
+            calls,
+            new ClusterScans(cluster, calls, loop),
+            new AnswerCache(System::nanoTime, config.metrics()),
             new AnswerMetrics(config.metrics()));
-    watches = new TopKWatches(answers, loop);
-    ranks = new RankAnswers(config.clock(), namespaces, holdings, rankQueries, choices);
-    pages = new RankingPages(config.clock(), namespaces, holdings, rankQueries, choices);
-    trending =
-        new TrendingAnswers(config.clock(), namespaces, holdings, windowQueries, cache, choices);
-    breakdowns =
-        new BreakdownAnswers(
-            config.clock(),
-            namespaces,
-            holdings,
-            new BreakdownQueries(cluster, calls, loop),
-            choices);
+    watches = new QueryWatches(queries, loop);
   }
 
   /** Begins to look for the cluster and to collect; the host and port are not used. */
@@ -130,7 +105,8 @@ public final class AggregatorServices implements AutoCloseable {
   /** The services that are called over gRPC. */
   public List<BindableService> overGrpc() {
     return List.of(
-        new TopKService(answers, watches, ranks, pages, trending, breakdowns),
+        new QueryService(queries, watches),
+        new TopKService(queries, watches),
         new ForwardedCounterService(cluster, calls),
         new ForwardedAdminService(cluster, calls, changes, watches),
         new TopologyService(cluster));
@@ -141,13 +117,8 @@ public final class AggregatorServices implements AutoCloseable {
       ServerBuilder server, InFlightCalls underWay, OpenStreams streams, DeniedCallLog denials) {
     RestServices.addTo(
         server,
-        config.clock(),
-        answers,
+        queries,
         watches,
-        ranks,
-        pages,
-        trending,
-        breakdowns,
         namespaces,
         changes,
         calls,

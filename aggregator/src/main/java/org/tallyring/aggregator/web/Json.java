@@ -8,9 +8,6 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
-import com.fasterxml.jackson.databind.node.ArrayNode;
-import com.fasterxml.jackson.databind.node.IntNode;
-import com.fasterxml.jackson.databind.node.LongNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import com.google.protobuf.Timestamp;
@@ -21,16 +18,10 @@ import com.linecorp.armeria.common.MediaType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
-import org.tallyring.aggregator.merge.Ranking;
-import org.tallyring.proto.time.ProtoTimes;
-import org.tallyring.proto.v1.AnswerLabel;
-import org.tallyring.proto.v1.Window;
-import org.tallyring.proto.window.Calendars;
-import org.tallyring.topology.window.BucketWidth;
+import java.util.Map;
 
 /** JSON as this API writes and reads it. */
 final class Json {
@@ -47,6 +38,20 @@ final class Json {
 
   static ObjectNode object() {
     return MAPPER.createObjectNode();
+  }
+
+  /** A document of maps and lists. Lists, which hold its bulk, are not copied. */
+  static ObjectNode of(Map<?, ?> document) {
+    ObjectNode object = object();
+    document.forEach(
+        (name, value) -> {
+          if (value instanceof Map<?, ?> nested) {
+            object.set(name.toString(), of(nested));
+          } else {
+            object.putPOJO(name.toString(), value);
+          }
+        });
+    return object;
   }
 
   /**
@@ -107,61 +112,6 @@ final class Json {
     return TextNode.valueOf(text);
   }
 
-  /** A number that counts places and not events: one of 32 bits if it can be. */
-  static JsonNode place(long number) {
-    return number == (int) number ? IntNode.valueOf((int) number) : LongNode.valueOf(number);
-  }
-
-  /** How good an answer is, the same in every answer with a count. */
-  static void label(ObjectNode document, AnswerLabel label) {
-    boolean isSpan = label.getBucket() != Window.WINDOW_UNSPECIFIED;
-    document.put("window", isSpan ? "span" : name(label.getWindow()));
-    if (label.hasBucketLength()) {
-      document.put(
-          "bucket",
-          new BucketWidth(ProtoTimes.duration(label.getBucketLength()).toMillis()).toString());
-    } else if (isSpan) {
-      document.put("bucket", name(label.getBucket()));
-    }
-    if (label.hasTimeZone()) {
-      document.put("time_zone", label.getTimeZone().getName());
-    }
-    time(document, "start", label.hasStartTime(), label.getStartTime(), label);
-    time(document, "end", label.hasEndTime(), label.getEndTime(), label);
-    if (label.getWider()) {
-      document.put("wider", true);
-    }
-    time(document, "as_of", label.hasAsOfTime(), label.getAsOfTime());
-    document.put("final", label.getFinal());
-    document.put("revision", label.getRevision());
-    document.put("exact", label.getExact());
-    if (label.getMaxError() != 0) {
-      document.put("max_error", label.getMaxError());
-    }
-    if (label.getStandardError() > 0) {
-      document.put("standard_error", label.getStandardError());
-    }
-    if (label.hasSinceTime()) {
-      time(document, "since", true, label.getSinceTime());
-    }
-    document.put("ranges_total", label.getRangesTotal());
-    document.put("ranges_included", label.getRangesIncluded());
-    if (label.getRangesOutdated() > 0) {
-      document.put("ranges_outdated", label.getRangesOutdated());
-    }
-  }
-
-  /** Rows of a ranking, from a rank on. */
-  static void rows(ArrayNode items, Ranking ranking, long firstRank) {
-    for (int place = 0; place < ranking.size(); place++) {
-      items
-          .addObject()
-          .put("id", new String(ranking.key(place), StandardCharsets.UTF_8))
-          .put("count", ranking.count(place))
-          .set("rank", place(firstRank + place));
-    }
-  }
-
   /** A moment; null if it is absent. */
   static void time(ObjectNode document, String name, boolean present, Timestamp time) {
     if (present) {
@@ -169,27 +119,5 @@ final class Json {
     } else {
       document.putNull(name);
     }
-  }
-
-  /** The border of a window: a moment by the clock that cut it; null if it is absent. */
-  static void time(
-      ObjectNode document, String name, boolean present, Timestamp time, AnswerLabel label) {
-    if (present && label.hasTimeZone()) {
-      document.put(name, Calendars.fromProto(label.getTimeZone()).text(ProtoTimes.millis(time)));
-    } else {
-      time(document, name, present, time);
-    }
-  }
-
-  private static String name(Window window) {
-    return switch (window) {
-      case WINDOW_BUCKET -> "bucket";
-      case WINDOW_MINUTE -> "minute";
-      case WINDOW_HOUR -> "hour";
-      case WINDOW_DAY -> "day";
-      case WINDOW_MONTH -> "month";
-      case WINDOW_ALL -> "all";
-      case WINDOW_UNSPECIFIED, UNRECOGNIZED -> "unknown";
-    };
   }
 }

@@ -14,7 +14,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.access.Role;
-import org.tallyring.aggregator.answer.TopKWatches;
+import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.collect.ShardCalls.Repeat;
@@ -34,9 +34,9 @@ final class NamespacesResource {
 
   private final ShardCalls calls;
   private final DefinitionChanges changes;
-  private final TopKWatches watches;
+  private final QueryWatches watches;
 
-  NamespacesResource(ShardCalls calls, DefinitionChanges changes, TopKWatches watches) {
+  NamespacesResource(ShardCalls calls, DefinitionChanges changes, QueryWatches watches) {
     this.calls = calls;
     this.changes = changes;
     this.watches = watches;

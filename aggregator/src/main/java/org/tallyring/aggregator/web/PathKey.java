@@ -81,6 +81,11 @@ final class PathKey {
     };
   }
 
+  /** Whether a request has the parameter {@code key}, however malformed its value. */
+  static boolean isInQuery(ServiceRequestContext context) {
+    return context.queryParams().contains(PARAMETER);
+  }
+
   /** A value of a query as a segment of a path, every byte encoded. */
   private static String segment(@Nullable String value) {
     if (value == null) {

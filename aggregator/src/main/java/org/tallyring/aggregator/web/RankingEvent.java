@@ -3,7 +3,10 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.linecorp.armeria.common.HttpData;
 import java.nio.charset.StandardCharsets;
-import org.tallyring.aggregator.answer.TopKAnswer;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.query.text.MetadataFields;
+import org.tallyring.query.text.ResultDocument;
 
 /**
  * An answer as events of a stream.
@@ -15,11 +18,10 @@ import org.tallyring.aggregator.answer.TopKAnswer;
  */
 record RankingEvent(String id, HttpData ranking, HttpData label) {
 
-  static RankingEvent of(TopKAnswer answer, Reply reply) {
-    ObjectNode document = TopKResource.document(answer);
+  static RankingEvent of(QueryRequest request, QueryResponse result, Reply reply) {
+    ObjectNode document = Json.of(ResultDocument.of(request, result));
     String id = Reply.tag(document);
-    ObjectNode label = Json.object();
-    Json.label(label, answer.label());
+    ObjectNode label = Json.of(MetadataFields.of(result.getLabel()));
     return new RankingEvent(
         id, event("ranking", id, reply.bytes(document)), event("label", id, reply.bytes(label)));
   }

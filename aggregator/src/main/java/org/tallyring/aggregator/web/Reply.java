@@ -65,6 +65,9 @@ final class Reply {
   static String tag(ObjectNode document) {
     ObjectNode timeless = Json.object().setAll(document);
     timeless.remove("as_of");
+    if (document.get("compared") instanceof ObjectNode compared) {
+      timeless.putObject("compared").<ObjectNode>setAll(compared).remove("as_of");
+    }
     try {
       byte[] hash = MessageDigest.getInstance("SHA-256").digest(Json.bytes(timeless));
       return HexFormat.of().formatHex(hash, 0, TAG_BYTES);

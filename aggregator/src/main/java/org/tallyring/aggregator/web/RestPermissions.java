@@ -11,6 +11,7 @@ import org.tallyring.access.Role;
 import org.tallyring.access.RpcPermissions;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
@@ -42,6 +43,9 @@ final class RestPermissions {
     put("GET", METRIC + "/total", TopKServiceGrpc.getGetTopKMethod());
     put("GET", METRIC + "/ranking", TopKServiceGrpc.getListRankingMethod());
     put("GET", METRIC + "/trending", TopKServiceGrpc.getGetTrendingMethod());
+    put("POST", NAMESPACE + "/query", QueryServiceGrpc.getQueryMethod());
+    put("GET", NAMESPACE + "/funnel", QueryServiceGrpc.getQueryMethod());
+    put("GET", METRIC + "/cohorts", QueryServiceGrpc.getQueryMethod());
     put("GET", METRIC + "/ranks", TopKServiceGrpc.getGetRankMethod());
     put("GET", METRIC + "/ranks/:key", TopKServiceGrpc.getGetRankMethod());
     put("GET", METRIC + "/counts", CounterServiceGrpc.getGetCountsMethod());

@@ -4,18 +4,13 @@ import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.prometheus.PrometheusExpositionService;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.time.Duration;
-import java.time.InstantSource;
 import java.util.List;
 import java.util.Set;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.DeniedCallLog;
 import org.tallyring.access.InFlightCalls;
-import org.tallyring.aggregator.answer.BreakdownAnswers;
-import org.tallyring.aggregator.answer.RankAnswers;
-import org.tallyring.aggregator.answer.RankingPages;
-import org.tallyring.aggregator.answer.TopKAnswers;
-import org.tallyring.aggregator.answer.TopKWatches;
-import org.tallyring.aggregator.answer.TrendingAnswers;
+import org.tallyring.aggregator.answer.Queries;
+import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.CollectedRankings;
 import org.tallyring.aggregator.collect.DefinitionChanges;
@@ -36,13 +31,8 @@ public final class RestServices {
   /** Adds the services to a server that is being built. */
   public static void addTo(
       ServerBuilder server,
-      InstantSource clock,
-      TopKAnswers answers,
-      TopKWatches watches,
-      RankAnswers ranks,
-      RankingPages pages,
-      TrendingAnswers trending,
-      BreakdownAnswers breakdownAnswers,
+      Queries queries,
+      QueryWatches watches,
       NamespaceDirectory namespaces,
       DefinitionChanges changes,
       ShardCalls calls,
@@ -56,21 +46,10 @@ public final class RestServices {
       DeniedCallLog denials) {
     StreamLifetime lifetime = new StreamLifetime(streams);
     RestErrors errors = new RestErrors();
-    Breakdowns breakdowns = new Breakdowns(breakdownAnswers);
-    RankResource rankResource = new RankResource(ranks);
-    CountResource countResource = new CountResource(namespaces, calls, breakdowns, rankResource);
-    SeriesResource seriesResource = new SeriesResource(namespaces, calls, clock);
     for (Object resource :
         List.of(
-            new TopKResource(answers, breakdowns),
-            new TopKStreamResource(answers, watches, lifetime),
-            new TotalResource(answers, breakdowns),
-            rankResource,
-            new RankingResource(pages),
-            new TrendingResource(trending),
-            countResource,
-            seriesResource,
-            new KeyParameterResource(countResource, rankResource, seriesResource),
+            new QueryResource(queries),
+            new TopKStreamResource(queries, watches, lifetime),
             new EventsResource(calls, gate, registry),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(calls, changes, watches),

@@ -14,7 +14,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.collect.CountedMetric;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
@@ -72,20 +71,22 @@ final class ThresholdsResource {
         .resolve(namespace, rule.getMetric())
         // The event loop restores the request context, from which the audit log gets the caller.
         .thenComposeAsync(
-            metric ->
+            definition ->
                 changes.change(
                     AdminServiceGrpc.getSetThresholdMethod(),
-                    request(metric, rule),
+                    request(definition, rule),
                     SetThresholdResponse::getNamespace,
                     timeout),
             context.eventLoop())
         .thenApply(answer -> rules(parameters, answer.getNamespace()));
   }
 
-  private static SetThresholdRequest request(CountedMetric metric, ThresholdRule.Builder rule) {
+  private static SetThresholdRequest request(
+      NamespaceDefinition namespace, ThresholdRule.Builder rule) {
     return SetThresholdRequest.newBuilder()
-        .setNamespace(metric.namespace())
-        .setRule(rule.setMetric(metric.metric()))
+        .setNamespace(namespace.getName())
+        .setRule(
+            rule.getMetric().isEmpty() ? rule.setMetric(namespace.getMetrics(0).getName()) : rule)
         .build();
   }
 

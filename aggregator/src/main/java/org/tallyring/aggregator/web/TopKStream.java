@@ -6,15 +6,15 @@ import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.tallyring.aggregator.answer.TopKAnswer;
-import org.tallyring.aggregator.answer.TopKWatches;
+import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.proto.v1.QueryResponse;
 
 /**
  * The events that one reader is sent: {@code ranking} whenever it has changed, {@code label} each
  * second that it has not, and {@code failure} while there is no answer. A reader that is slow gets
  * the newest ranking when it has taken what it was sent, and none of those in between.
  */
-final class TopKStream implements TopKWatches.Watcher {
+final class TopKStream implements QueryWatches.Watcher {
 
   private static final long LABEL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -27,7 +27,7 @@ final class TopKStream implements TopKWatches.Watcher {
           Status.Code.OUT_OF_RANGE);
 
   private final HttpResponseWriter response;
-  private final Function<TopKAnswer, RankingEvent> events;
+  private final Function<QueryResponse, RankingEvent> events;
   private String sentId;
   private long sentAtNanos;
 
@@ -41,7 +41,7 @@ final class TopKStream implements TopKWatches.Watcher {
    * @param knownId the id of the ranking that the reader has; empty if it has none
    */
   TopKStream(
-      HttpResponseWriter response, Function<TopKAnswer, RankingEvent> events, String knownId) {
+      HttpResponseWriter response, Function<QueryResponse, RankingEvent> events, String knownId) {
     this.response = response;
     this.events = events;
     this.sentId = knownId;
@@ -49,7 +49,7 @@ final class TopKStream implements TopKWatches.Watcher {
   }
 
   @Override
-  public synchronized void answered(TopKAnswer answer) {
+  public synchronized void answered(QueryResponse answer) {
     if (underWay) {
       return;
     }

@@ -2,6 +2,7 @@ package org.tallyring.aggregator.web;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.protobuf.ByteString;
 import com.linecorp.armeria.common.HttpHeaderNames;
 import com.linecorp.armeria.common.HttpResponse;
 import com.linecorp.armeria.common.HttpResponseWriter;
@@ -12,10 +13,11 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.answer.TopKAnswer;
-import org.tallyring.aggregator.answer.TopKAnswers;
-import org.tallyring.aggregator.answer.TopKWatches;
-import org.tallyring.proto.v1.GetTopKRequest;
+import org.tallyring.aggregator.answer.Queries;
+import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.query.text.QueryForm;
 
 /** Rankings that are sent again whenever they have changed, as server-sent events. */
 final class TopKStreamResource {
@@ -32,23 +34,23 @@ final class TopKStreamResource {
           .set("x-accel-buffering", "no")
           .build();
 
-  private final TopKAnswers answers;
-  private final TopKWatches watches;
+  private final Queries queries;
+  private final QueryWatches watches;
   private final StreamLifetime lifetime;
 
   /** All who watch a question are given the same answer, which is written down once. */
-  private final Cache<TopKAnswer, RankingEvent> events = events();
+  private final Cache<QueryResponse, RankingEvent> events = events();
 
   /** The same for those who want counts as texts. */
-  private final Cache<TopKAnswer, RankingEvent> eventsWithTexts = events();
+  private final Cache<QueryResponse, RankingEvent> eventsWithTexts = events();
 
-  TopKStreamResource(TopKAnswers answers, TopKWatches watches, StreamLifetime lifetime) {
+  TopKStreamResource(Queries queries, QueryWatches watches, StreamLifetime lifetime) {
     this.lifetime = lifetime;
-    this.answers = answers;
+    this.queries = queries;
     this.watches = watches;
   }
 
-  private static Cache<TopKAnswer, RankingEvent> events() {
+  private static Cache<QueryResponse, RankingEvent> events() {
     return Caffeine.newBuilder().weakKeys().maximumSize(64).build();
   }
 
@@ -61,21 +63,24 @@ final class TopKStreamResource {
       ServiceRequestContext context,
       @Param("namespace") String namespace,
       @Param("metric") String metric) {
-    Parameters parameters = new Parameters(context, TopKResource.COMMON);
-    GetTopKRequest request = TopKResource.request(parameters, namespace, metric);
-    return answers
-        .answer(request)
-        .thenApply(first -> begin(context, request, first, parameters.reply()));
+    Parameters parameters = new Parameters(context, QueryForm.TOP.parameters());
+    QueryRequest request =
+        QueryForm.TOP
+            .parse(parameters.all(), ByteString.EMPTY)
+            .setNamespace(namespace)
+            .setMetric(metric)
+            .build();
+    return queries.run(request, first -> begin(context, request, first, parameters.reply()));
   }
 
   private HttpResponse begin(
-      ServiceRequestContext context, GetTopKRequest request, TopKAnswer first, Reply reply) {
-    Cache<TopKAnswer, RankingEvent> written = reply.countsAsTexts() ? eventsWithTexts : events;
+      ServiceRequestContext context, QueryRequest request, QueryResponse first, Reply reply) {
+    Cache<QueryResponse, RankingEvent> written = reply.countsAsTexts() ? eventsWithTexts : events;
     HttpResponseWriter response = HttpResponse.streaming();
     TopKStream stream =
         new TopKStream(
             response,
-            answer -> written.get(answer, unknown -> RankingEvent.of(unknown, reply)),
+            answer -> written.get(answer, unknown -> RankingEvent.of(request, unknown, reply)),
             context.request().headers().get(LAST_EVENT_ID, ""));
     watches.begin(request, stream);
     context.clearRequestTimeout();

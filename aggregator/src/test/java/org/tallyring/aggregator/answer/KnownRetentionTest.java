@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
-import org.tallyring.aggregator.collect.CountedMetric;
-import org.tallyring.proto.v1.MetricDefinition;
-import org.tallyring.topology.window.BucketWidth;
-import org.tallyring.topology.window.Calendar;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.QueryValidator;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -16,10 +16,15 @@ final class KnownRetentionTest {
 
   private static final KeptBuckets HORIZON = KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, 5);
 
-  private static CountedMetric metric(String name, long bucketMillis) {
-    MetricDefinition.Builder definition = MetricDefinition.newBuilder().setName(name);
-    definition.getFixedWindowBuilder().setBucketMillis(bucketMillis);
-    return new CountedMetric("default", 7, 1, 0, Calendar.UTC, definition.build());
+  private static QueryPlan plan(String metric, long bucketMillis) {
+    NamespaceDefinition.Builder namespace =
+        NamespaceDefinition.newBuilder().setName("default").setUid(7);
+    namespace
+        .addMetricsBuilder()
+        .setName(metric)
+        .getFixedWindowBuilder()
+        .setBucketMillis(bucketMillis);
+    return QueryValidator.validate(QueryRequest.getDefaultInstance(), namespace.build());
   }
 
   private final AtomicLong nanos = new AtomicLong();
@@ -27,38 +32,22 @@ final class KnownRetentionTest {
 
   @Test
   void whatOneMetricKeepsSaysNothingOfAnotherNorOfTheSameAfterASwap() {
-    retention.learn(QueriedMetrics.of(metric("hits", 4_000)), HORIZON);
+    retention.learn(plan("hits", 4_000), HORIZON);
 
-    assertThat(retention.of(QueriedMetrics.of(metric("hits", 4_000)))).isEqualTo(HORIZON);
-    for (CountedMetric other : List.of(metric("clicks", 4_000), metric("hits", 6_000))) {
-      assertThat(retention.of(QueriedMetrics.of(other))).isEqualTo(KeptBuckets.EVERYTHING);
+    assertThat(retention.of(plan("hits", 4_000))).isEqualTo(HORIZON);
+    for (QueryPlan other : List.of(plan("clicks", 4_000), plan("hits", 6_000))) {
+      assertThat(retention.of(other)).isEqualTo(KeptBuckets.EVERYTHING);
     }
   }
 
   @Test
   void isForgottenAfterAWhile() {
-    QueriedMetrics hits = QueriedMetrics.of(metric("hits", 4_000));
+    QueryPlan hits = plan("hits", 4_000);
     retention.learn(hits, HORIZON);
 
     nanos.addAndGet(KnownRetention.LIFETIME.toNanos() - 1);
     assertThat(retention.of(hits)).isEqualTo(HORIZON);
     nanos.incrementAndGet();
     assertThat(retention.of(hits)).isEqualTo(KeptBuckets.EVERYTHING);
-  }
-
-  @Test
-  void aMetricBesideItselfIsOne() {
-    CountedMetric clicks = metric("clicks", 4_000);
-
-    assertThat(QueriedMetrics.of(clicks, List.of(clicks, metric("hits", 6_000))))
-        .isEqualTo(QueriedMetrics.of(clicks, List.of(metric("hits", 6_000))));
-  }
-
-  @Test
-  void metricsTogetherAreAskedByBucketsThatAllOfThemAddUpTo() {
-    assertThat(
-            QueriedMetrics.of(metric("clicks", 4_000), List.of(metric("hits", 6_000)))
-                .bucketWidth())
-        .isEqualTo(new BucketWidth(12_000));
   }
 }

@@ -48,7 +48,7 @@ final class NamespaceDirectoryTest {
   }
 
   private long uidOfShop() {
-    return namespaces.resolve("shop", "views").join().namespaceUid();
+    return namespaces.resolve("shop", "views").join().getUid();
   }
 
   @Test
@@ -85,7 +85,7 @@ final class NamespaceDirectoryTest {
   void aShardThatHangsHoldsNobodyUpForLong() {
     loop.turn(PERIOD.multipliedBy(10));
     shards.silentOnNamespaces = true;
-    CompletableFuture<CountedMetric> first = namespaces.resolve("shop", "views");
+    CompletableFuture<NamespaceDefinition> first = namespaces.resolve("shop", "views");
     assertThat(first).isNotDone();
 
     loop.turn(NamespaceDirectory.LONGEST_WAIT);

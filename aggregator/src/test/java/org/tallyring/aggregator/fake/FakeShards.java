@@ -3,34 +3,30 @@ package org.tallyring.aggregator.fake;
 import com.google.protobuf.ByteString;
 import io.grpc.BindableService;
 import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.BiConsumer;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CountQuality;
-import org.tallyring.proto.internal.v1.QueryBreakdownRequest;
-import org.tallyring.proto.internal.v1.QueryBreakdownResponse;
-import org.tallyring.proto.internal.v1.QueryRankRequest;
-import org.tallyring.proto.internal.v1.QueryRankResponse;
-import org.tallyring.proto.internal.v1.QueryRankingPageRequest;
-import org.tallyring.proto.internal.v1.QueryRankingPageResponse;
-import org.tallyring.proto.internal.v1.QueryTopKRequest;
-import org.tallyring.proto.internal.v1.QueryTopKResponse;
-import org.tallyring.proto.internal.v1.RangePage;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.internal.v1.TellTimeRequest;
+import org.tallyring.proto.internal.v1.TellTimeResponse;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -81,10 +77,15 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.proto.window.Intervals;
+import org.tallyring.proto.window.Selections;
 import org.tallyring.proto.window.Windows;
+import org.tallyring.query.merge.ScanMerge;
+import org.tallyring.query.scan.RangeScan;
+import org.tallyring.query.scan.RankedView;
+import org.tallyring.query.scan.Scan;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
+import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
@@ -124,6 +125,18 @@ public final class FakeShards {
   private final List<RecordRequest> recorded = new ArrayList<>();
   private int queries;
 
+  /** The rankings of first pages, by shard and reading. */
+  private final Map<String, Map<RangeVersion, RankedView>> pinned = new HashMap<>();
+
+  /** Whether scans get no response. */
+  public volatile boolean holdsScans;
+
+  /** Whether probes get no response either. */
+  public volatile boolean holdsProbes;
+
+  /** How many scans without a response were cancelled. */
+  public final AtomicLong scansCancelled = new AtomicLong();
+
   /** Ranges that belong, in turn, to shards of these names. */
   public FakeShards(InstantSource clock, int rangeCount, String... shardIds) {
     this.clock = clock;
@@ -151,7 +164,7 @@ public final class FakeShards {
 
   /** Lets all ranges forget the views that pages are read from. */
   public synchronized void expireViews() {
-    ranges.forEach(FakeRange::expireViews);
+    pinned.clear();
   }
 
   /** The range of a key of "default". */
@@ -187,6 +200,12 @@ public final class FakeShards {
   /** Moves a range. */
   public synchronized void move(int rangeId, String newOwner) {
     ranges.get(rangeId).moveTo(newOwner);
+  }
+
+  /** Lets the previous owner of a range serve it, as if it had not noticed the move. */
+  public synchronized void revert(int rangeId, String oldOwner) {
+    ranges.get(rangeId).owner = oldOwner;
+    ranges.get(rangeId).epoch--;
   }
 
   /** Lets a shard be alive. */
@@ -300,7 +319,8 @@ public final class FakeShards {
 
   /** The services of one shard. */
   public List<BindableService> services(String shardId) {
-    return List.of(new Ranges(shardId), new Counters(), new Admin(), new Watching());
+    return List.of(
+        new Ranges(shardId), new Scans(shardId), new Counters(), new Admin(), new Watching());
   }
 
   private final class Ranges extends RangeServiceGrpc.RangeServiceImplBase {
@@ -312,6 +332,14 @@ public final class FakeShards {
     }
 
     @Override
+    public void tellTime(TellTimeRequest request, StreamObserver<TellTimeResponse> call) {
+      if (!holdsProbes) {
+        call.onNext(TellTimeResponse.getDefaultInstance());
+        call.onCompleted();
+      }
+    }
+
+    @Override
     public void collectTopK(CollectTopKRequest request, StreamObserver<CollectTopKResponse> call) {
       if (withoutSession) {
         call.onError(outOfTouch());
@@ -320,133 +348,75 @@ public final class FakeShards {
       call.onNext(collect(shardId, request));
       call.onCompleted();
     }
+  }
+
+  private final class Scans extends ScanServiceGrpc.ScanServiceImplBase {
+    private final String shardId;
+
+    Scans(String shardId) {
+      this.shardId = shardId;
+    }
 
     @Override
-    public void queryTopK(QueryTopKRequest request, StreamObserver<QueryTopKResponse> call) {
-      QueryTopKResponse.Builder response = QueryTopKResponse.newBuilder();
+    public void scan(ScanRequest request, StreamObserver<ScanResponse> call) {
+      if (holdsScans) {
+        ((ServerCallStreamObserver<ScanResponse>) call)
+            .setOnCancelHandler(scansCancelled::incrementAndGet);
+        return;
+      }
       try {
-        synchronized (FakeShards.this) {
-          queries++;
-          long uid = uid(request.getNamespace());
-          Interval interval = Intervals.fromProto(request.getInterval(), Calendar.UTC);
-          List<Interval> needed = new ArrayList<>(List.of(interval));
-          if (request.getCriterion().hasGrowth()) {
-            needed.add(
-                Intervals.fromProto(
-                    request.getCriterion().getGrowth().getBaseline(), Calendar.UTC));
-          }
-          Set<String> metrics = new HashSet<>(request.getCriterion().getIncludeList());
-          request.getCriterion().getWhereList().forEach(filter -> metrics.add(filter.getMetric()));
-          request.getCriterion().getScoreList().forEach(term -> metrics.add(term.getMetric()));
-          metrics.add(request.getMetric());
-          for (FakeRange range : held()) {
-            if (needed.stream().allMatch(range.kept(metrics)::keeps)) {
-              response
-                  .addRankings(
-                      range.ranking(
-                          uid,
-                          request.getMetric(),
-                          interval,
-                          request.getK(),
-                          request.getCriterion()))
-                  .addVersions(range.version());
-            } else {
-              response.addAllNotKept(range.keptFrom(metrics, needed));
-            }
-          }
+        if (withoutSession) {
+          throw outOfTouch();
         }
-      } catch (ArithmeticException overflow) {
-        call.onError(
-            Errors.of(
-                Status.Code.OUT_OF_RANGE,
-                ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
-                "score: too large"));
-        return;
+        call.onNext(scan(request));
+        call.onCompleted();
+      } catch (StatusRuntimeException rejected) {
+        call.onError(rejected);
       }
-      call.onNext(response.build());
-      call.onCompleted();
     }
 
-    /** All counts are of increments whose labels nobody knows. */
-    @Override
-    public void queryBreakdown(
-        QueryBreakdownRequest request, StreamObserver<QueryBreakdownResponse> call) {
-      QueryBreakdownResponse.Builder response = QueryBreakdownResponse.newBuilder();
+    private ScanResponse scan(ScanRequest request) {
       synchronized (FakeShards.this) {
-        Interval interval = Intervals.fromProto(request.getInterval(), Calendar.UTC);
-        WindowKey window = window(request.getNamespace(), request.getMetric(), interval);
-        for (FakeRange range : held()) {
-          response.addPartsBuilder().setVersion(range.version()).setUnknown(range.total(window));
+        queries++;
+        ScanMerge merge = new ScanMerge(request);
+        Map<RangeVersion, RankedView> views =
+            pinned.computeIfAbsent(shardId + request.getReading(), added -> new HashMap<>());
+        BiConsumer<RangeVersion, ScanResponse> add =
+            (range, part) ->
+                merge.add(part.toBuilder().addRanges(range).setAsOfMillis(clock.millis()).build());
+        if (request.getPinned()) {
+          views.forEach(
+              (range, view) -> add.accept(range, view.select(request.getRows(), key -> true)));
+          return merge.result();
         }
-      }
-      call.onNext(response.build());
-      call.onCompleted();
-    }
-
-    @Override
-    public void queryRank(QueryRankRequest request, StreamObserver<QueryRankResponse> call) {
-      if (withoutSession) {
-        call.onError(outOfTouch());
-        return;
-      }
-      QueryRankResponse.Builder response = QueryRankResponse.newBuilder();
-      synchronized (FakeShards.this) {
-        Interval interval = Intervals.fromProto(request.getInterval(), Calendar.UTC);
-        WindowKey window = window(request.getNamespace(), request.getMetric(), interval);
-        int holder = rangeOf(request.getKey().toStringUtf8());
-        for (FakeRange range : held()) {
-          if (!request.hasCount() && range.id != holder) {
-            continue;
-          }
-          if (range.kept(List.of(request.getMetric())).keeps(interval)) {
-            response.addPositions(range.position(window, interval, request, clock.millis()));
-          } else {
-            response.addAllNotKept(range.keptFrom(List.of(request.getMetric()), List.of(interval)));
-          }
-        }
-      }
-      call.onNext(response.build());
-      call.onCompleted();
-    }
-
-    @Override
-    public void queryRankingPage(
-        QueryRankingPageRequest request, StreamObserver<QueryRankingPageResponse> call) {
-      QueryRankingPageResponse.Builder response = QueryRankingPageResponse.newBuilder();
-      synchronized (FakeShards.this) {
-        Interval interval = Intervals.fromProto(request.getInterval(), Calendar.UTC);
-        WindowKey window = window(request.getNamespace(), request.getMetric(), interval);
+        Scan scan = new Scan(request.getPlan(), Calendar.UTC);
+        long uid =
+            namespaces
+                .getOrDefault(request.getNamespace(), NamespaceDefinition.getDefaultInstance())
+                .getUid();
+        List<Interval> needed = scan.bounds().values().stream().flatMap(List::stream).toList();
         for (FakeRange range : ranges) {
-          boolean first = request.getAfterKey().isEmpty();
-          if (!first) {
-            RangePage page = range.laterPage(shardId, request, clock.millis());
-            if (page != null) {
-              response.addPages(page);
-            }
-          } else if (!range.owner.equals(shardId)) {
+          if (!range.owner.equals(shardId)
+              || range.epoch < request.getMinEpochs(range.id)
+              || (request.getRangesCount() > 0 && !request.getRangesList().contains(range.id))) {
             continue;
-          } else if (range.kept(List.of(request.getMetric())).keeps(interval)) {
-            response.addPages(range.firstPage(window, interval, request, clock.millis()));
+          }
+          RangeScan evaluation = new RangeScan(scan, range.view(uid, request.getPlan()), () -> {});
+          if (!needed.stream().allMatch(range.kept(scan.bounds().keySet())::keeps)) {
+            merge.add(
+                ScanResponse.newBuilder()
+                    .addAllNotKept(range.keptFrom(scan.bounds().keySet(), needed))
+                    .build());
+          } else if (request.getReading() == 0) {
+            add.accept(range.version(), evaluation.run(request.getRows(), key -> true));
           } else {
-            response.addAllNotKept(range.keptFrom(List.of(request.getMetric()), List.of(interval)));
+            RankedView view = evaluation.view();
+            views.put(range.version(), view);
+            add.accept(range.version(), view.select(request.getRows(), key -> true));
           }
         }
+        return merge.result();
       }
-      call.onNext(response.build());
-      call.onCompleted();
-    }
-
-    private List<FakeRange> held() {
-      return ranges.stream().filter(range -> range.owner.equals(shardId)).toList();
-    }
-
-    private WindowKey window(String namespace, String metric, Interval interval) {
-      return new WindowKey(uid(namespace), metric, interval.level(), interval.startMillis());
-    }
-
-    private long uid(String namespace) {
-      NamespaceDefinition definition = namespaces.get(namespace);
-      return definition == null ? 0 : definition.getUid();
     }
   }
 
@@ -516,21 +486,19 @@ public final class FakeShards {
 
     @Override
     public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> call) {
-      WindowLevel step = Windows.level(request.getStep()).orElseThrow();
+      Interval period = Selections.period(request, BucketWidth.MINUTE, clock.millis());
+      WindowLevel step = period.level();
       GetSeriesResponse.Builder response =
           GetSeriesResponse.newBuilder()
               .setLabel(
                   AnswerLabel.newBuilder()
                       .setWindow(request.getStep())
-                      .setStartTime(request.getStartTime())
-                      .setEndTime(request.getEndTime())
+                      .setStartTime(ProtoTimes.timestamp(period.startMillis()))
+                      .setEndTime(ProtoTimes.timestamp(period.endMillis()))
                       .setExact(true)
                       .setRangesTotal(1)
                       .setRangesIncluded(1));
-      long end = ProtoTimes.millis(request.getEndTime());
-      for (long start = ProtoTimes.millis(request.getStartTime());
-          start < end;
-          start = step.end(start)) {
+      for (long start = period.startMillis(); start < period.endMillis(); start = step.end(start)) {
         synchronized (FakeShards.this) {
           response.addPoints(
               SeriesPoint.newBuilder()

@@ -67,7 +67,7 @@ final class RangeMergeTest {
         });
     List<RangePart> parts = new ArrayList<>();
     for (int i = 0; i < ranges; i++) {
-      parts.add(new RangePart(i, 1, 0, ranking(split.get(i)).first(k)));
+      parts.add(whole(i, 1, 0, ranking(split.get(i)).first(k)));
     }
 
     MergedTopK merged = RangeMerge.merge(parts, k);
@@ -90,7 +90,7 @@ final class RangeMergeTest {
           }
           all.add(new Row(bytes, count));
         });
-    RangePart part = new RangePart(0, 1, 0, ranking(all));
+    RangePart part = whole(0, 1, 0, ranking(all));
 
     assertThat(rows(RangeMerge.merge(List.of(part), k).ranking()))
         .isEqualTo(rows(RangeMerge.merge(List.of(part), 1000).ranking().first(k)));
@@ -124,8 +124,8 @@ final class RangeMergeTest {
       Ranking ranking = ranking(sent).first(k);
       parts.add(
           ranking.size() == k
-              ? new RangePart(i, 1, 0, ranking)
-              : new RangePart(i, 1, 0, ranking, floor, OptionalLong.empty(), OptionalLong.empty()));
+              ? whole(i, 1, 0, ranking)
+              : new RangePart(i, 1, 0, ranking, floor, OptionalLong.empty()));
     }
 
     MergedTopK merged = RangeMerge.merge(parts, k);
@@ -143,9 +143,9 @@ final class RangeMergeTest {
 
   @Test
   void ofTwoAnswersForARangeTheNewerOwnersCounts() {
-    RangePart old = new RangePart(3, 4, 9, ranking(List.of(new Row(new byte[] {'x'}, 100))));
-    RangePart present = new RangePart(3, 5, 2, ranking(List.of(new Row(new byte[] {'x'}, 7))));
-    RangePart other = new RangePart(4, 1, 1, Ranking.EMPTY);
+    RangePart old = whole(3, 4, 9, ranking(List.of(new Row(new byte[] {'x'}, 100))));
+    RangePart present = whole(3, 5, 2, ranking(List.of(new Row(new byte[] {'x'}, 7))));
+    RangePart other = whole(4, 1, 1, Ranking.EMPTY);
 
     for (List<RangePart> parts :
         List.of(List.of(old, present, other), List.of(present, other, old))) {
@@ -169,26 +169,13 @@ final class RangeMergeTest {
   private static OptionalLong total(OptionalLong... totals) {
     List<RangePart> parts = new ArrayList<>();
     for (OptionalLong total : totals) {
-      parts.add(part(parts.size(), total, OptionalLong.empty()));
+      parts.add(part(parts.size(), total));
     }
     return RangeMerge.merge(parts, 10).total();
   }
 
-  private static RangePart part(int rangeId, OptionalLong total, OptionalLong previousStart) {
-    return new RangePart(rangeId, 1, 0, Ranking.EMPTY, RangePart.NO_FLOOR, total, previousStart);
-  }
-
-  @Test
-  void theWindowBeforeIsTheLatestInWhichAnyRangeCountedAnything() {
-    OptionalLong none = OptionalLong.empty();
-    List<RangePart> parts =
-        List.of(
-            part(0, none, OptionalLong.of(-5)),
-            part(1, none, OptionalLong.of(-3)),
-            part(2, none, none));
-
-    assertThat(RangeMerge.merge(parts, 10).previousStartMillis()).hasValue(-3);
-    assertThat(RangeMerge.merge(parts.subList(2, 3), 10).previousStartMillis()).isEmpty();
+  private static RangePart part(int rangeId, OptionalLong total) {
+    return new RangePart(rangeId, 1, 0, Ranking.EMPTY, RangePart.NO_FLOOR, total);
   }
 
   @Test
@@ -214,5 +201,10 @@ final class RangeMergeTest {
       rows.add(new Row(ranking.key(i), ranking.count(i)).toString());
     }
     return rows;
+  }
+
+  private static RangePart whole(int rangeId, long epoch, long revision, Ranking ranking) {
+    return new RangePart(
+        rangeId, epoch, revision, ranking, RangePart.NO_FLOOR, OptionalLong.empty());
   }
 }

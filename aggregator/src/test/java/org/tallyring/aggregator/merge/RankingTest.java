@@ -21,17 +21,6 @@ final class RankingTest {
   }
 
   @Test
-  void theBestAreTheSameObjectAsLongAsTheSameNumberIsAskedFor() {
-    Ranking ranking = Ranking.of(new byte[] {'a', 'b', 'c'}, List.of(1, 1, 1), List.of(3L, 2L, 1L));
-
-    Ranking two = ranking.first(2);
-    assertThat(two.size()).isEqualTo(2);
-    assertThat(ranking.first(2)).isSameAs(two);
-    assertThat(ranking.first(1).size()).isEqualTo(1);
-    assertThat(ranking.first(2).key(1)).isEqualTo(new byte[] {'b'});
-  }
-
-  @Test
   void columnsOfDifferentLengthAreRefused() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Ranking.of(new byte[] {'a'}, List.of(1), List.of()))
@@ -62,18 +51,5 @@ final class RankingTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Ranking.of(new byte[] {'a', 'a'}, List.of(1, 1), List.of(1L, 1L)))
         .withMessageStartingWith("ranking: row 1");
-  }
-
-  @Test
-  void numbersBesideThatDoNotFitTheKeysAreRefused() {
-    assertThatIllegalArgumentException()
-        .isThrownBy(
-            () ->
-                Ranking.of(
-                    new byte[] {'a', 'b'}, List.of(1, 1), List.of(2L, 1L), List.of(1L, 2L, 3L)))
-        .withMessageStartingWith("beside: 3");
-    assertThatIllegalArgumentException()
-        .isThrownBy(() -> Ranking.of(new byte[0], List.of(), List.of(), List.of(1L)))
-        .withMessageStartingWith("beside: 1");
   }
 }

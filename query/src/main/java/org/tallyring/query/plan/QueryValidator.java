@@ -36,8 +36,10 @@ public final class QueryValidator {
   /** The rows of a page whose size is not given. */
   public static final int DEFAULT_PAGE_SIZE = 100;
 
+  /** The rows of a ranking whose size is not given. */
+  public static final int DEFAULT_K = 10;
+
   private static final String KEY = "key";
-  private static final int DEFAULT_K = 10;
 
   private static final long DEFAULT_MIN_COUNT = 10;
 

@@ -31,15 +31,16 @@ public final class KeyRows {
   private KeyRows() {}
 
   /**
-   * The top rows of each group.
+   * The top {@code k} rows of each group.
    *
    * @param cursor the end of the previous page; the default instance for the first
    */
   public static Map<GroupId, List<QueryRow>> top(
-      QueryPlan plan, ScanResponse scan, PageCursor cursor) {
+      QueryPlan plan, ScanResponse scan, int k, PageCursor cursor) {
     Map<GroupId, List<QueryRow>> rows = new HashMap<>();
     for (ScanGroup group : scan.getGroupsList()) {
-      long[] ranks = ranks(plan, group.getRowsList(), cursor);
+      long[] ranks =
+          ranks(plan, group.getRowsList().subList(0, Math.min(k, group.getRowsCount())), cursor);
       rows.put(
           group.getId(),
           IntStream.range(0, ranks.length)

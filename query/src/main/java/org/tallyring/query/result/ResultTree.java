@@ -80,6 +80,9 @@ public final class ResultTree {
           root.getCount() - root.getRowsList().stream().mapToLong(QueryRow::getCount).sum());
     }
     if (earlier != null) {
+      if (plan.request().getComparePrevious()) {
+        includeErrorBounds(response.getLabelBuilder(), earlier.label());
+      }
       response.getComparedBuilder().setLabel(earlier.label());
       Objects.requireNonNull(tree.earlier)
           .total()
@@ -95,6 +98,17 @@ public final class ResultTree {
       response.setNextPageToken(tree.nextPageToken(root));
     }
     return response.setTotal(root).build();
+  }
+
+  /** A previous rank is returned without metadata of its own. */
+  private static void includeErrorBounds(AnswerLabel.Builder label, AnswerLabel earlier) {
+    label
+        .setExact(label.getExact() && earlier.getExact())
+        .setMaxError(Math.max(label.getMaxError(), earlier.getMaxError()))
+        .setStandardError(Math.max(label.getStandardError(), earlier.getStandardError()));
+    if (earlier.hasSinceTime()) {
+      label.setSinceTime(earlier.getSinceTime());
+    }
   }
 
   /** A response without results. */

@@ -78,13 +78,7 @@ public enum QueryForm {
     QueryRequest.Builder request = new QueryParameters(values).parse();
     boolean grouped = request.getByCount() > 0;
     switch (this) {
-      case TOP -> {
-        request.setRankKeys(!grouped);
-        if (request.getFilterScope() == FilterScope.FILTER_SCOPE_UNSPECIFIED
-            && hasReleasedScope(request)) {
-          request.setFilterScope(FilterScope.FILTER_SCOPE_METRIC);
-        }
-      }
+      case TOP -> keepReleasedScope(request.setRankKeys(!grouped));
       case TOTAL -> {
         if (grouped && !request.hasK() && !QueryParameters.groupsOnlyByTime(request)) {
           request.setK(Limits.RANKED_KEYS);
@@ -141,28 +135,32 @@ public enum QueryForm {
   }
 
   /**
-   * Whether a ranking uses only options that existed before {@code filter_scope}. Its label filters
-   * then keep their released scope.
+   * Gives label filters their released scope, if a ranking uses only options that existed before
+   * {@code filter_scope}.
    */
-  public static boolean hasReleasedScope(QueryRequest.Builder request) {
+  public static QueryRequest.Builder keepReleasedScope(QueryRequest.Builder request) {
+    if (request.getWhereCount() == 0
+        || request.getFilterScope() != FilterScope.FILTER_SCOPE_UNSPECIFIED) {
+      return request;
+    }
     WindowSelector window = request.getWindow();
-    boolean releasedFilters =
+    boolean released =
         request.getWhereList().stream()
-            .allMatch(
-                filter ->
-                    filter.getValuesCount() == 1
-                        && filter.getOperator() != Filter.Operator.OPERATOR_NOT_IN);
-    return releasedFilters
-        && !Selections.isDateRange(window)
-        && Windows.period(window.getWindow()).isEmpty()
-        && DirectLookups.isPlain(
-            request
-                .clone()
-                .clearRankKeys()
-                .clearK()
-                .clearWhere()
-                .clearInclude()
-                .clearCompare()
-                .clearTies());
+                .allMatch(
+                    filter ->
+                        filter.getValuesCount() == 1
+                            && filter.getOperator() != Filter.Operator.OPERATOR_NOT_IN)
+            && !Selections.isDateRange(window)
+            && Windows.period(window.getWindow()).isEmpty()
+            && DirectLookups.isPlain(
+                request
+                    .clone()
+                    .clearRankKeys()
+                    .clearK()
+                    .clearWhere()
+                    .clearInclude()
+                    .clearCompare()
+                    .clearTies());
+    return released ? request.setFilterScope(FilterScope.FILTER_SCOPE_METRIC) : request;
   }
 }

@@ -14,16 +14,17 @@ import org.tallyring.proto.namespace.LimitErrors;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
-import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
 
 /**
- * Rankings that somebody watches. A question is answered again and again while it is watched, once
- * for all who watch it, so that a thousand readers cost the cluster no more than one. Thread-safe.
+ * The queries that have subscribers. Each is run periodically, once for all of its subscribers.
+ * Thread-safe.
  */
-public final class TopKWatches {
+public final class QueryWatches {
 
-  /** How often a question is answered: as often as the shards are collected from. */
+  /** How often a query is run: as often as the shards are collected from. */
   static final Duration PERIOD = Duration.ofMillis(250);
 
   /** How many may watch at once. */
@@ -47,21 +48,21 @@ public final class TopKWatches {
   public interface Watcher {
 
     /** The answer of this moment, which may be the same as before. */
-    void answered(TopKAnswer answer);
+    void answered(QueryResponse answer);
 
     /** There is none at this moment. */
     void failed(Throwable failure);
   }
 
-  private final TopKAnswers answers;
+  private final Queries queries;
   private final EventLoop loop;
-  private final Map<GetTopKRequest, Question> questions = new HashMap<>();
+  private final Map<QueryRequest, Subscription> subscriptions = new HashMap<>();
   private final Map<String, Integer> byNamespace = new HashMap<>();
   private int watchers;
 
   /** Nobody watches yet. */
-  public TopKWatches(TopKAnswers answers, EventLoop loop) {
-    this.answers = answers;
+  public QueryWatches(Queries queries, EventLoop loop) {
+    this.queries = queries;
     this.loop = loop;
   }
 
@@ -71,7 +72,7 @@ public final class TopKWatches {
    * @throws io.grpc.StatusRuntimeException RESOURCE_EXHAUSTED, if too many do, or too many of the
    *     namespace
    */
-  public synchronized void begin(GetTopKRequest request, Watcher watcher) {
+  public synchronized void begin(QueryRequest request, Watcher watcher) {
     if (watchers >= MAX_WATCHERS) {
       throw Errors.retryable(
           Status.Code.RESOURCE_EXHAUSTED,
@@ -79,7 +80,7 @@ public final class TopKWatches {
           "streams: " + watchers + " (expected: at most " + MAX_WATCHERS + " at once)",
           FULL_RETRY_DELAY);
     }
-    NamespaceDefinition namespace = answers.namespace(request.getNamespace());
+    NamespaceDefinition namespace = queries.namespace(request.getNamespace());
     int ofNamespace = byNamespace.getOrDefault(namespace.getName(), 0);
     if (namespace.getLimits().hasMaxWatchers()
         && ofNamespace >= namespace.getLimits().getMaxWatchers()) {
@@ -87,22 +88,22 @@ public final class TopKWatches {
     }
     byNamespace.put(namespace.getName(), ofNamespace + 1);
     watchers++;
-    Question question = questions.get(request);
-    if (question == null) {
-      question = new Question(request);
-      questions.put(request, question);
-      loop.schedule(question::ask, PERIOD);
+    Subscription subscription = subscriptions.get(request);
+    if (subscription == null) {
+      subscription = new Subscription(request);
+      subscriptions.put(request, subscription);
+      loop.schedule(subscription::ask, PERIOD);
     }
-    question.watchers.add(watcher);
+    subscription.watchers.add(watcher);
   }
 
   /** Watches no more. */
-  public synchronized void end(GetTopKRequest request, Watcher watcher) {
-    Question question = questions.get(request);
-    if (question != null && question.watchers.remove(watcher)) {
+  public synchronized void end(QueryRequest request, Watcher watcher) {
+    Subscription subscription = subscriptions.get(request);
+    if (subscription != null && subscription.watchers.remove(watcher)) {
       watchers--;
       byNamespace.computeIfPresent(
-          answers.namespace(request.getNamespace()).getName(),
+          queries.namespace(request.getNamespace()).getName(),
           (name, number) -> number == 1 ? null : number - 1);
     }
   }
@@ -110,27 +111,27 @@ public final class TopKWatches {
   /** What shards say of a namespace's use, with those who watch its rankings here. */
   public synchronized GetNamespaceUseResponse added(
       String namespace, GetNamespaceUseResponse used) {
-    int here = byNamespace.getOrDefault(answers.namespace(namespace).getName(), 0);
+    int here = byNamespace.getOrDefault(queries.namespace(namespace).getName(), 0);
     return used.toBuilder().setWatchers(used.getWatchers() + here).build();
   }
 
-  private synchronized boolean isWatched(Question question) {
-    if (question.watchers.isEmpty()) {
-      questions.remove(question.request);
+  private synchronized boolean isWatched(Subscription subscription) {
+    if (subscription.watchers.isEmpty()) {
+      subscriptions.remove(subscription.request);
       return false;
     }
     return true;
   }
 
-  private final class Question {
+  private final class Subscription {
 
-    private final GetTopKRequest request;
+    private final QueryRequest request;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
 
     /** Who is told next. */
     private Iterator<Watcher> next = Collections.emptyIterator();
 
-    Question(GetTopKRequest request) {
+    Subscription(QueryRequest request) {
       this.request = request;
     }
 
@@ -138,8 +139,8 @@ public final class TopKWatches {
       if (!isWatched(this)) {
         return;
       }
-      answers
-          .answerAgain(request)
+      queries
+          .rerun(request)
           .whenComplete(
               (answer, failure) -> {
                 loop.schedule(this::ask, PERIOD);
@@ -151,7 +152,7 @@ public final class TopKWatches {
               });
     }
 
-    private synchronized void tell(TopKAnswer answer, int number) {
+    private synchronized void tell(QueryResponse answer, int number) {
       for (int i = Math.min(number, TOLD_AT_ONCE); i > 0; i--) {
         if (!next.hasNext()) {
           next = watchers.iterator();

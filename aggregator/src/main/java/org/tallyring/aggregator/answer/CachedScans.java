@@ -1,0 +1,107 @@
+package org.tallyring.aggregator.answer;
+
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.aggregator.cache.AnswerCache;
+import org.tallyring.aggregator.collect.ClusterScans;
+import org.tallyring.aggregator.collect.CollectedRankings;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.window.Intervals;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
+
+/** Decides where a scan runs, and for how long its result is reused. Thread-safe. */
+final class CachedScans {
+
+  /** Totals and breakdowns are as fresh as collected rankings. */
+  private static final Duration GROUPS_LIFETIME = Duration.ofMillis(250);
+
+  private static final Duration RANKING_LIFETIME = Duration.ofSeconds(1);
+  private static final Duration FINAL_LIFETIME = Duration.ofHours(1);
+
+  /**
+   * An increment that was accepted just in time is no late correction, but may still be in flight
+   * when its window becomes final here. This is longer than that and than clock skew.
+   */
+  private static final long SETTLING_MILLIS = 5_000;
+
+  private final ClusterScans scans;
+  private final AnswerCache cache;
+  private final CollectedRankings collected;
+
+  CachedScans(ClusterScans scans, AnswerCache cache, CollectedRankings collected) {
+    this.scans = scans;
+    this.cache = cache;
+    this.collected = collected;
+  }
+
+  int rangeCount() {
+    return collected.picture().rangeCount();
+  }
+
+  /**
+   * Runs a scan. Those of named keys, ranks and pages are never cached: a count has everything that
+   * was acknowledged before it was requested.
+   *
+   * @param endMillis the end of the last bucket that is read
+   * @return fails with {@link ExpiredBucketsException} if a range lacks buckets
+   */
+  CompletableFuture<ClusterScans.Result> run(
+      QueryPlan plan,
+      ScanRequest.Builder request,
+      long endMillis,
+      long nowMillis,
+      CompletableFuture<?> abandoned) {
+    NamespaceDefinition namespace = plan.namespace();
+    KeyHash hash = new KeyHash(namespace.getName());
+    RangeTable table = new RangeTable(rangeCount());
+    if (!request.getPinned()) {
+      request.addAllRanges(
+          request.getPlan().getKeysList().stream()
+              .map(key -> table.rangeOf(hash.hash(key.toByteArray())))
+              .distinct()
+              .toList());
+    }
+    ScanRequest built = request.setNamespace(namespace.getName()).build();
+
+    boolean settled =
+        endMillis <= nowMillis - Namespaces.latenessMillis(namespace) - SETTLING_MILLIS;
+    boolean cached =
+        !RequestChecks.isPaged(plan.request())
+            && plan.request().getRankOf().isEmpty()
+            && plan.request().getKeysCount() == 0;
+    Duration lifetime =
+        settled
+            ? FINAL_LIFETIME
+            : built.getPlan().getRankKeys() ? RANKING_LIFETIME : GROUPS_LIFETIME;
+    long corrections =
+        plan.metrics().stream()
+            .mapToLong(metric -> collected.lateCorrections(namespace.getUid(), metric.getName()))
+            .sum();
+    CompletableFuture<ClusterScans.Result> result =
+        cached
+            ? cache.get(
+                new AnswerCache.Key(
+                    namespace.getUid(),
+                    namespace.getRevision(),
+                    built.toByteString(),
+                    lifetime,
+                    corrections,
+                    collected.ownershipChanges()),
+                abandoned,
+                shared -> scans.run(built, shared))
+            : scans.run(built, abandoned);
+    return result.thenApply(
+        found -> {
+          if (found.response().getNotKeptCount() > 0) {
+            throw new ExpiredBucketsException(
+                Intervals.fromProto(found.response().getNotKeptList()));
+          }
+          return found;
+        });
+  }
+}

@@ -1,0 +1,113 @@
+package org.tallyring.aggregator.answer;
+
+import com.github.benmanes.caffeine.cache.Cache;
+import com.github.benmanes.caffeine.cache.Caffeine;
+import com.google.protobuf.UnsafeByteOperations;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.tallyring.aggregator.collect.Coverage;
+import org.tallyring.aggregator.collect.OpenRankings;
+import org.tallyring.aggregator.merge.MergedTopK;
+import org.tallyring.aggregator.merge.Quality;
+import org.tallyring.aggregator.merge.Ranking;
+import org.tallyring.proto.internal.v1.Interval;
+import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.TimedScan;
+import org.tallyring.query.result.ResultTree;
+import org.tallyring.topology.window.Resolved;
+import org.tallyring.topology.window.WindowKey;
+
+/**
+ * The fast plan for the plain top keys or total of an open window: they are collected and merged
+ * already. Thread-safe.
+ */
+final class OpenWindowPlan {
+
+  private record Shape(int k, boolean equalTies) {}
+
+  private record Root(Shape shape, QueryRow row) {}
+
+  private final OpenRankings rankings;
+
+  /** The rows that were requested last. Between two collections, most readers get the same. */
+  private final Cache<MergedTopK, Root> roots =
+      Caffeine.newBuilder().weakKeys().maximumSize(64).build();
+
+  OpenWindowPlan(OpenRankings rankings) {
+    this.rankings = rankings;
+  }
+
+  /** The result of a query; empty if it needs a scan. */
+  Optional<QueryResponse> answer(QueryPlan plan, TimedScan time, long nowMillis) {
+    if (time.state() != Resolved.State.OPEN
+        || !DirectLookups.isPlain(
+            plan.request().toBuilder().clearRankKeys().clearK().clearTies())) {
+      return Optional.empty();
+    }
+    Interval interval = time.scan().getPeriod().getAdded(0);
+    OpenRankings.Open open =
+        rankings.read(
+            new WindowKey(
+                plan.namespace().getUid(),
+                plan.metric().getName(),
+                Windows.level(interval.getBucket()).orElseThrow(),
+                interval.getStartMillis()));
+    MergedTopK merged = open.topK();
+    OptionalLong total =
+        plan.metric().hasDistinct() || plan.metric().hasHeavyHitters()
+            ? OptionalLong.empty()
+            : merged.total();
+    if (plan.isOneRanking() ? !merged.holds(plan.k()) : total.isEmpty()) {
+      return Optional.empty();
+    }
+    Shape shape = new Shape(plan.isOneRanking() ? plan.k() : 0, plan.hasEqualTies());
+    Root root = roots.getIfPresent(merged);
+    if (root == null || !root.shape().equals(shape)) {
+      root = new Root(shape, root(merged.ranking(), total, shape));
+      roots.put(merged, root);
+    }
+    QueryResponse.Builder response =
+        ResultTree.header(plan, label(time, open, nowMillis)).setTotal(root.row());
+    total.ifPresent(response::setTotalCount);
+    return Optional.of(response.build());
+  }
+
+  private static QueryRow root(Ranking ranking, OptionalLong total, Shape shape) {
+    QueryRow.Builder root = QueryRow.newBuilder();
+    total.ifPresent(root::setCount);
+    long rank = 0;
+    for (int i = 0; i < Math.min(shape.k(), ranking.size()); i++) {
+      rank = shape.equalTies() && i > 0 && ranking.count(i) == ranking.count(i - 1) ? rank : i + 1;
+      root.addRows(
+          QueryRow.newBuilder()
+              .setKey(UnsafeByteOperations.unsafeWrap(ranking.key(i)))
+              .setCount(ranking.count(i))
+              .setRank(rank));
+    }
+    return root.build();
+  }
+
+  private static AnswerLabel label(TimedScan time, OpenRankings.Open open, long nowMillis) {
+    Coverage coverage = open.coverage();
+    Quality quality = open.topK().ranking().quality();
+    AnswerLabel.Builder label =
+        time.label().toBuilder()
+            .setAsOfTime(
+                ProtoTimes.timestamp(coverage.isEmpty() ? nowMillis : coverage.asOfMillis()))
+            .setRevision(open.topK().revision())
+            .setExact(quality.isExact())
+            .setMaxError(quality.maxError())
+            .setStandardError(quality.standardError())
+            .setRangesTotal(coverage.rangesTotal())
+            .setRangesIncluded(open.topK().rangesIncluded() - coverage.rangesOutdated())
+            .setRangesOutdated(coverage.rangesOutdated());
+    quality.sinceMillis().ifPresent(since -> label.setSinceTime(ProtoTimes.timestamp(since)));
+    return label.build();
+  }
+}

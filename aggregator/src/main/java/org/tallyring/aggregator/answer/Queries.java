@@ -1,0 +1,247 @@
+package org.tallyring.aggregator.answer;
+
+import io.grpc.Status;
+import io.grpc.StatusRuntimeException;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+import org.tallyring.aggregator.cache.AnswerCache;
+import org.tallyring.aggregator.collect.ClusterScans;
+import org.tallyring.aggregator.collect.CollectedRankings;
+import org.tallyring.aggregator.collect.NamespaceDirectory;
+import org.tallyring.aggregator.collect.OpenRankings;
+import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.PageCursor;
+import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.CounterServiceGrpc;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.window.Intervals;
+import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.QueryValidator;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.result.PageTokens;
+import org.tallyring.topology.window.KeptBuckets;
+
+/** Runs queries: the one entry point for REST, gRPC and streams. Thread-safe and never blocking. */
+public final class Queries {
+
+  /**
+   * How often buckets are chosen. Ranges report what they retain only when a scan needs more, and
+   * each such report may rule out one more level.
+   */
+  private static final int MAX_ROUNDS = 6;
+
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofSeconds(10);
+
+  private final InstantSource clock;
+  private final NamespaceDirectory namespaces;
+  private final CollectedRankings collected;
+  private final OpenWindowPlan openWindows;
+  private final ShardCalls calls;
+  private final CachedScans scans;
+  private final AnswerMetrics metrics;
+  private final KnownRetention retention = new KnownRetention(System::nanoTime);
+  private final SecureRandom random = new SecureRandom();
+
+  /**
+   * Queries of a cluster.
+   *
+   * @param clock decides which windows are open and which are final
+   */
+  public Queries(
+      InstantSource clock,
+      NamespaceDirectory namespaces,
+      CollectedRankings collected,
+      OpenRankings rankings,
+      ShardCalls calls,
+      ClusterScans scans,
+      AnswerCache cache,
+      AnswerMetrics metrics) {
+    this.clock = clock;
+    this.namespaces = namespaces;
+    this.collected = collected;
+    this.calls = calls;
+    this.metrics = metrics;
+    this.openWindows = new OpenWindowPlan(rankings);
+    this.scans = new CachedScans(scans, cache, collected);
+  }
+
+  /**
+   * Runs a query and converts its result. Cancelling the future stops the shards.
+   *
+   * @return fails with a {@link io.grpc.StatusRuntimeException} that carries a reason
+   */
+  public <R> CompletableFuture<R> run(QueryRequest request, Function<QueryResponse, R> conversion) {
+    AnswerMetrics.Sample sample = metrics.begin();
+    // The released histogram is of rankings, whose latency alerts rely on.
+    boolean measured =
+        request.getRankKeys()
+            && request.getByCount() == 0
+            && request.getStep() == Window.WINDOW_UNSPECIFIED;
+    CompletableFuture<Void> abandoned = new CompletableFuture<>();
+    CompletableFuture<R> result =
+        run(request, sample, abandoned)
+            .whenComplete(
+                (response, failure) -> {
+                  if (measured && failure == null) {
+                    sample.answered(response.getLabel());
+                  } else if (measured) {
+                    sample.failed(Status.fromThrowable(failure).getCode());
+                  }
+                })
+            .thenApply(conversion);
+    var unused =
+        result.whenComplete(
+            (converted, failure) -> {
+              if (result.isCancelled()) {
+                abandoned.complete(null);
+              }
+            });
+    return result;
+  }
+
+  /** Runs a query again for its subscribers, who were counted when they subscribed. */
+  CompletableFuture<QueryResponse> rerun(QueryRequest request) {
+    return run(request, metrics.begin(), new CompletableFuture<>());
+  }
+
+  /** The definition of a namespace that was queried, as it is known now. */
+  NamespaceDefinition namespace(String name) {
+    return namespaces.known(name);
+  }
+
+  private CompletableFuture<QueryResponse> run(
+      QueryRequest request, AnswerMetrics.Sample sample, CompletableFuture<?> abandoned) {
+    return CompletableFuture.completedFuture(request)
+        .thenCompose(this::plan)
+        .thenCompose(
+            plan -> lookUp(plan).orElseGet(() -> scan(plan, sample, abandoned, MAX_ROUNDS)))
+        .thenApply(
+            response -> {
+              if (request.getRequireComplete()) {
+                requireComplete(response.getLabel());
+                requireComplete(response.getCompared().getLabel());
+              }
+              return response;
+            });
+  }
+
+  private CompletableFuture<QueryPlan> plan(QueryRequest request) {
+    RequestChecks.check(request);
+    if (!collected.picture().isKnown()) {
+      throw ShardCalls.noShard();
+    }
+    return namespaces
+        .resolve(request.getNamespace(), request.getMetric())
+        .thenCompose(
+            namespace -> {
+              try {
+                return CompletableFuture.completedFuture(
+                    QueryValidator.validate(request, namespace));
+              } catch (StatusRuntimeException invalid) {
+                if (Errors.reasonOf(invalid) != ErrorReason.ERROR_REASON_METRIC_NOT_FOUND) {
+                  throw invalid;
+                }
+                return namespaces
+                    .reload(namespace.getName())
+                    .thenApply(newest -> QueryValidator.validate(request, newest));
+              }
+            });
+  }
+
+  private Optional<CompletableFuture<QueryResponse>> lookUp(QueryPlan plan) {
+    if (plan.request().getKeysCount() != 1) {
+      return Optional.empty();
+    }
+    QueryRequest request =
+        plan.request().toBuilder()
+            .setNamespace(plan.namespace().getName())
+            .setMetric(plan.metric().getName())
+            .build();
+    return DirectLookups.counts(request)
+        .map(
+            lookup ->
+                calls
+                    .toAny(
+                        CounterServiceGrpc.getGetCountsMethod(),
+                        lookup,
+                        LOOKUP_TIMEOUT,
+                        ShardCalls.Repeat.SAFE)
+                    .thenApply(counts -> DirectLookups.result(request, counts)))
+        .or(
+            () ->
+                DirectLookups.series(request)
+                    .map(
+                        lookup ->
+                            calls
+                                .toAny(
+                                    CounterServiceGrpc.getGetSeriesMethod(),
+                                    lookup,
+                                    LOOKUP_TIMEOUT,
+                                    ShardCalls.Repeat.SAFE)
+                                .thenApply(series -> DirectLookups.result(request, series))));
+  }
+
+  private CompletableFuture<QueryResponse> scan(
+      QueryPlan plan, AnswerMetrics.Sample sample, CompletableFuture<?> abandoned, int rounds) {
+    boolean firstPage = plan.request().getPageToken().isEmpty();
+    PageCursor cursor = firstPage ? PageCursor.getDefaultInstance() : PageTokens.read(plan);
+    long now = firstPage ? clock.millis() : cursor.getNowMillis();
+    KeptBuckets kept =
+        firstPage ? retention.of(plan) : Intervals.fromProto(cursor.getRetainedList());
+    if (firstPage && RequestChecks.isPaged(plan.request())) {
+      cursor =
+          PageCursor.newBuilder()
+              .setQueryHash(PageTokens.hash(plan))
+              .setNowMillis(now)
+              .addAllRetained(Intervals.toProto(0, kept))
+              .setReading(random.nextLong() | 1)
+              .build();
+    }
+    QueryRun run = new QueryRun(plan, scans, now, cursor, abandoned);
+    return run.time(kept)
+        .thenCompose(
+            time -> {
+              sample.of(time.state());
+              return openWindows
+                  .answer(plan, time, now)
+                  .map(CompletableFuture::completedFuture)
+                  .orElseGet(() -> run.result(time));
+            })
+        .exceptionallyCompose(
+            failure -> {
+              if (!(Errors.unwrap(failure) instanceof ExpiredBucketsException expired)) {
+                return CompletableFuture.failedFuture(failure);
+              }
+              if (!firstPage) {
+                throw QueryRun.cursorExpired();
+              }
+              if (rounds == 1) {
+                throw QueryRun.incomplete(
+                    "not all ranges retain the buckets of this time at the moment");
+              }
+              retention.learn(plan, expired.kept());
+              return scan(plan, sample, abandoned, rounds - 1);
+            });
+  }
+
+  private static void requireComplete(AnswerLabel label) {
+    if (label.getRangesIncluded() < label.getRangesTotal()) {
+      throw QueryRun.incomplete(
+          "only "
+              + label.getRangesIncluded()
+              + " of "
+              + label.getRangesTotal()
+              + " ranges can be included now");
+    }
+  }
+}

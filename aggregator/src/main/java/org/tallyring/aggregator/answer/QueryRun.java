@@ -1,0 +1,365 @@
+package org.tallyring.aggregator.answer;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import java.time.Duration;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.tallyring.aggregator.collect.ClusterScans;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.GroupId;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.PageCursor;
+import org.tallyring.proto.internal.v1.Probe;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.query.plan.Extent;
+import org.tallyring.query.plan.QueryPlan;
+import org.tallyring.query.plan.TimePlanner;
+import org.tallyring.query.plan.TimedScan;
+import org.tallyring.query.plan.Timeline;
+import org.tallyring.query.plan.TrendPlanner;
+import org.tallyring.query.result.KeyRows;
+import org.tallyring.query.result.PeriodResult;
+import org.tallyring.query.result.ResultTree;
+import org.tallyring.topology.window.KeptBuckets;
+
+/** The scans of one query, for one choice of buckets. */
+final class QueryRun {
+
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
+  private final QueryPlan plan;
+  private final CachedScans scans;
+  private final long nowMillis;
+  private final PageCursor cursor;
+  private final CompletableFuture<?> abandoned;
+
+  /** A period's result, and the cursor that continues it. */
+  private record Page(PeriodResult result, PageCursor cursor) {}
+
+  QueryRun(
+      QueryPlan plan,
+      CachedScans scans,
+      long nowMillis,
+      PageCursor cursor,
+      CompletableFuture<?> abandoned) {
+    this.plan = plan;
+    this.scans = scans;
+    this.nowMillis = nowMillis;
+    this.cursor = cursor;
+    this.abandoned = abandoned;
+  }
+
+  /** Resolves the query's time, which may take a scan of its own. */
+  CompletableFuture<TimedScan> time(KeptBuckets kept) {
+    if (plan.request().hasTrend()) {
+      TrendPlanner trend =
+          new TrendPlanner(plan, Timeline.of(plan, nowMillis, kept, Optional.empty()));
+      return trend
+          .weeksScan()
+          .map(
+              weeks ->
+                  scan(weeks, ScanRequest.newBuilder().setPlan(weeks.scan()))
+                      .thenApply(this::whole))
+          .orElseGet(() -> CompletableFuture.completedFuture(ScanResponse.getDefaultInstance()))
+          .thenApply(trend::plan);
+    }
+    if (!TimePlanner.needsExtent(plan)) {
+      return CompletableFuture.completedFuture(
+          TimePlanner.plan(plan, Timeline.of(plan, nowMillis, kept, Optional.empty())));
+    }
+    return scans
+        .run(
+            plan,
+            ScanRequest.newBuilder().setPlan(Extent.scan(plan)),
+            Long.MAX_VALUE,
+            nowMillis,
+            abandoned)
+        .thenApply(
+            found ->
+                TimePlanner.plan(
+                    plan,
+                    Timeline.of(
+                        plan,
+                        nowMillis,
+                        kept,
+                        Optional.of(Extent.of(whole(found), plan.width(), nowMillis)))));
+  }
+
+  private ScanResponse whole(ClusterScans.Result result) {
+    if (plan.request().getRequireComplete() && !result.isComplete()) {
+      throw incomplete("not all ranges can be included now");
+    }
+    return result.response();
+  }
+
+  CompletableFuture<QueryResponse> result(TimedScan time) {
+    ByteString subject = plan.request().getRankOf();
+    TimedScan earlier = time.earlier();
+    CompletableFuture<Page> present =
+        subject.isEmpty()
+            ? top(time)
+            : rank(time, plan.request().getNeighbors())
+                .thenApply(result -> new Page(result, cursor));
+    if (earlier == null) {
+      return present.thenApply(page -> ResultTree.build(plan, page.result(), null, page.cursor()));
+    }
+    CompletableFuture<PeriodResult> before =
+        subject.isEmpty()
+            ? leaders(earlier)
+                .thenCombine(present, (leaders, page) -> withKeysOf(leaders, page.result()))
+                .thenCompose(Function.identity())
+            : rank(earlier, 0);
+    return present.thenCombine(
+        before, (page, compared) -> ResultTree.build(plan, page.result(), compared, page.cursor()));
+  }
+
+  private CompletableFuture<ClusterScans.Result> scan(TimedScan time, ScanRequest.Builder request) {
+    return scans.run(plan, request, time.endMillis(), nowMillis, abandoned);
+  }
+
+  private PeriodResult result(
+      TimedScan time, ClusterScans.Result found, Map<GroupId, List<QueryRow>> keyRows) {
+    ScanResponse response = found.response();
+    if (response.getRangesCount() == 0 && plan.request().getKeysCount() > 0) {
+      throw DirectLookups.noOwner();
+    }
+    return new PeriodResult(
+        time,
+        response.getRangesCount() == 0
+            ? response.toBuilder().setAsOfMillis(nowMillis).build()
+            : response,
+        keyRows,
+        found.rangesTotal());
+  }
+
+  private CompletableFuture<Page> top(TimedScan time) {
+    ScanRequest.Builder request = ScanRequest.newBuilder().setPlan(time.scan());
+    if (plan.isOneRanking() && cursor.getReading() != 0) {
+      return page(time, request);
+    }
+    if (time.scan().getRankKeys()) {
+      // A long ranking contains every shorter one, so few sizes need to be cached.
+      request
+          .getRowsBuilder()
+          .setK(
+              !plan.isOneRanking()
+                  ? plan.k()
+                  : plan.k() <= 10 ? 10 : plan.k() <= 100 ? 100 : Limits.RANKED_KEYS);
+    }
+    return scan(time, request)
+        .thenApply(
+            found ->
+                new Page(
+                    result(
+                        time,
+                        found,
+                        KeyRows.top(
+                            plan, found.response(), plan.k(), PageCursor.getDefaultInstance())),
+                    cursor));
+  }
+
+  /**
+   * Later pages read the rankings that the first one pinned, so that no key is missed or returned
+   * twice.
+   */
+  private CompletableFuture<Page> page(TimedScan time, ScanRequest.Builder request) {
+    request
+        .setReading(cursor.getReading())
+        .setPinned(cursor.hasLast())
+        .getRowsBuilder()
+        .setK(plan.k());
+    if (cursor.hasLast()) {
+      BitSet missing = BitSet.valueOf(cursor.getMissingRanges().toByteArray());
+      IntStream.range(0, scans.rangeCount())
+          .filter(range -> !missing.get(range))
+          .forEach(request::addRanges);
+      request.getRowsBuilder().setAfter(cursor.getLast());
+    }
+    return scan(time, request)
+        .thenApply(
+            found -> {
+              if (cursor.hasLast() && !found.isComplete()) {
+                throw found.allShards()
+                    ? cursorExpired()
+                    : incomplete("a range of the first page cannot be included now");
+              }
+              BitSet missing = new BitSet();
+              missing.set(0, scans.rangeCount());
+              found.response().getRangesList().forEach(range -> missing.clear(range.getRangeId()));
+              PeriodResult result =
+                  result(time, found, KeyRows.top(plan, found.response(), plan.k(), cursor));
+              return new Page(
+                  new PeriodResult(
+                      time,
+                      result.scan(),
+                      result.keyRows(),
+                      plan.request().getKeysCount() > 0 ? found.rangesTotal() : scans.rangeCount()),
+                  cursor.toBuilder()
+                      .setReading(found.reading())
+                      .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
+                      .build());
+            });
+  }
+
+  /** The earlier period, with enough top keys that most keys of the present one are among them. */
+  private CompletableFuture<PeriodResult> leaders(TimedScan earlier) {
+    int k = !earlier.scan().getRankKeys() ? 0 : plan.isOneRanking() ? Limits.RANKED_KEYS : plan.k();
+    ScanRequest.Builder request =
+        ScanRequest.newBuilder().setPlan(earlier.scan()).setRows(RowSelection.newBuilder().setK(k));
+    return scan(earlier, request)
+        .thenApply(
+            found ->
+                result(
+                    earlier,
+                    found,
+                    KeyRows.top(plan, found.response(), k, PageCursor.getDefaultInstance())));
+  }
+
+  /** Adds the earlier ranks of present keys that were not among the leaders. */
+  private CompletableFuture<PeriodResult> withKeysOf(PeriodResult leaders, PeriodResult present) {
+    Map<GroupId, Set<ByteString>> missing = new HashMap<>();
+    for (ScanGroup group : leaders.scan().getGroupsList()) {
+      if (group.getRowsCount() < group.getKeys()) {
+        Set<ByteString> known =
+            group.getRowsList().stream().map(KeyRow::getKey).collect(Collectors.toSet());
+        missing.put(
+            group.getId(),
+            present.keyRows().getOrDefault(group.getId(), List.of()).stream()
+                .map(QueryRow::getKey)
+                .filter(key -> !known.contains(key))
+                .collect(Collectors.toSet()));
+      }
+    }
+    List<ByteString> keys =
+        missing.values().stream()
+            .flatMap(Set::stream)
+            .distinct()
+            .sorted(ByteString.unsignedLexicographicalComparator())
+            .toList();
+    if (keys.isEmpty()) {
+      return CompletableFuture.completedFuture(leaders);
+    }
+    TimedScan time = leaders.time();
+    return lookUp(time, keys)
+        .thenCompose(
+            lookup -> {
+              List<Probe> probes =
+                  KeyRows.probes(
+                      lookup, (group, key) -> missing.getOrDefault(group, Set.of()).contains(key));
+              return probes.isEmpty()
+                  ? CompletableFuture.completedFuture(leaders)
+                  : positions(time, probes, 0)
+                      .thenApply(
+                          found -> {
+                            Map<GroupId, List<QueryRow>> rows = new HashMap<>(leaders.keyRows());
+                            KeyRows.located(plan, probes, found.response())
+                                .forEach(
+                                    (group, more) ->
+                                        rows.merge(
+                                            group,
+                                            more,
+                                            (top, rest) ->
+                                                Stream.concat(top.stream(), rest.stream())
+                                                    .toList()));
+                            return found.response().getRangesCount()
+                                    < leaders.scan().getRangesCount()
+                                ? result(time, found, rows)
+                                : new PeriodResult(
+                                    time, leaders.scan(), rows, leaders.rangesTotal());
+                          });
+            });
+  }
+
+  /**
+   * The key's range returns its value, and then every range counts the keys that rank before it.
+   */
+  private CompletableFuture<PeriodResult> rank(TimedScan time, int neighbors) {
+    ByteString key = plan.request().getRankOf();
+    boolean excluded = time.scan().getKeysCount() > 0 && !time.scan().getKeysList().contains(key);
+    CompletableFuture<ScanResponse> value =
+        excluded
+            ? CompletableFuture.completedFuture(ScanResponse.getDefaultInstance())
+            : lookUp(time, List.of(key));
+    return value.thenCompose(
+        lookup -> {
+          List<Probe> probes = KeyRows.probes(lookup, (group, any) -> true);
+          BiFunction<List<Probe>, ClusterScans.Result, PeriodResult> result =
+              (located, found) -> {
+                Map<GroupId, List<QueryRow>> rows =
+                    KeyRows.located(plan, located, found.response());
+                KeyRows.addUnranked(plan, key, lookup, rows);
+                return result(time, found, rows);
+              };
+          return positions(time, probes, neighbors)
+              .thenCompose(
+                  found -> {
+                    if (neighbors == 0 || !plan.hasEqualTies()) {
+                      return CompletableFuture.completedFuture(result.apply(probes, found));
+                    }
+                    // A neighbor may share its rank with keys that are not returned.
+                    List<Probe> all = KeyRows.withNeighbors(probes, found.response());
+                    return positions(time, all, 0).thenApply(ranks -> result.apply(all, ranks));
+                  });
+        });
+  }
+
+  private CompletableFuture<ScanResponse> lookUp(TimedScan time, List<ByteString> keys) {
+    ScanRequest.Builder request =
+        ScanRequest.newBuilder()
+            .setPlan(time.scan().toBuilder().clearKeys().addAllKeys(keys))
+            .setRows(RowSelection.newBuilder().setK(keys.size()));
+    return scan(time, request)
+        .thenApply(
+            found -> {
+              if (!found.isComplete()) {
+                throw DirectLookups.noOwner();
+              }
+              return found.response();
+            });
+  }
+
+  private CompletableFuture<ClusterScans.Result> positions(
+      TimedScan time, List<Probe> probes, int neighbors) {
+    return scan(
+        time,
+        ScanRequest.newBuilder()
+            .setPlan(time.scan())
+            .setRows(
+                RowSelection.newBuilder()
+                    .addAllProbes(probes)
+                    .setNeighbors(neighbors)
+                    .setEqualTies(plan.hasEqualTies())));
+  }
+
+  /** The error of a result that would lack something, but not for long. */
+  static RuntimeException incomplete(String message) {
+    return Errors.retryable(
+        Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_INCOMPLETE, message, RETRY_DELAY);
+  }
+
+  static RuntimeException cursorExpired() {
+    return Errors.of(
+        Status.Code.FAILED_PRECONDITION,
+        ErrorReason.ERROR_REASON_CURSOR_EXPIRED,
+        "page_token: expired (expected: one used within a minute, while the shards of the first page run; begin again without one)");
+  }
+}

@@ -1,0 +1,256 @@
+package org.tallyring.aggregator.collect;
+
+import com.google.common.primitives.Longs;
+import io.grpc.Status;
+import java.lang.ref.WeakReference;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.tallyring.client.loop.EventLoop;
+import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.RangeServiceGrpc;
+import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.internal.v1.ScanResponse;
+import org.tallyring.proto.internal.v1.ScanServiceGrpc;
+import org.tallyring.proto.internal.v1.TellTimeRequest;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.query.merge.ScanMerge;
+
+/** Runs scans on all live shards and merges their results. Thread-safe and never blocking. */
+public final class ClusterScans {
+
+  /** A shard may learn of a new namespace, or get over a change of owners, this much later. */
+  static final Duration RETRY_DELAY = Duration.ofMillis(100);
+
+  /**
+   * A scan may take long, so a shard that does not respond is recognized by probes at this
+   * interval.
+   */
+  static final Duration PROBE_PERIOD = Duration.ofSeconds(1);
+
+  /** Longer than a shard lets a scan run. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(9);
+
+  private static final int MAX_RESTARTS = 2;
+  private static final Logger logger = LoggerFactory.getLogger(ClusterScans.class);
+
+  /**
+   * The merged result of the ranges that responded.
+   *
+   * @param reading the number under which the shards have pinned their rankings
+   * @param allShards whether every live shard responded
+   */
+  public record Result(ScanResponse response, int rangesTotal, long reading, boolean allShards) {
+
+    /** Whether no range is missing. */
+    public boolean isComplete() {
+      return response.getRangesCount() == rangesTotal;
+    }
+  }
+
+  private final Cluster cluster;
+  private final ShardCalls calls;
+  private final EventLoop loop;
+  private final WholeAnswers wholeAnswers;
+
+  /** Scans of a cluster. */
+  public ClusterScans(Cluster cluster, ShardCalls calls, EventLoop loop) {
+    this.cluster = cluster;
+    this.calls = calls;
+    this.loop = loop;
+    this.wholeAnswers = new WholeAnswers(loop::schedule);
+  }
+
+  /**
+   * Runs a scan, and again for ranges that are moving between shards. The ranges of a shard that
+   * does not respond are missing.
+   *
+   * @param abandoned completes when the result is no longer needed, which stops the shards
+   * @return fails if a shard rejects the scan itself, and with NO_SESSION if all shards do
+   */
+  public CompletableFuture<Result> run(ScanRequest request, CompletableFuture<?> abandoned) {
+    Gathering gathering = new Gathering(request, abandoned);
+    return wholeAnswers
+        .ask(() -> gathering.round(MAX_RESTARTS), done -> done)
+        .thenApply(done -> gathering.result());
+  }
+
+  /** The results of one scan so far. Rounds run one after the other. */
+  private final class Gathering {
+
+    private final ScanRequest request;
+    private final CompletableFuture<?> abandoned;
+    private final BitSet wanted = new BitSet();
+    private final BitSet included = new BitSet();
+    private final List<ScanResponse> parts = new ArrayList<>();
+    private final long[] minEpochs;
+    private long reading;
+    private volatile boolean allShards = true;
+
+    Gathering(ScanRequest request, CompletableFuture<?> abandoned) {
+      this.request = request;
+      this.abandoned = abandoned;
+      this.reading = request.getReading();
+      minEpochs = new long[cluster.picture().rangeCount()];
+      request.getRangesList().forEach(wanted::set);
+      if (wanted.isEmpty()) {
+        wanted.set(0, minEpochs.length);
+      }
+    }
+
+    /** Completes with whether another round would add nothing. */
+    CompletableFuture<Boolean> round(int restarts) {
+      learnEpochs();
+      ScanRequest.Builder next =
+          request.toBuilder().setReading(reading).addAllMinEpochs(Longs.asList(minEpochs));
+      if (!included.isEmpty()) {
+        next.clearRanges()
+            .addAllRanges(wanted.stream().filter(range -> !included.get(range)).boxed().toList());
+      }
+      ScanRequest sent = next.build();
+      Queue<Throwable> disconnected = new ConcurrentLinkedQueue<>();
+      List<CompletableFuture<ScanResponse>> responses =
+          cluster.picture().addresses().entrySet().stream()
+              .map(
+                  shard ->
+                      callTwice(shard.getValue(), sent)
+                          .exceptionally(
+                              thrown -> missing(shard, Errors.unwrap(thrown), disconnected)))
+              .toList();
+      return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
+          .thenCompose(
+              all -> {
+                if (!responses.isEmpty() && disconnected.size() == responses.size()) {
+                  return CompletableFuture.failedFuture(disconnected.element());
+                }
+                if (!accept(responses.stream().map(CompletableFuture::join).toList())
+                    && restarts > 0
+                    && !request.getPinned()) {
+                  return round(restarts - 1);
+                }
+                return CompletableFuture.completedFuture(
+                    !allShards
+                        || request.getPinned()
+                        || included.equals(wanted)
+                        || parts.stream().anyMatch(part -> part.getNotKeptCount() > 0));
+              });
+    }
+
+    private void learnEpochs() {
+      TopologySnapshot picture = cluster.picture();
+      Arrays.setAll(minEpochs, range -> Math.max(minEpochs[range], picture.epoch(range)));
+    }
+
+    /**
+     * A shard merges its ranges, so a replaced owner's part cannot be taken out. Such a response
+     * discards everything, and the next round excludes that owner.
+     */
+    private boolean accept(List<ScanResponse> responses) {
+      learnEpochs();
+      boolean consistent = true;
+      for (ScanResponse response : responses) {
+        parts.add(response);
+        for (RangeVersion range : response.getRangesList()) {
+          int id = range.getRangeId();
+          consistent &=
+              !included.get(id) && (request.getPinned() || range.getEpoch() >= minEpochs[id]);
+          minEpochs[id] = Math.max(minEpochs[id], range.getEpoch());
+          included.set(id);
+        }
+      }
+      if (!consistent) {
+        parts.clear();
+        included.clear();
+        // Readings are odd, so that none is 0.
+        reading += reading == 0 ? 0 : 2;
+      }
+      return consistent;
+    }
+
+    private ScanResponse missing(
+        Map.Entry<String, String> shard, Throwable failure, Queue<Throwable> disconnected) {
+      if (abandoned.isDone()
+          || Status.fromThrowable(failure).getCode() == Status.Code.OUT_OF_RANGE
+          || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_BAD_STRATEGY) {
+        throw new CompletionException(failure);
+      }
+      if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NO_SESSION) {
+        disconnected.add(failure);
+      }
+      allShards = false;
+      logger.warn(
+          "{} at {} did not respond to a query, so its ranges are missing from the result: {}",
+          shard.getKey(),
+          shard.getValue(),
+          failure.toString());
+      return ScanResponse.getDefaultInstance();
+    }
+
+    private CompletableFuture<ScanResponse> callTwice(String address, ScanRequest sent) {
+      return call(address, sent)
+          .exceptionallyCompose(
+              failure -> {
+                Status.Code code = Status.fromThrowable(failure).getCode();
+                if (code != Status.Code.UNAVAILABLE && code != Status.Code.NOT_FOUND) {
+                  return CompletableFuture.failedFuture(failure);
+                }
+                CompletableFuture<Void> later = new CompletableFuture<>();
+                loop.schedule(() -> later.complete(null), RETRY_DELAY);
+                return later.thenCompose(due -> call(address, sent));
+              });
+    }
+
+    private CompletableFuture<ScanResponse> call(String address, ScanRequest sent) {
+      CompletableFuture<ScanResponse> call =
+          calls.to(address, ScanServiceGrpc.getScanMethod(), sent, TIMEOUT);
+      var unused = abandoned.thenRun(() -> call.cancel(false));
+      probeLater(address, new WeakReference<>(call));
+      return call;
+    }
+
+    Result result() {
+      ScanMerge merge = new ScanMerge(request);
+      parts.forEach(merge::add);
+      return new Result(merge.result(), wanted.cardinality(), reading, allShards);
+    }
+  }
+
+  /** The reference is weak, so that the timer does not retain the response of a finished call. */
+  private void probeLater(String address, WeakReference<CompletableFuture<ScanResponse>> pending) {
+    loop.schedule(
+        () -> {
+          CompletableFuture<ScanResponse> call = pending.get();
+          if (call != null && !call.isDone()) {
+            var unused =
+                calls
+                    .to(
+                        address,
+                        RangeServiceGrpc.getTellTimeMethod(),
+                        TellTimeRequest.getDefaultInstance(),
+                        PROBE_PERIOD)
+                    .whenComplete(
+                        (time, failure) -> {
+                          if (failure != null
+                              && Status.fromThrowable(failure).getCode()
+                                  == Status.Code.DEADLINE_EXCEEDED) {
+                            call.cancel(false);
+                          } else {
+                            probeLater(address, pending);
+                          }
+                        });
+          }
+        },
+        PROBE_PERIOD);
+  }
+}

@@ -1,0 +1,43 @@
+package org.tallyring.aggregator.grpc;
+
+import io.grpc.stub.StreamObserver;
+import java.util.function.Function;
+import org.tallyring.aggregator.answer.Queries;
+import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+
+/** QueryService. */
+public final class QueryService extends QueryServiceGrpc.QueryServiceImplBase {
+
+  private final Queries queries;
+  private final QueryWatches watches;
+
+  /** The service of an aggregator's queries. */
+  public QueryService(Queries queries, QueryWatches watches) {
+    this.queries = queries;
+    this.watches = watches;
+  }
+
+  @Override
+  public void query(QueryRequest request, StreamObserver<QueryResponse> call) {
+    UnaryReply.of(queries.run(request, Function.identity()), call);
+  }
+
+  @Override
+  public void watchQuery(QueryRequest request, StreamObserver<QueryResponse> call) {
+    ResultWatch.start(
+        queries,
+        watches,
+        request,
+        call,
+        (response, unchanged) ->
+            unchanged
+                ? QueryResponse.newBuilder()
+                    .setLabel(response.getLabel())
+                    .setUnchanged(true)
+                    .build()
+                : response);
+  }
+}

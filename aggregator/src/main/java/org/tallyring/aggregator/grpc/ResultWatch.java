@@ -1,0 +1,114 @@
+package org.tallyring.aggregator.grpc;
+
+import com.linecorp.armeria.server.ServiceRequestContext;
+import io.grpc.stub.ServerCallStreamObserver;
+import io.grpc.stub.StreamObserver;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.aggregator.answer.Queries;
+import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.query.plan.QueryErrors;
+import org.tallyring.query.plan.RequestChecks;
+
+/** One subscriber of a query over gRPC. */
+final class ResultWatch<R> implements QueryWatches.Watcher {
+
+  private static final long UNCHANGED_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private final QueryWatches watches;
+  private final QueryRequest request;
+  private final ServerCallStreamObserver<R> reader;
+  private final BiFunction<QueryResponse, Boolean, R> message;
+
+  /** The result that was sent last, without its times. */
+  private @Nullable QueryResponse sent;
+
+  private long sentAtNanos;
+  private boolean ended;
+
+  private ResultWatch(
+      QueryWatches watches,
+      QueryRequest request,
+      ServerCallStreamObserver<R> reader,
+      BiFunction<QueryResponse, Boolean, R> message) {
+    this.watches = watches;
+    this.request = request;
+    this.reader = reader;
+    this.message = message;
+  }
+
+  /**
+   * Serves a call until its caller cancels it or the query fails.
+   *
+   * @param message converts a result, given whether it is unchanged
+   */
+  static <R> void start(
+      Queries queries,
+      QueryWatches watches,
+      QueryRequest request,
+      StreamObserver<R> call,
+      BiFunction<QueryResponse, Boolean, R> message) {
+    ServiceRequestContext context = ServiceRequestContext.currentOrNull();
+    if (context != null) {
+      context.clearRequestTimeout();
+    }
+    ResultWatch<R> watch =
+        new ResultWatch<>(watches, request, (ServerCallStreamObserver<R>) call, message);
+    if (RequestChecks.isPaged(request)) {
+      watch.failed(QueryErrors.conflict("page_size", "a stream"));
+      return;
+    }
+    var unused =
+        queries
+            .run(request, Function.identity())
+            .thenAccept(watch::begin)
+            .exceptionally(
+                failure -> {
+                  watch.failed(failure);
+                  return null;
+                });
+  }
+
+  private void begin(QueryResponse first) {
+    watches.begin(request, this);
+    answered(first);
+  }
+
+  @Override
+  public synchronized void answered(QueryResponse response) {
+    if (ended || reader.isCancelled()) {
+      watches.end(request, this);
+      return;
+    }
+    if (!reader.isReady()) {
+      return;
+    }
+    QueryResponse.Builder timeless = response.toBuilder();
+    timeless.getLabelBuilder().clearAsOfTime();
+    if (timeless.hasCompared()) {
+      timeless.getComparedBuilder().getLabelBuilder().clearAsOfTime();
+    }
+    QueryResponse content = timeless.build();
+    boolean unchanged = content.equals(sent);
+    if (unchanged && System.nanoTime() - sentAtNanos < UNCHANGED_NANOS) {
+      return;
+    }
+    sent = content;
+    sentAtNanos = System.nanoTime();
+    reader.onNext(message.apply(response, unchanged));
+  }
+
+  @Override
+  public synchronized void failed(Throwable failure) {
+    if (!ended && !reader.isCancelled()) {
+      reader.onError(Errors.fromProto(Errors.toProto(failure)));
+    }
+    ended = true;
+    watches.end(request, this);
+  }
+}

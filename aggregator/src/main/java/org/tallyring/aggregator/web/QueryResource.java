@@ -1,0 +1,271 @@
+package org.tallyring.aggregator.web;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.google.common.collect.ImmutableList;
+import com.google.protobuf.ByteString;
+import com.linecorp.armeria.common.AggregatedHttpRequest;
+import com.linecorp.armeria.common.HttpData;
+import com.linecorp.armeria.common.HttpHeaderNames;
+import com.linecorp.armeria.common.HttpResponse;
+import com.linecorp.armeria.common.HttpStatus;
+import com.linecorp.armeria.common.MediaType;
+import com.linecorp.armeria.common.ResponseHeaders;
+import com.linecorp.armeria.common.ResponseHeadersBuilder;
+import com.linecorp.armeria.server.ServiceRequestContext;
+import com.linecorp.armeria.server.annotation.Get;
+import com.linecorp.armeria.server.annotation.Param;
+import com.linecorp.armeria.server.annotation.Post;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import org.tallyring.aggregator.answer.Queries;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.query.text.QueryForm;
+import org.tallyring.query.text.ResultDocument;
+import org.tallyring.query.text.ResultTable;
+
+/**
+ * The routes of queries. Each is a {@link QueryForm}.
+ *
+ * <p>A key is the last segment of the path or the parameter {@code key}. Not every key can be a
+ * segment: servers and clients treat {@code .} and {@code ..} as directories.
+ */
+final class QueryResource {
+
+  private static final String METRIC = "/v1/namespaces/{namespace}/metrics/{metric}";
+  private static final String KEYED =
+      "regex:^/v1/namespaces/(?<namespace>[^/]+)/metrics/(?<metric>[^/]+)";
+  private static final String FORMAT = "format";
+
+  private final Queries queries;
+
+  QueryResource(Queries queries) {
+    this.queries = queries;
+  }
+
+  /** Any query, as a JSON object of parameters. */
+  @Post("/v1/namespaces/{namespace}/query")
+  public CompletableFuture<HttpResponse> query(
+      ServiceRequestContext context,
+      AggregatedHttpRequest http,
+      @Param("namespace") String namespace) {
+    Parameters parameters = new Parameters(context, List.of(FORMAT, "numbers"));
+    RequestBody body = RequestBody.of(http, QueryForm.QUERY.parameters());
+    Map<String, List<String>> values = new HashMap<>();
+    for (String name : QueryForm.QUERY.parameters()) {
+      JsonNode value = body.value(name);
+      if (value != null) {
+        values.put(name, strings(name, value));
+      }
+    }
+    return respond(
+        context,
+        parameters,
+        QueryForm.QUERY.parse(values, ByteString.EMPTY).setNamespace(namespace));
+  }
+
+  private static List<String> strings(String name, JsonNode value) {
+    boolean repeatable = QueryForm.REPEATABLE.contains(name);
+    List<JsonNode> elements =
+        value.isArray() && repeatable ? ImmutableList.copyOf(value) : List.of(value);
+    // An empty list of keys would select all keys.
+    if (elements.stream()
+            .anyMatch(
+                element -> !element.isValueNode() || element.isNull() || element.asText().isEmpty())
+        || (elements.isEmpty() && name.equals("key"))) {
+      throw RequestBody.bad(
+          name,
+          value
+              + " (expected: a string, a number or a boolean"
+              + (repeatable ? ", or an array of strings)" : ")"));
+    }
+    return elements.stream().map(JsonNode::asText).toList();
+  }
+
+  /** The top keys; the namespace and the metric are parameters. */
+  @Get("/top-k")
+  public CompletableFuture<HttpResponse> topK(ServiceRequestContext context) {
+    Parameters parameters = parameters(context, QueryForm.TOP, List.of("namespace", "metric"));
+    return respond(
+        context,
+        parameters,
+        QueryForm.TOP
+            .parse(parameters.all(), ByteString.EMPTY)
+            .setNamespace(parameters.text("namespace", "")));
+  }
+
+  /** The top keys or label values. */
+  @Get(METRIC + "/top-k")
+  public CompletableFuture<HttpResponse> topKOfMetric(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return run(context, QueryForm.TOP, namespace, metric, List.of());
+  }
+
+  /** The sum over keys. */
+  @Get(METRIC + "/total")
+  public CompletableFuture<HttpResponse> total(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return run(context, QueryForm.TOTAL, namespace, metric, List.of());
+  }
+
+  /** A page of the whole ranking. */
+  @Get(METRIC + "/ranking")
+  public CompletableFuture<HttpResponse> ranking(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return run(context, QueryForm.RANKING, namespace, metric, List.of());
+  }
+
+  /** The keys that grow most. */
+  @Get(METRIC + "/trending")
+  public CompletableFuture<HttpResponse> trending(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return run(context, QueryForm.TRENDING, namespace, metric, List.of());
+  }
+
+  /** Keys by their first and later active steps. */
+  @Get(METRIC + "/cohorts")
+  public CompletableFuture<HttpResponse> cohorts(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return run(context, QueryForm.COHORTS, namespace, metric, List.of());
+  }
+
+  /** The count of a key. */
+  @Get(KEYED + "/counts/[^/]+$")
+  public CompletableFuture<HttpResponse> count(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return keyed(context, QueryForm.COUNT, namespace, metric);
+  }
+
+  /** The same with the key as a parameter. */
+  @Get(KEYED + "/counts$")
+  public CompletableFuture<HttpResponse> countOfParameter(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return keyed(PathKey.fromQuery(context), QueryForm.COUNT, namespace, metric);
+  }
+
+  /** The rank of a key. */
+  @Get(KEYED + "/ranks/[^/]+$")
+  public CompletableFuture<HttpResponse> rank(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return keyed(context, QueryForm.RANK, namespace, metric);
+  }
+
+  /** The same with the key as a parameter. */
+  @Get(KEYED + "/ranks$")
+  public CompletableFuture<HttpResponse> rankOfParameter(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return keyed(PathKey.fromQuery(context), QueryForm.RANK, namespace, metric);
+  }
+
+  /** The series of a key. */
+  @Get(KEYED + "/series/[^/]+$")
+  public CompletableFuture<HttpResponse> series(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return keyed(context, QueryForm.SERIES, namespace, metric);
+  }
+
+  /** The series of the parameter {@code key}, or of the total without it. */
+  @Get(KEYED + "/series$")
+  public CompletableFuture<HttpResponse> seriesOfParameter(
+      ServiceRequestContext context,
+      @Param("namespace") String namespace,
+      @Param("metric") String metric) {
+    return PathKey.isInQuery(context)
+        ? keyed(PathKey.fromQuery(context), QueryForm.SERIES, namespace, metric)
+        : run(context, QueryForm.SERIES, namespace, metric, List.of("key"));
+  }
+
+  /** The keys that were active in several metrics in order. */
+  @Get("/v1/namespaces/{namespace}/funnel")
+  public CompletableFuture<HttpResponse> funnel(
+      ServiceRequestContext context, @Param("namespace") String namespace) {
+    return run(context, QueryForm.FUNNEL, namespace, "", List.of());
+  }
+
+  private CompletableFuture<HttpResponse> run(
+      ServiceRequestContext context,
+      QueryForm form,
+      String namespace,
+      String metric,
+      List<String> more) {
+    Parameters parameters = parameters(context, form, more);
+    return respond(
+        context,
+        parameters,
+        form.parse(parameters.all(), ByteString.EMPTY).setNamespace(namespace).setMetric(metric));
+  }
+
+  private CompletableFuture<HttpResponse> keyed(
+      ServiceRequestContext context, QueryForm form, String namespace, String metric) {
+    Parameters parameters = parameters(context, form, List.of());
+    return respond(
+        context,
+        parameters,
+        form.parse(parameters.all(), PathKey.of(context))
+            .setNamespace(namespace)
+            .setMetric(metric));
+  }
+
+  private static Parameters parameters(
+      ServiceRequestContext context, QueryForm form, List<String> more) {
+    return new Parameters(
+        context,
+        ImmutableList.<String>builder().addAll(more).addAll(form.parameters()).add(FORMAT).build());
+  }
+
+  private CompletableFuture<HttpResponse> respond(
+      ServiceRequestContext context, Parameters parameters, QueryRequest.Builder query) {
+    String format = parameters.text(FORMAT, "json");
+    boolean csv = format.equals("csv");
+    if (!csv && !format.equals("json")) {
+      throw Parameters.bad(FORMAT, format + " (expected: json or csv)");
+    }
+    // CSV has no field that could say that ranges are missing.
+    QueryRequest request = query.setRequireComplete(csv || query.getRequireComplete()).build();
+    CompletableFuture<HttpResponse> response =
+        queries.run(
+            request,
+            result ->
+                csv
+                    ? csv(request, result)
+                    : parameters.reply().with(Json.of(ResultDocument.of(request, result))));
+    if (!response.isDone()) {
+      var unused = context.log().whenComplete().thenRun(() -> response.cancel(false));
+    }
+    return response;
+  }
+
+  private static HttpResponse csv(QueryRequest request, QueryResponse result) {
+    ResponseHeadersBuilder headers =
+        ResponseHeaders.builder(HttpStatus.OK)
+            .contentType(MediaType.CSV_UTF_8)
+            .set(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff");
+    headers.add("tallyring-note", result.getNotesList());
+    if (!result.getNextPageToken().isEmpty()) {
+      headers.set("tallyring-next-page-token", result.getNextPageToken());
+    }
+    return HttpResponse.of(headers.build(), HttpData.ofUtf8(ResultTable.of(request, result).csv()));
+  }
+}

@@ -1,0 +1,141 @@
+package org.tallyring.aggregator.collect;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.tallyring.aggregator.fake.FakeCluster;
+import org.tallyring.aggregator.fake.FakeShards;
+import org.tallyring.aggregator.fake.HandTurnedLoop;
+import org.tallyring.proto.internal.v1.Period;
+import org.tallyring.proto.internal.v1.RangeVersion;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanColumn;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanRequest;
+import org.tallyring.proto.window.Intervals;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowKey;
+import org.tallyring.topology.window.WindowLevel;
+
+final class ClusterScansTest {
+
+  private static final InstantSource CLOCK = InstantSource.fixed(Instant.EPOCH);
+  private static final WindowKey ALL = FakeShards.window(WindowLevel.ALL, 0);
+  private static final int RANGES = 4;
+  private static final int KEYS = 20;
+  private static final Duration SOON = Duration.ofMillis(25);
+  private static final ScanRequest EVERYTHING =
+      ScanRequest.newBuilder()
+          .setNamespace("default")
+          .setRows(RowSelection.newBuilder().setK(KEYS))
+          .setPlan(
+              ScanPlan.newBuilder()
+                  .setOutputs(1)
+                  .setRankKeys(true)
+                  .addColumns(ScanColumn.newBuilder().setMetric("clicks"))
+                  .setPeriod(
+                      Period.newBuilder()
+                          .addAdded(Intervals.toProto(Interval.window(WindowLevel.ALL, 0)))))
+          .build();
+
+  private final CompletableFuture<Void> abandoned = new CompletableFuture<>();
+
+  private final HandTurnedLoop loop = new HandTurnedLoop();
+  private final FakeShards shards = new FakeShards(CLOCK, RANGES, "shard-1", "shard-2");
+  private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
+  private final ClusterScans scans = new ClusterScans(cluster, new ShardCalls(cluster), loop);
+
+  @BeforeEach
+  void countSomething() {
+    for (int i = 0; i < KEYS; i++) {
+      shards.count(ALL, "key-" + i, 100 - i);
+    }
+  }
+
+  @AfterEach
+  void close() {
+    cluster.close();
+  }
+
+  @Test
+  void rangesThatMoveOneAfterTheOtherAreAllInTheAnswer() {
+    shards.move(0, "nobody");
+    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    assertThat(answer).isNotDone();
+
+    shards.move(0, "shard-2");
+    shards.move(1, "nobody");
+    loop.turn(SOON);
+
+    assertThat(answer).isCompleted();
+    assertThat(answer.join().response().getRangesList()).hasSize(RANGES);
+    assertThat(answer.join().response().getGroups(0).getRowsList()).hasSize(KEYS);
+  }
+
+  @Test
+  void aRangeThatNobodyTakesIsMissingInTheEnd() {
+    shards.move(0, "nobody");
+    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+
+    loop.turn(Duration.ofSeconds(1));
+
+    assertThat(answer).isCompleted();
+    assertThat(answer.join().response().getRangesList()).hasSize(RANGES - 1);
+  }
+
+  @Test
+  void anAbandonedScanIsCancelledOnEveryShard() {
+    shards.holdsScans = true;
+    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    abandoned.complete(null);
+    assertThat(shards.scansCancelled).hasValue(2);
+    assertThat(answer).isCompletedExceptionally();
+  }
+
+  @Test
+  void aSlowScanIsWaitedForWhileItsShardRespondsToProbes() {
+    shards.holdsScans = true;
+    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    loop.turn(ClusterScans.PROBE_PERIOD.multipliedBy(3));
+    assertThat(answer).isNotDone();
+
+    shards.holdsProbes = true;
+    loop.turn(ClusterScans.PROBE_PERIOD);
+
+    assertThat(answer)
+        .succeedsWithin(Duration.ofSeconds(30))
+        .extracting(ClusterScans.Result::isComplete)
+        .isEqualTo(false);
+  }
+
+  @Test
+  void aReplacedOwnerIsNotMerged() {
+    shards.move(0, "shard-2");
+    cluster.publish();
+    shards.revert(0, "shard-1");
+
+    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    loop.turn(Duration.ofSeconds(1));
+
+    assertThat(answer.join().response().getRangesList())
+        .extracting(RangeVersion::getRangeId)
+        .containsExactlyInAnyOrder(1, 2, 3);
+  }
+
+  @Test
+  void theRangesOfAShardThatIsAwayAreNotWaitedFor() {
+    cluster.stop("shard-2");
+    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+
+    loop.turn(ClusterScans.RETRY_DELAY);
+
+    assertThat(answer).isCompleted();
+    assertThat(answer.join().response().getRangesList()).hasSize(RANGES / 2);
+  }
+}
