@@ -38,6 +38,11 @@ public final class AsyncReads {
     return reader.askAsync(rankings.top(query));
   }
 
+  /** As {@link TallyringClient#query}. */
+  public CompletableFuture<QueryResult> query(Query query) {
+    return reader.askAsync(new QueryCalls(reader.namespace(), query).once());
+  }
+
   /** As {@link Rankings#breakdown(BreakdownQuery)}. */
   public CompletableFuture<Breakdown> breakdown(BreakdownQuery query) {
     return reader.askAsync(rankings.breakdown(query));

@@ -3,11 +3,13 @@ package org.tallyring.client;
 import com.google.protobuf.Timestamp;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Windows;
+import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -17,7 +19,8 @@ import org.tallyring.topology.window.WindowLevel;
  *     for a series its step. {@link WindowLevel#MINUTE} for the metric's finest buckets
  * @param bucketLength how long the metric's finest buckets are where the answer is put together of
  *     them and they are no minutes; else null
- * @param isSpan whether it is a sliding span, not a window or a series
+ * @param isSpan whether it is a sliding span, not a window or a series. A week is a span of days,
+ *     and a quarter or year a span of months
  * @param start its start, inclusive; null for all time
  * @param end its end, exclusive; null for all time
  * @param asOf everything acknowledged before this moment is in the answer, for the ranges included
@@ -132,10 +135,14 @@ public record Label(
     boolean isSpan = label.getBucket() != Window.WINDOW_UNSPECIFIED;
     Window answered = isSpan ? label.getBucket() : label.getWindow();
     boolean isOwnBucket = answered == Window.WINDOW_BUCKET;
+    // WindowLevel is released, and has no weeks, quarters or years.
+    Optional<WindowLevel> ofPeriod = Windows.period(answered).map(CalendarPeriod::level);
     return new Label(
-        isOwnBucket ? WindowLevel.MINUTE : Windows.level(answered).orElse(WindowLevel.ALL),
+        isOwnBucket
+            ? WindowLevel.MINUTE
+            : Windows.level(answered).or(() -> ofPeriod).orElse(WindowLevel.ALL),
         isOwnBucket ? ProtoTimes.duration(label.getBucketLength()) : null,
-        isSpan,
+        isSpan || ofPeriod.isPresent(),
         label.hasStartTime() ? instant(label.getStartTime()) : null,
         label.hasEndTime() ? instant(label.getEndTime()) : null,
         instant(label.getAsOfTime()),
@@ -151,7 +158,7 @@ public record Label(
         label.hasTimeZone() ? label.getTimeZone().getName() : null);
   }
 
-  private static Instant instant(Timestamp timestamp) {
+  static Instant instant(Timestamp timestamp) {
     return Instant.ofEpochSecond(timestamp.getSeconds(), timestamp.getNanos());
   }
 }

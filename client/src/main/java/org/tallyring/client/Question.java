@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.grpc.Channel;
 import io.grpc.stub.AbstractStub;
 import io.grpc.stub.StreamObserver;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -15,11 +16,24 @@ import org.jspecify.annotations.Nullable;
  * @param key whose owner is asked first; null to ask the servers that the client was given
  * @param call sends it
  * @param reading makes of the response what callers see
+ * @param attemptLimit the timeout of one attempt at one server
  * @param <R> the response
  * @param <A> the answer
  */
 record Question<R, A>(
-    String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> reading) {
+    String name,
+    @Nullable ByteString key,
+    ReadCall.Attempt<R> call,
+    Function<R, A> reading,
+    Duration attemptLimit) {
+
+  private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(5);
+
+  /** A request with the usual timeout per attempt. */
+  Question(
+      String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> reading) {
+    this(name, key, call, reading, ATTEMPT_LIMIT);
+  }
 
   /** A method of a service. */
   interface Method<S, Q, R> {

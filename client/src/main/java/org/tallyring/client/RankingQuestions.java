@@ -1,5 +1,6 @@
 package org.tallyring.client;
 
+import java.util.Optional;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetBreakdownResponse;
 import org.tallyring.proto.v1.GetRankRequest;
@@ -12,6 +13,7 @@ import org.tallyring.proto.v1.ListRankingRequest;
 import org.tallyring.proto.v1.ListRankingResponse;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
+import org.tallyring.proto.v1.WatchTopKResponse;
 
 /** Questions about the rankings of a namespace. All refuse arguments that are not valid. */
 record RankingQuestions(String namespace) {
@@ -26,6 +28,15 @@ record RankingQuestions(String namespace) {
         null,
         Question.calling(TopKServiceGrpc::newStub, TopKServiceStub::getTopK, request),
         response -> TopK.of(request, response));
+  }
+
+  /** The stream of the top keys. */
+  Watch.Subscription<WatchTopKResponse, TopK> watch(TopKQuery query) {
+    GetTopKRequest request = query.toRequest(namespace);
+    return new Watch.Subscription<>(
+        (channel, messages) -> TopKServiceGrpc.newStub(channel).watchTopK(request, messages),
+        message ->
+            message.getUnchanged() ? Optional.empty() : Optional.of(TopK.of(request, message)));
   }
 
   /** The place of a key. */

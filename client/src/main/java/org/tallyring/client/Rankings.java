@@ -38,7 +38,8 @@ public final class Rankings {
         query.isCompared()
             ? "compare: given (expected: only for a ranking that is asked for once)"
             : null);
-    return reader.watch(query, listener);
+    return new TopKWatch(
+        reader.watch(new RankingQuestions(reader.namespace()).watch(query), listener));
   }
 
   /**

@@ -36,8 +36,6 @@ final class Reader implements AutoCloseable {
     void ended(String question, boolean answered, long nanos);
   }
 
-  private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(5);
-
   /** Where any server will do, one of so many is heard in time though the others keep silent. */
   private static final int HEARD_IN_TIME = 4;
 
@@ -130,7 +128,8 @@ final class Reader implements AutoCloseable {
 
   private <R> CompletableFuture<R> start(Question<R, ?> question) {
     ByteString key = question.key();
-    return start(question, () -> key == null ? servers : shardsFor(key), deadline, ATTEMPT_LIMIT);
+    return start(
+        question, () -> key == null ? servers : shardsFor(key), deadline, question.attemptLimit());
   }
 
   private <R> CompletableFuture<R> start(
@@ -166,11 +165,11 @@ final class Reader implements AutoCloseable {
     endListeners.add(listener);
   }
 
-  /** Follows a ranking until the watch or the client is closed. */
-  TopKWatch watch(TopKQuery query, Consumer<TopK> listener) {
-    TopKWatch watch =
-        new TopKWatch(
-            query.toRequest(namespace),
+  /** Subscribes to a stream until the watch or the client is closed. */
+  <R, A> Watch<R, A> watch(Watch.Subscription<R, A> subscription, Consumer<A> listener) {
+    Watch<R, A> watch =
+        new Watch<>(
+            subscription,
             servers,
             listener,
             channels,

@@ -282,6 +282,21 @@ public final class TallyringClient implements AutoCloseable {
     return rankings().top(TopKQuery.of(metric, window).k(k));
   }
 
+  /**
+   * Runs a query.
+   *
+   * @throws TallyringException if it is invalid, or no aggregator responds before the deadline
+   */
+  public QueryResult query(Query query) {
+    return reader.ask(new QueryCalls(reader.namespace(), query).once());
+  }
+
+  /** Delivers a query's result now and whenever it changes, as {@link Rankings#watch} does. */
+  public QueryWatch watch(Query query, Consumer<QueryResult> listener) {
+    return new QueryWatch(
+        reader.watch(new QueryCalls(reader.namespace(), query).watch(), listener));
+  }
+
   /** All questions about rankings: scores and conditions, ranks, pages, trending, watches. */
   public Rankings rankings() {
     return new Rankings(reader);

@@ -4,20 +4,24 @@ import com.google.protobuf.Timestamp;
 import java.time.DateTimeException;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.LocalDate;
 import java.time.OffsetDateTime;
-import java.util.Locale;
+import java.time.ZoneOffset;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.Align;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.proto.window.Windows;
+import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
  * What time is meant: a tumbling window, by its kind and which one of that kind, or a sliding span,
- * by its length and where it ends. Immutable.
+ * by its length and where it ends, or a date range. Immutable.
  *
  * <p>A span is answered from whole buckets, the metric's finest as long as they are kept: minutes
  * unless it has others, milliseconds for a sliding window. The label of the answer says from where
@@ -27,9 +31,21 @@ import org.tallyring.topology.window.WindowLevel;
  */
 public final class WindowSelection {
 
-  private static final String LEVEL_RULE = " (expected: hour, day, month or all)";
+  private static final String LEVEL_RULE =
+      " (expected: hour, day, week, month, quarter, year, all or START..END)";
+  private static final String RANGE_SEPARATOR = "..";
   private static final String AT_RULE =
       " (expected: current, sealed or a time like 2026-01-31T12:00:00Z)";
+
+  private static final List<Window> KINDS =
+      List.of(
+          Window.WINDOW_HOUR,
+          Window.WINDOW_DAY,
+          Window.WINDOW_WEEK,
+          Window.WINDOW_MONTH,
+          Window.WINDOW_QUARTER,
+          Window.WINDOW_YEAR,
+          Window.WINDOW_ALL);
 
   private final WindowSelector selector;
 
@@ -55,6 +71,60 @@ public final class WindowSelection {
   /** The window that contains {@code time}. */
   public static WindowSelection at(WindowLevel level, Instant time) {
     return new WindowSelection(of(level).setTime(timestamp(time)).build());
+  }
+
+  /** The week, quarter or year that is in progress. */
+  public static WindowSelection current(CalendarPeriod period) {
+    return new WindowSelection(of(period).setCurrent(true).build());
+  }
+
+  /** The latest week, quarter or year that is final. */
+  public static WindowSelection sealed(CalendarPeriod period) {
+    return new WindowSelection(of(period).setSealed(true).build());
+  }
+
+  /** The week, quarter or year that contains {@code time}. */
+  public static WindowSelection at(CalendarPeriod period, Instant time) {
+    return new WindowSelection(of(period).setTime(timestamp(time)).build());
+  }
+
+  /**
+   * The date range from {@code start} to {@code end}, which is exclusive.
+   *
+   * @throws TallyringException with BAD_WINDOW if the end is not after the start
+   */
+  public static WindowSelection between(Instant start, Instant end) {
+    if (!end.isAfter(start)) {
+      throw TallyringException.definite(
+          ErrorReason.ERROR_REASON_BAD_WINDOW,
+          "end: " + end + " (expected: after the start, " + start + ")");
+    }
+    return new WindowSelection(
+        since(start).selector.toBuilder().setEndTime(timestamp(end)).build());
+  }
+
+  /**
+   * The days from {@code start} to {@code end}, which is exclusive, in the namespace's time zone.
+   *
+   * @throws TallyringException with BAD_WINDOW if the end is not after the start
+   */
+  public static WindowSelection between(LocalDate start, LocalDate end) {
+    return new WindowSelection(
+        between(midnight(start), midnight(end)).selector.toBuilder()
+            .setLocalStart(true)
+            .setLocalEnd(true)
+            .build());
+  }
+
+  /** The date range from {@code start} until now. */
+  public static WindowSelection since(Instant start) {
+    return new WindowSelection(WindowSelector.newBuilder().setStartTime(timestamp(start)).build());
+  }
+
+  /** The date range from the start of a day in the namespace's time zone until now. */
+  public static WindowSelection since(LocalDate start) {
+    return new WindowSelection(
+        since(midnight(start)).selector.toBuilder().setLocalStart(true).build());
   }
 
   /**
@@ -84,44 +154,84 @@ public final class WindowSelection {
    * @throws TallyringException with BAD_WINDOW if this is a window
    */
   public WindowSelection around() {
-    if (!selector.hasLast()) {
+    if (!selector.hasLast() && !selector.hasStartTime()) {
       throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_BAD_WINDOW, "align: around (expected: only for a span)");
+          ErrorReason.ERROR_REASON_BAD_WINDOW,
+          "align: around (expected: only for a span or a date range)");
     }
     return new WindowSelection(selector.toBuilder().setAlign(Align.ALIGN_AROUND).build());
   }
 
   /**
-   * A selection as people write it.
+   * Parses a selection.
    *
-   * @param level {@code hour}, {@code day}, {@code month} or {@code all}
-   * @param at {@code current}, {@code sealed} or an ISO-8601 time with zone; null for {@code
-   *     sealed}
-   * @throws TallyringException with BAD_WINDOW if a text is none of these
+   * @param level {@code hour}, {@code day}, {@code week}, {@code month}, {@code quarter}, {@code
+   *     year} or {@code all}; or a date range, {@code START..END} or {@code START..}, of ISO-8601
+   *     dates or of times with an offset
+   * @param at {@code current}, {@code sealed} or an ISO-8601 time with an offset; null for {@code
+   *     sealed} and for a date range
+   * @throws TallyringException with BAD_WINDOW if a string is none of these
    */
   public static WindowSelection parse(String level, @Nullable String at) {
-    WindowLevel parsed;
-    try {
-      parsed = WindowLevel.valueOf(level.toUpperCase(Locale.ROOT));
-      if (!parsed.isWindow()) {
-        throw new IllegalArgumentException(level);
-      }
-    } catch (IllegalArgumentException unknown) {
-      throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_BAD_WINDOW, "window: " + level + LEVEL_RULE, unknown);
+    if (level.contains(RANGE_SEPARATOR)) {
+      Refusals.refuse(
+          ErrorReason.ERROR_REASON_BAD_WINDOW,
+          at == null ? null : "at cannot be used with a date range");
+      return parseRange(level);
     }
+    WindowSelector.Builder selector =
+        WindowSelector.newBuilder()
+            .setWindow(
+                KINDS.stream()
+                    .filter(kind -> Windows.name(kind).equalsIgnoreCase(level))
+                    .findFirst()
+                    .orElseThrow(
+                        () ->
+                            TallyringException.definite(
+                                ErrorReason.ERROR_REASON_BAD_WINDOW,
+                                "window: " + level + LEVEL_RULE)));
     if (at == null || at.equals("sealed")) {
-      return sealed(parsed);
+      return new WindowSelection(selector.setSealed(true).build());
     }
     if (at.equals("current")) {
-      return current(parsed);
+      return new WindowSelection(selector.setCurrent(true).build());
     }
     try {
-      return at(parsed, OffsetDateTime.parse(at).toInstant());
+      return new WindowSelection(selector.setTime(timestamp(instant(at))).build());
     } catch (DateTimeException malformed) {
       throw TallyringException.definite(
           ErrorReason.ERROR_REASON_BAD_WINDOW, "at: " + at + AT_RULE, malformed);
     }
+  }
+
+  private static WindowSelection parseRange(String range) {
+    int separator = range.indexOf(RANGE_SEPARATOR);
+    String start = range.substring(0, separator);
+    String end = range.substring(separator + RANGE_SEPARATOR.length());
+    try {
+      if (start.contains("T")) {
+        return end.isEmpty() ? since(instant(start)) : between(instant(start), instant(end));
+      }
+      return end.isEmpty()
+          ? since(LocalDate.parse(start))
+          : between(LocalDate.parse(start), LocalDate.parse(end));
+    } catch (DateTimeException malformed) {
+      throw TallyringException.definite(
+          ErrorReason.ERROR_REASON_BAD_WINDOW,
+          "window: "
+              + range
+              + " (expected: two dates such as 2026-11-01..2026-12-01, or two times with an offset)",
+          malformed);
+    }
+  }
+
+  private static Instant instant(String time) {
+    return OffsetDateTime.parse(time).toInstant();
+  }
+
+  /** The API carries a local time as if it were in UTC. */
+  private static Instant midnight(LocalDate date) {
+    return date.atStartOfDay().toInstant(ZoneOffset.UTC);
   }
 
   /** The selection as a message of the API. */
@@ -141,18 +251,29 @@ public final class WindowSelection {
 
   @Override
   public String toString() {
+    String align = selector.getAlign() == Align.ALIGN_AROUND ? " align around" : "";
+    if (selector.hasStartTime()) {
+      return boundary(selector.getStartTime())
+          + RANGE_SEPARATOR
+          + (selector.hasEndTime() ? boundary(selector.getEndTime()) : "")
+          + align;
+    }
     return (selector.hasLast()
             ? "last " + ProtoTimes.duration(selector.getLast())
-            : selector.getWindow().name().substring("WINDOW_".length()).toLowerCase(Locale.ROOT))
+            : Windows.name(selector.getWindow()))
         + switch (selector.getAtCase()) {
           case CURRENT -> " at current";
-          case TIME ->
-              " at "
-                  + Instant.ofEpochSecond(
-                      selector.getTime().getSeconds(), selector.getTime().getNanos());
+          case TIME -> " at " + Label.instant(selector.getTime());
           case SEALED, AT_NOT_SET -> " at sealed";
         }
-        + (selector.getAlign() == Align.ALIGN_AROUND ? " align around" : "");
+        + align;
+  }
+
+  private String boundary(Timestamp time) {
+    Instant instant = Label.instant(time);
+    return selector.getLocalStart()
+        ? LocalDate.ofInstant(instant, ZoneOffset.UTC).toString()
+        : instant.toString();
   }
 
   private static WindowSelector.Builder span(Duration length) {
@@ -174,5 +295,9 @@ public final class WindowSelection {
 
   private static WindowSelector.Builder of(WindowLevel level) {
     return WindowSelector.newBuilder().setWindow(Windows.window(level));
+  }
+
+  private static WindowSelector.Builder of(CalendarPeriod period) {
+    return WindowSelector.newBuilder().setWindow(Windows.window(period));
   }
 }

@@ -85,6 +85,27 @@ final class TallyringClientTest {
   }
 
   @Test
+  void runsAndWatchesAQueryInItsNamespace() {
+    cluster.start();
+    String aggregator = cluster.startAggregator();
+    try (TallyringClient client =
+        connect(TallyringClient.builder().servers(aggregator).namespace("shop"))) {
+      client.record("clicks", "a");
+      client.flush();
+      Query query = Query.of("clicks");
+
+      assertThat(client.query(query).notes()).containsExactly("shop");
+      assertThat(client.async().query(query).join().total().count()).isEqualTo(1);
+
+      CompletableFuture<QueryResult> first = new CompletableFuture<>();
+      QueryWatch watch = client.watch(query, first::complete);
+      assertThat(first.join().total().count()).isEqualTo(1);
+      watch.close();
+      assertThat(watch.ended()).isCompleted();
+    }
+  }
+
+  @Test
   void aRankingStandsBesideThatOfAnEarlierTime() {
     cluster.start();
     try (TallyringClient client =

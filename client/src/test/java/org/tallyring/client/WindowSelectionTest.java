@@ -65,7 +65,7 @@ final class WindowSelectionTest {
         .isEqualTo(day.around().around())
         .satisfies(span -> assertThat(span.toSelector().getAlign()).isEqualTo(Align.ALIGN_AROUND));
     assertThatThrownBy(() -> WindowSelection.sealed(WindowLevel.DAY).around())
-        .hasMessage("align: around (expected: only for a span)")
+        .hasMessage("align: around (expected: only for a span or a date range)")
         .isInstanceOfSatisfying(
             TallyringException.class,
             refused -> assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
@@ -86,8 +86,11 @@ final class WindowSelectionTest {
 
   @Test
   void otherTextsAreRefused() {
-    assertBadWindow("week", null, "window: week (expected: hour, day, month or all)");
-    assertBadWindow("minute", null, "window: minute (expected: hour, day, month or all)");
+    assertBadWindow(
+        "decade",
+        null,
+        "window: decade (expected: hour, day, week, month, quarter, year, all or START..END)");
+    assertBadWindow("minute", null, "window: minute (expected: hour, day, week, month,");
     assertBadWindow("hour", "yesterday", "at: yesterday (expected: ");
     assertBadWindow("hour", "2026-01-31", "at: 2026-01-31 (expected: ");
   }

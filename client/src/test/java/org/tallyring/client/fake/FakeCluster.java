@@ -122,6 +122,7 @@ public final class FakeCluster implements AutoCloseable {
           InProcessServerBuilder.forName(address)
               .executor(loop)
               .addService(new FakeTopKService(this))
+              .addService(new FakeQueryService(this))
               .addService(new Watches(0))
               .build()
               .start());

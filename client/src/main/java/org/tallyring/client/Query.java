@@ -1,0 +1,251 @@
+package org.tallyring.client;
+
+import java.util.Collection;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.criterion.CriterionText;
+import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.v1.FilterScope;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.Ties;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.topology.window.CalendarPeriod;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * A query for {@link TallyringClient#query}. Without grouping or ranking it returns one total, of
+ * all time. Immutable: each method returns a new query.
+ *
+ * <pre>{@code
+ * Query.of("views").window(WindowSelection.last(Duration.ofDays(7))).where("country!=DE").rankKeys().k(20)
+ * }</pre>
+ *
+ * <p>A malformed argument causes a {@link TallyringException} at once. The server checks limits and
+ * combinations. docs/queries.md defines the options.
+ */
+public final class Query {
+  private final QueryRequest request;
+
+  private Query(QueryRequest request) {
+    this.request = request;
+  }
+
+  private static Query with(QueryRequest.Builder request) {
+    return new Query(request.build());
+  }
+
+  /** The total of a metric. */
+  public static Query of(String metric) {
+    Refusals.checkMetric(metric);
+    return with(QueryRequest.newBuilder().setMetric(metric));
+  }
+
+  /** The keys that were first active in each step, and how many were active in each later step. */
+  public static Query cohorts(String metric, WindowLevel step) {
+    return with(of(metric).step(step).request.toBuilder().setCohorts(true));
+  }
+
+  /** Cohorts by week, quarter or year. */
+  public static Query cohorts(String metric, CalendarPeriod step) {
+    return with(of(metric).step(step).request.toBuilder().setCohorts(true));
+  }
+
+  /** The number of keys that were active in 2 to 8 metrics, in this order. */
+  public static Query funnel(String... metrics) {
+    Refusals.refuse(
+        ErrorReason.ERROR_REASON_BAD_PARAMETER,
+        metrics.length < 2 ? "steps: " + metrics.length + " (expected: at least 2 metrics)" : null);
+    return with(QueryRequest.newBuilder().addAllFunnel(checked(metrics)));
+  }
+
+  /** Reads this time. */
+  public Query window(WindowSelection window) {
+    return with(request.toBuilder().setWindow(window.toSelector()));
+  }
+
+  /**
+   * Adds filters, which must all hold: {@code country!=DE}, {@code country in (DE,FR)}, {@code
+   * purchases>=10}. For a value from user input, use {@link #whereIn}.
+   */
+  public Query where(String... filters) {
+    QueryRequest.Builder next = request.toBuilder();
+    for (String filter : filters) {
+      next.addAllWhere(Refusals.read(FilterText::parse, filter));
+    }
+    return with(next);
+  }
+
+  /** Adds the filter that a label has one of these values, which are not parsed. */
+  public Query whereIn(String label, String... values) {
+    return with(
+        request.toBuilder()
+            .addWhere(
+                Filter.newBuilder()
+                    .setName(label)
+                    .setOperator(Filter.Operator.OPERATOR_IN)
+                    .addAllValues(List.of(values))));
+  }
+
+  /** Does not apply label filters to included metrics and count conditions. */
+  public Query filterMetricOnly() {
+    return with(request.toBuilder().setFilterScope(FilterScope.FILTER_SCOPE_METRIC));
+  }
+
+  /** Reads only keys that start with a string. */
+  public Query prefix(String prefix) {
+    return with(request.toBuilder().setPrefix(Refusals.key(prefix)));
+  }
+
+  /** Reads only keys that contain a string. */
+  public Query contains(String part) {
+    return with(request.toBuilder().setContains(Refusals.key(part)));
+  }
+
+  /** Reads only these keys, 1 to 10,000. */
+  public Query keys(String... keys) {
+    return keys(List.of(keys));
+  }
+
+  /** Reads only these keys, 1 to 10,000. */
+  public Query keys(Collection<String> keys) {
+    // The API reads an empty list as all keys.
+    Refusals.refuse(
+        ErrorReason.ERROR_REASON_BAD_SIZE,
+        keys.isEmpty() ? "keys: none (expected: at least 1)" : null);
+    return with(
+        request.toBuilder().clearKeys().addAllKeys(keys.stream().map(Refusals::key).toList()));
+  }
+
+  /** Groups by at most one label, and by {@code hour_of_day} or {@code weekday}. */
+  public Query by(String... dimensions) {
+    return with(request.toBuilder().clearBy().addAllBy(List.of(dimensions)));
+  }
+
+  /** Groups by minute, hour, day or month. */
+  public Query step(WindowLevel step) {
+    return with(request.toBuilder().setStep(Windows.window(step)));
+  }
+
+  /** Groups by week, quarter or year. */
+  public Query step(CalendarPeriod step) {
+    return with(request.toBuilder().setStep(Windows.window(step)));
+  }
+
+  /** Groups by the buckets of the metric's base resolution. */
+  public Query stepByBucket() {
+    return with(request.toBuilder().setStep(Window.WINDOW_BUCKET));
+  }
+
+  /** Ranks the keys within each group. */
+  public Query rankKeys() {
+    return with(request.toBuilder().setRankKeys(true));
+  }
+
+  /** Adds the counts of at most 8 other metrics to each row. */
+  public Query include(String... metrics) {
+    return with(request.toBuilder().addAllInclude(checked(metrics)));
+  }
+
+  /**
+   * Ranks by a weighted sum, {@code 0.1*views+10*purchases}, or a ratio, {@code purchases/views}.
+   */
+  public Query score(String score) {
+    return with(Refusals.read(text -> CriterionText.rankBy(text, request.toBuilder()), score));
+  }
+
+  /** Adds the number of matching keys to each group. */
+  public Query countKeys() {
+    return with(request.toBuilder().setCountKeys(true));
+  }
+
+  /** Adds the values of an earlier time to each row. */
+  public Query compare(EarlierTime time) {
+    return with(request.toBuilder().clearComparePrevious().setCompare(time.toProto()));
+  }
+
+  /** Compares with the whole previous window, even if the selected one is in progress. */
+  public Query comparePrevious() {
+    return with(request.toBuilder().clearCompare().setComparePrevious(true));
+  }
+
+  /** Returns this many keys per group, or else label values: 1 to 1,000. The default is 10. */
+  public Query k(int k) {
+    Refusals.checkK(k);
+    return with(request.toBuilder().setK(k));
+  }
+
+  /** Ranks the lowest value first. */
+  public Query ascending() {
+    return with(request.toBuilder().setAscending(true));
+  }
+
+  /** Gives equal values the same rank: 1, 2, 2, 4. */
+  public Query equalTies() {
+    return with(request.toBuilder().setTies(Ties.TIES_EQUAL));
+  }
+
+  /** Returns a key and 0 to 100 rows on each side of it, instead of the top keys. */
+  public Query rankOf(String key, int neighbors) {
+    return with(request.toBuilder().setRankOf(Refusals.key(key)).setNeighbors(neighbors));
+  }
+
+  /**
+   * Returns a page of the whole ranking.
+   *
+   * @param size the number of rows; more than 1,000 means 1,000
+   * @param token empty for the first page, then {@link QueryResult#nextPageToken}
+   */
+  public Query page(int size, String token) {
+    return with(request.toBuilder().setPageSize(size).setPageToken(token));
+  }
+
+  /** Ranks by growth. The window is an hour, a day or a week; the default is the current hour. */
+  public Query trending() {
+    return with(request.toBuilder().setTrend(request.getTrend()));
+  }
+
+  /** Ranks by growth, and omits rows with a lower count. The default is 10. */
+  public Query trending(long minCount) {
+    return with(request.toBuilder().setTrend(request.getTrend().toBuilder().setMinCount(minCount)));
+  }
+
+  /** Ranks an hour by its growth over the 1 to 168 hours right before it. */
+  public Query baselineHours(int hours) {
+    return with(
+        request.toBuilder().setTrend(request.getTrend().toBuilder().setBaselineHours(hours)));
+  }
+
+  /** Retries until the deadline instead of omitting ranges that have no owner. */
+  public Query requireComplete() {
+    return with(request.toBuilder().setRequireComplete(true));
+  }
+
+  /** The query as a message of the API, without the namespace, which the client adds. */
+  public QueryRequest toProto() {
+    return request;
+  }
+
+  private static List<String> checked(String... metrics) {
+    List<String> names = List.of(metrics);
+    names.forEach(Refusals::checkMetric);
+    return names;
+  }
+
+  @Override
+  public boolean equals(@Nullable Object other) {
+    return other instanceof Query that && request.equals(that.request);
+  }
+
+  @Override
+  public int hashCode() {
+    return request.hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return request.toString();
+  }
+}

@@ -1,0 +1,39 @@
+package org.tallyring.client;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.proto.v1.QueryServiceGrpc.QueryServiceStub;
+
+/** The calls of QueryService for a query in a namespace. */
+final class QueryCalls {
+  /** A query may run for 8 s on the server, which then reports that it exceeds its limit. */
+  private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(10);
+
+  private final QueryRequest request;
+
+  QueryCalls(String namespace, Query query) {
+    request = query.toProto().toBuilder().setNamespace(namespace).build();
+  }
+
+  Question<QueryResponse, QueryResult> once() {
+    return new Question<>(
+        "query",
+        null,
+        Question.calling(QueryServiceGrpc::newStub, QueryServiceStub::query, request),
+        this::result,
+        ATTEMPT_LIMIT);
+  }
+
+  Watch.Subscription<QueryResponse, QueryResult> watch() {
+    return new Watch.Subscription<>(
+        (channel, messages) -> QueryServiceGrpc.newStub(channel).watchQuery(request, messages),
+        message -> message.getUnchanged() ? Optional.empty() : Optional.of(result(message)));
+  }
+
+  private QueryResult result(QueryResponse response) {
+    return new QueryResult(response, request.getIncludeList());
+  }
+}

@@ -1,0 +1,174 @@
+package org.tallyring.client;
+
+import java.math.BigDecimal;
+import java.time.Instant;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.tallyring.proto.criterion.CriterionText;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+
+/**
+ * The result of a {@link Query}: a tree of rows with one level per dimension. The levels are, from
+ * the root: label values, steps of time, keys. Immutable.
+ */
+public final class QueryResult {
+  private final QueryResponse response;
+  private final List<String> included;
+
+  QueryResult(QueryResponse response, List<String> included) {
+    this.response = response;
+    this.included = included;
+  }
+
+  /** The response metadata: time, freshness, completeness and error bound. */
+  public Label label() {
+    return Label.of(response.getLabel());
+  }
+
+  /** The root: the result without grouping. A ranking or series may have only rows here. */
+  public Row total() {
+    return new Row(response.getTotal(), included);
+  }
+
+  /** The rows of the outermost dimension. */
+  public List<Row> rows() {
+    return total().rows();
+  }
+
+  /** The total before count conditions; empty if the metric has none. */
+  public OptionalLong totalCount() {
+    return response.hasTotalCount()
+        ? OptionalLong.of(response.getTotalCount())
+        : OptionalLong.empty();
+  }
+
+  /** The part of the total that the returned label values do not have. */
+  public long others() {
+    return response.getOthers();
+  }
+
+  /** The count that was recorded without label values, because a label had too many. */
+  public long unknown() {
+    return response.getUnknown();
+  }
+
+  /** The metadata of the compared time; empty if there is none or it has expired. */
+  public Optional<Label> comparedLabel() {
+    return response.hasCompared()
+        ? Optional.of(Label.of(response.getCompared().getLabel()))
+        : Optional.empty();
+  }
+
+  /** The options that had no effect, and limits of the result. */
+  public List<String> notes() {
+    return response.getNotesList();
+  }
+
+  /** The metrics that lack the label of a filter, which therefore does not apply to them. */
+  public List<String> unfilteredMetrics() {
+    return response.getUnfilteredMetricsList();
+  }
+
+  /** The token for {@link Query#page}; an empty string after the last page. */
+  public String nextPageToken() {
+    return response.getNextPageToken();
+  }
+
+  /**
+   * The result as a message of the API, which also has the dimensions and the baseline of a trend.
+   */
+  public QueryResponse toProto() {
+    return response;
+  }
+
+  @Override
+  public String toString() {
+    return response.toString();
+  }
+
+  /** A key or a group. Immutable. */
+  public static final class Row {
+    private final QueryRow row;
+    private final List<String> included;
+
+    private Row(QueryRow row, List<String> included) {
+      this.row = row;
+      this.included = included;
+    }
+
+    /** The key; an empty string for a group. */
+    public String key() {
+      return row.getKey().toStringUtf8();
+    }
+
+    /** The label value, hour of the day, weekday or funnel step; otherwise an empty string. */
+    public String value() {
+      return row.getValue();
+    }
+
+    /** The start of a step or cohort. */
+    public Optional<Instant> start() {
+      return row.hasStartTime() ? Optional.of(Label.instant(row.getStartTime())) : Optional.empty();
+    }
+
+    /** The rank, from 1; 0 if the row is not ranked. */
+    public long rank() {
+      return row.getRank();
+    }
+
+    /** The count, or the number of keys in cohorts and funnels; 0 for a root without a total. */
+    public long count() {
+      return row.getCount();
+    }
+
+    /** The counts of {@link Query#include} by metric, in that order. */
+    public Map<String, Long> included() {
+      Map<String, Long> counts = new LinkedHashMap<>();
+      for (int i = 0; i < row.getIncludedCount(); i++) {
+        counts.put(included.get(i), row.getIncluded(i));
+      }
+      return Collections.unmodifiableMap(counts);
+    }
+
+    /** The score, ratio or growth; empty without one, and if the denominator is 0. */
+    public Optional<BigDecimal> score() {
+      return row.hasScoreMicros()
+          ? Optional.of(CriterionText.decimal(row.getScoreMicros()))
+          : Optional.empty();
+    }
+
+    /** The number of keys of a group, with {@link Query#countKeys}, a page or the rank of a key. */
+    public OptionalLong keys() {
+      return row.hasKeys() ? OptionalLong.of(row.getKeys()) : OptionalLong.empty();
+    }
+
+    /** The count over the baseline of a trend. */
+    public OptionalLong baselineCount() {
+      return row.hasBaselineCount()
+          ? OptionalLong.of(row.getBaselineCount())
+          : OptionalLong.empty();
+    }
+
+    /** The same row in the compared time; empty if there is none or it has expired. */
+    public Optional<Row> compared() {
+      return row.hasCompared()
+          ? Optional.of(new Row(row.getCompared(), included))
+          : Optional.empty();
+    }
+
+    /** The rows of the next dimension. */
+    public List<Row> rows() {
+      return row.getRowsList().stream().map(child -> new Row(child, included)).toList();
+    }
+
+    @Override
+    public String toString() {
+      return row.toString();
+    }
+  }
+}
