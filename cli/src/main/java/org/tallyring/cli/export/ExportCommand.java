@@ -27,7 +27,9 @@ import org.tallyring.export.ParquetFormat;
 import org.tallyring.export.PostgresTarget;
 import org.tallyring.export.Scope;
 import org.tallyring.export.Target;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.time.TimeText;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.topology.window.WindowLevel;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -46,11 +48,14 @@ import picocli.CommandLine.Option;
       "  tally export --format csv --to clicks",
       "  tally export --format parquet --to lake --metric purchases --window day,month",
       "  tally export --format csv --spreadsheet --to report --window month --start 2026-01 -k 100",
+      "  tally export --format csv --to germany --metric views --where country=DE",
       "  tally export --format postgres --to postgresql://tally@127.0.0.1/shop --follow"
     })
 public final class ExportCommand implements Callable<Integer> {
 
   private static final Set<String> WINDOWS = Set.of("hour", "day", "month");
+  private static final String FILTER_RULE =
+      "a label filter such as country=DE, country!=DE or country in (DE,FR)";
   private static final String TIME_RULE =
       "a time in the years 1 to 9999, in UTC, such as 2012-07-04 or 2012-07-04T07:15:00Z";
 
@@ -124,6 +129,13 @@ public final class ExportCommand implements Callable<Integer> {
       paramLabel = "K",
       description = "Only the first K keys of each window. Default: all.")
   private @Nullable Long k;
+
+  @Option(
+      names = "--where",
+      paramLabel = "FILTER",
+      description =
+          "Export only counts with these label values: country=DE, country!=DE, 'country in (DE,FR)'. Repeatable; all must hold. Every exported metric must have the label, and a directory or database keeps its filters.")
+  private List<String> where = new ArrayList<>();
 
   @Option(
       names = "--spreadsheet",
@@ -221,7 +233,23 @@ public final class ExportCommand implements Callable<Integer> {
         levels.stream().distinct().toList(),
         startMillis,
         endMillis,
-        k == null ? Scope.ALL : k);
+        k == null ? Scope.ALL : k,
+        filters());
+  }
+
+  private List<Filter> filters() {
+    List<Filter> filters = new ArrayList<>();
+    try {
+      where.forEach(text -> filters.addAll(FilterText.parse(text)));
+    } catch (IllegalArgumentException malformed) {
+      throw CliException.usage("--where", String.join(",", where), FILTER_RULE);
+    }
+    for (Filter filter : filters) {
+      if (FilterText.isOrdering(filter.getOperator())) {
+        throw CliException.usage("--where", FilterText.format(filter), FILTER_RULE);
+      }
+    }
+    return filters;
   }
 
   private static long time(String option, String text) {
@@ -233,7 +261,9 @@ public final class ExportCommand implements Callable<Integer> {
   }
 
   private Target.Opener opener(Scope scope) {
-    String rows = (k == null ? "all" : "top " + k) + (spreadsheet ? ", for spreadsheets" : "");
+    String rows =
+        scope.describeRows(
+            (k == null ? "all" : "top " + k) + (spreadsheet ? ", for spreadsheets" : ""));
     return switch (format) {
       case CSV -> folder(new CsvFormat(spreadsheet), scope, rows);
       case JSONL -> folder(new JsonLinesFormat(), scope, rows);

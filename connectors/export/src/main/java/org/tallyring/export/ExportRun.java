@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
@@ -67,12 +68,13 @@ public final class ExportRun {
   }
 
   private Rankings rankings(ServerConnection connection, Duration patience) {
-    return new Rankings(connection, scope.namespace(), patience, listener::waiting);
+    return new Rankings(connection, scope.namespace(), scope.where(), patience, listener::waiting);
   }
 
   private List<Series> run(Rankings rankings, @Nullable Corrections corrections) {
     NamespaceDefinition definition = rankings.definition();
     checkMetrics(definition);
+    checkLabels(definition);
     if (corrections != null) {
       corrections.forget(definition.getRevision());
     }
@@ -94,6 +96,26 @@ public final class ExportRun {
       if (!known.contains(metric)) {
         throw CliException.failed(
             "--metric: " + metric + " (expected: one of " + String.join(", ", known) + ")");
+      }
+    }
+  }
+
+  /** A metric without a filter's label would be exported unfiltered, or not at all. */
+  private void checkLabels(NamespaceDefinition definition) {
+    for (Filter filter : scope.where()) {
+      List<String> lacking =
+          definition.getMetricsList().stream()
+              .filter(metric -> scope.hasMetric(metric.getName()) && !metric.hasSlidingWindow())
+              .filter(metric -> !metric.getLabelsList().contains(filter.getName()))
+              .map(MetricDefinition::getName)
+              .toList();
+      if (!lacking.isEmpty()) {
+        throw CliException.failed(
+            "--where: "
+                + filter.getName()
+                + " is not a label of "
+                + String.join(", ", lacking)
+                + "; select metrics that have it with --metric");
       }
     }
   }

@@ -51,7 +51,7 @@ final class Manifest {
    *
    * @param subject what it is to be about; windows that were written for another one are outdated
    * @param calendar where the windows begin
-   * @throws CliException if it is of another namespace, or damaged
+   * @throws CliException if it is of another namespace or other filters, or damaged
    */
   static Manifest read(Path file, Subject subject, Calendar calendar) throws IOException {
     Manifest manifest = new Manifest(file, subject);
@@ -74,6 +74,8 @@ final class Manifest {
               + found.subject().namespace()
               + " (expected: a folder for each namespace)");
     }
+    subject.checkSameFilters(
+        found.subject().rows(), String.valueOf(file.getParent()), "another directory");
     boolean same = found.subject().equals(subject);
     found
         .revisions()

@@ -61,7 +61,8 @@ public final class PostgresTarget implements Target {
 
   private static final String WRITTEN =
       """
-      select metric, "window", start, revision, namespace_uid = ? and rows = ? from tally_windows
+      select metric, "window", start, revision, namespace_uid = ? and rows = ?, rows
+      from tally_windows
       where namespace = ?
       """;
 
@@ -176,6 +177,7 @@ public final class PostgresTarget implements Target {
       statement.setString(3, subject.namespace());
       try (ResultSet windows = statement.executeQuery()) {
         while (windows.next()) {
+          subject.checkSameFilters(windows.getString(6), address, "another database or schema");
           WindowLevel level = WindowLevel.valueOf(windows.getString(2).toUpperCase(Locale.ROOT));
           long start = windows.getObject(3, OffsetDateTime.class).toInstant().toEpochMilli();
           revisions.put(

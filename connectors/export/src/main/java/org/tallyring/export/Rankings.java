@@ -13,6 +13,7 @@ import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.GetTopKRequest;
@@ -20,6 +21,9 @@ import org.tallyring.proto.v1.GetTopKResponse;
 import org.tallyring.proto.v1.ListRankingRequest;
 import org.tallyring.proto.v1.ListRankingResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceBlockingStub;
@@ -33,6 +37,7 @@ final class Rankings {
 
   private final ServerConnection connection;
   private final String namespace;
+  private final List<Filter> where;
   private final TopKServiceBlockingStub stub;
   private final Duration patience;
   private final Consumer<CliException> onWaiting;
@@ -41,16 +46,19 @@ final class Rankings {
   /**
    * Asks a server.
    *
+   * @param where applies to rows only: windows are found, and have their revision, without it
    * @param patience for how long to ask again while a server that has answered does not
    * @param onWaiting told when it has to be asked again, why
    */
   Rankings(
       ServerConnection connection,
       String namespace,
+      List<Filter> where,
       Duration patience,
       Consumer<CliException> onWaiting) {
     this.connection = connection;
     this.namespace = namespace;
+    this.where = where;
     this.stub = TopKServiceGrpc.newBlockingStub(connection.channel());
     this.patience = patience;
     this.onWaiting = onWaiting;
@@ -126,6 +134,9 @@ final class Rankings {
 
   /** The best keys and no others, for metrics that do not hold them all. */
   Page best(MetricWindow window) {
+    if (!where.isEmpty()) {
+      return filtered(window, QueryRequest.newBuilder().setK(Limits.RANKED_KEYS));
+    }
     GetTopKResponse best = top(window.metric(), selector(window), Limits.RANKED_KEYS);
     return new Page(
         best.getLabel(),
@@ -147,6 +158,10 @@ final class Rankings {
    * @param token empty for the first
    */
   Page page(MetricWindow window, String token) {
+    if (!where.isEmpty()) {
+      return filtered(
+          window, QueryRequest.newBuilder().setPageSize(Limits.RANKED_KEYS).setPageToken(token));
+    }
     ListRankingRequest request =
         ListRankingRequest.newBuilder()
             .setNamespace(namespace)
@@ -159,6 +174,35 @@ final class Rankings {
     ListRankingResponse page =
         connection.callWithin(patience, stub, rpc -> rpc.listRanking(request), onWaiting);
     return new Page(page.getLabel(), page.getRowsList(), page.getNextPageToken());
+  }
+
+  private Page filtered(MetricWindow window, QueryRequest.Builder rows) {
+    QueryRequest request =
+        rows.setNamespace(namespace)
+            .setMetric(window.metric())
+            .setWindow(selector(window))
+            .addAllWhere(where)
+            .setRankKeys(true)
+            .setRequireComplete(true)
+            .build();
+    QueryResponse page =
+        connection.callWithin(
+            patience,
+            QueryServiceGrpc.newBlockingStub(connection.channel()),
+            rpc -> rpc.query(request),
+            onWaiting);
+    return new Page(
+        page.getLabel(),
+        page.getTotal().getRowsList().stream()
+            .map(
+                row ->
+                    RankedRow.newBuilder()
+                        .setRank(row.getRank())
+                        .setKey(row.getKey())
+                        .setCount(row.getCount())
+                        .build())
+            .toList(),
+        page.getNextPageToken());
   }
 
   private GetTopKResponse top(String metric, WindowSelector window, int k) {

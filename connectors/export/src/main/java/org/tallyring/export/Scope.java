@@ -1,6 +1,7 @@
 package org.tallyring.export;
 
 import java.util.List;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -12,6 +13,7 @@ import org.tallyring.topology.window.WindowLevel;
  * @param startMillis windows that end at this time or before it are left out
  * @param endMillis windows that start at this time or after it are left out
  * @param top how many keys of each window, best first
+ * @param where the label filters, which must all hold
  */
 public record Scope(
     String namespace,
@@ -19,7 +21,8 @@ public record Scope(
     List<WindowLevel> levels,
     long startMillis,
     long endMillis,
-    long top) {
+    long top,
+    List<Filter> where) {
 
   /** Every key. */
   public static final long ALL = Long.MAX_VALUE;
@@ -27,6 +30,16 @@ public record Scope(
   public Scope {
     metrics = List.copyOf(metrics);
     levels = List.copyOf(levels);
+    where = List.copyOf(where);
+  }
+
+  /**
+   * Describes the written rows for a target, which stores the description.
+   *
+   * @param layout the options that do not change counts, such as {@code top 10}
+   */
+  public String describeRows(String layout) {
+    return Subject.rows(layout, where);
   }
 
   boolean hasMetric(String metric) {

@@ -17,6 +17,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
@@ -43,7 +44,7 @@ final class ExportRunTest {
     rankings.close();
   }
 
-  private Series export(long top) {
+  private Series export(long top, String... where) {
     ExportListener listener =
         new ExportListener() {
           @Override
@@ -74,8 +75,17 @@ final class ExportRunTest {
         };
     Scope scope =
         new Scope(
-            "shop", List.of(), List.of(WindowLevel.HOUR), 0, WindowLevel.MAX_TIME_MILLIS, top);
-    return new ExportRun(rankings::connection, scope, target("top " + top), listener).once().get(0);
+            "shop",
+            List.of(),
+            List.of(WindowLevel.HOUR),
+            0,
+            WindowLevel.MAX_TIME_MILLIS,
+            top,
+            Stream.of(where).flatMap(text -> FilterText.parse(text).stream()).toList());
+    return new ExportRun(
+            rankings::connection, scope, target(scope.describeRows("top " + top)), listener)
+        .once()
+        .get(0);
   }
 
   private Target.Opener target(String rows) {
@@ -126,6 +136,43 @@ final class ExportRunTest {
 
     assertThat(files())
         .isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("a=9", "b=8", "c=7", "d=6", "e=5")));
+  }
+
+  @Test
+  void aFilterSelectsRowsAndIsResumedInAnySpelling() throws IOException {
+    rankings.count(1, 0, new TreeMap<>(Map.of("DE1", 9L, "FR1", 8L, "US1", 7L)));
+    rankings.count(2, 0, Map.of("US1", 7L));
+
+    export(Scope.ALL, "country in (DE,FR)");
+
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("DE1=9", "FR1=8")));
+    assertThat(export(Scope.ALL, "country in (FR, DE)").written()).isZero();
+  }
+
+  @Test
+  void aDirectoryKeepsItsFilters() throws IOException {
+    rankings.count(1, 0, new TreeMap<>(Map.of("DE1", 9L, "FR1", 8L)));
+    export(Scope.ALL, "country=DE");
+
+    assertThatThrownBy(() -> export(Scope.ALL, "country=FR"))
+        .hasMessageContaining(
+            "with --where country=DE and cannot be continued with --where country=FR");
+    assertThatThrownBy(() -> export(Scope.ALL)).hasMessageContaining("continued without --where");
+    assertThat(files()).isEqualTo(Map.of("2023-11-14T21.jsonl", List.of("DE1=9")));
+  }
+
+  @Test
+  void aFilterCannotBeAddedToADirectory() {
+    export(Scope.ALL);
+
+    assertThatThrownBy(() -> export(Scope.ALL, "country=DE"))
+        .hasMessageContaining("was exported without --where");
+  }
+
+  @Test
+  void aMetricWithoutTheLabelIsRejected() {
+    assertThatThrownBy(() -> export(Scope.ALL, "device=phone"))
+        .hasMessageStartingWith("--where: device is not a label of clicks");
   }
 
   @Test

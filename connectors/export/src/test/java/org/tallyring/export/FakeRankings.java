@@ -20,6 +20,7 @@ import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.connection.Login;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.connection.Timeouts;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AdminServiceGrpc;
@@ -33,6 +34,9 @@ import org.tallyring.proto.v1.ListRankingRequest;
 import org.tallyring.proto.v1.ListRankingResponse;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.RankedKey;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.proto.v1.TopKServiceGrpc;
@@ -63,6 +67,7 @@ final class FakeRankings implements AutoCloseable {
     server =
         Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
             .addService(new Ranking())
+            .addService(new Filtered())
             .addService(new Admin())
             .build()
             .start();
@@ -146,7 +151,40 @@ final class FakeRankings implements AutoCloseable {
                   NamespaceDefinition.newBuilder()
                       .setName(request.getName())
                       .setUid(uid.get())
-                      .addMetrics(MetricDefinition.newBuilder().setName("clicks")))
+                      .addMetrics(
+                          MetricDefinition.newBuilder().setName("clicks").addLabels("country")))
+              .build());
+    }
+  }
+
+  /** A key has the label value that it starts with. Pages have one row. */
+  private final class Filtered extends QueryServiceGrpc.QueryServiceImplBase {
+    @Override
+    public void query(QueryRequest request, StreamObserver<QueryResponse> observer) {
+      long start = ProtoTimes.millis(request.getWindow().getTime());
+      Hour hour = hours.getOrDefault(start, new Hour(0, List.of()));
+      List<RankedRow> rows =
+          hour.rows().stream()
+              .filter(
+                  row ->
+                      FilterText.accepts(
+                          request.getWhere(0), row.getKey().toStringUtf8().substring(0, 2)))
+              .toList();
+      int index = request.getPageToken().isEmpty() ? 0 : Integer.parseInt(request.getPageToken());
+      QueryResponse.Builder response =
+          QueryResponse.newBuilder().setLabel(label(start, hour.revision()));
+      if (index < rows.size()) {
+        response
+            .getTotalBuilder()
+            .addRowsBuilder()
+            .setRank(index + 1L)
+            .setKey(rows.get(index).getKey())
+            .setCount(rows.get(index).getCount());
+      }
+      answer(
+          observer,
+          response
+              .setNextPageToken(index + 1 < rows.size() ? Integer.toString(index + 1) : "")
               .build());
     }
   }
