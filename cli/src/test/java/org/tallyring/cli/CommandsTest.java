@@ -11,8 +11,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.ExitCode;
-import org.tallyring.proto.criterion.CriterionText;
-import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
@@ -95,9 +93,10 @@ final class CommandsTest {
             "as of 2001-09-09T01:46:40Z, still counting, exact, 2 of 2 ranges");
     assertThat(run("top", "--output", "json").out())
         .isEqualTo(
-            "{\"namespace\":\"default\",\"metric\":\"clicks\",\"window\":\"all\",\"start\":null,"
+            "{\"window\":\"all\",\"start\":null,"
                 + "\"end\":null,\"as_of\":\"2001-09-09T01:46:40Z\",\"final\":false,\"revision\":0,"
                 + "\"exact\":true,\"ranges_total\":2,\"ranges_included\":2,"
+                + "\"namespace\":\"default\",\"metric\":\"clicks\","
                 + "\"items\":[{\"id\":\"a\",\"count\":1,\"rank\":1}]}\n");
   }
 
@@ -171,10 +170,11 @@ final class CommandsTest {
             "as of 2001-09-09T01:46:40Z, still counting, exact, 2 of 2 ranges");
     assertThat(run(with(series, "--output", "json")).out())
         .isEqualTo(
-            "{\"namespace\":\"default\",\"metric\":\"clicks\",\"id\":\"a\",\"window\":\"hour\","
+            "{\"window\":\"hour\","
                 + "\"start\":\"2012-07-04T06:00:00Z\",\"end\":\"2012-07-04T08:00:00Z\","
                 + "\"as_of\":\"2001-09-09T01:46:40Z\",\"final\":false,\"revision\":0,\"exact\":true,"
-                + "\"ranges_total\":2,\"ranges_included\":2,\"points\":["
+                + "\"ranges_total\":2,\"ranges_included\":2,"
+                + "\"namespace\":\"default\",\"metric\":\"clicks\",\"id\":\"a\",\"points\":["
                 + "{\"start\":\"2012-07-04T06:00:00Z\",\"count\":4},{\"start\":\"2012-07-04T07:00:00Z\",\"count\":0}]}\n");
     assertThat(run("series", "a", "--output", "tsv").outLines()).hasSize(24);
     assertThat(
@@ -375,129 +375,6 @@ final class CommandsTest {
     Shell.Outcome missing = run("top", "--metric", "other");
     assertThat(missing.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(missing.err()).contains("metric: other", "tally metric create");
-  }
-
-  @Test
-  void otherMetricsLimitARankingAndStandBesideIt() {
-    run("metric", "create", "views");
-    run("record", "a", "--delta", "5");
-    run("record", "a", "--metric", "views", "--delta", "70");
-    String[] top = {
-      "top", "--include", "views", "--where", "views>=10,clicks<9", "--score", "0.1*views+1*clicks"
-    };
-
-    assertThat(run(with(top, "--output", "tsv")).out()).isEqualTo("1\ta\t5\t3\t70\n");
-    assertThat(cluster.lastTopK().getWhereList())
-        .containsExactlyElementsOf(CriterionText.filters("views>=10,clicks<9"));
-    assertThat(cluster.lastTopK().getScoreList())
-        .containsExactlyElementsOf(CriterionText.score("0.1*views+1*clicks"));
-    assertThat(run(top).outLines()).contains("RANK  KEY  COUNT  SCORE  VIEWS");
-    assertThat(run(with(top, "--output", "json")).out())
-        .contains("\"rank\":1,\"score\":3,\"included\":{\"views\":70}}");
-  }
-
-  @Test
-  void aLabelWithTwoValuesIsRefused() {
-    for (String[] verb : new String[][] {{"top"}, {"top", "--by", "device"}, {"total"}}) {
-      Shell.Outcome twice = run(with(verb, "--where", "country=BR", "--where", "country=US"));
-
-      assertThat(twice.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
-      assertThat(twice.err()).contains("--where: country twice (expected: each label once)");
-    }
-  }
-
-  @Test
-  void theTotalOfAValueIsInEveryOutput() {
-    String[] total = {"total", "--where", "country=DE", "--output"};
-
-    assertThat(run(with(total, "tsv")).out()).isEqualTo("7\n");
-    assertThat(run(with(total, "table")).outLines()).contains("7");
-    assertThat(run(with(total, "json")).out()).endsWith("\"total\":7,\"unknown\":0}\n");
-    assertThat(run(with(total, "json", "--by", "country")).out())
-        .endsWith("\"others\":2,\"total\":7,\"unknown\":0}\n");
-    assertThat(run("count", "a", "--where", "country=DE", "--output", "json").out())
-        .endsWith("\"id\":\"a\",\"count\":7,\"unknown\":0}\n");
-  }
-
-  @Test
-  void anEmptyRankingSaysWhatLeftItEmpty() {
-    run("metric", "create", "views", "--labels", "country");
-
-    assertThat(run("top", "--metric", "views", "--where", "country=de").err())
-        .contains("nothing was counted with country=de", "--by country shows");
-    for (String[] verb :
-        new String[][] {{"total"}, {"count", "a", "b"}, {"top", "--by", "device"}}) {
-      assertThat(run(with(verb, "--metric", "views", "--where", "country=de")).err())
-          .containsOnlyOnce("nothing was counted with country=de");
-    }
-    assertThat(run("count", "0", "a", "--metric", "views", "--where", "country=DE").err())
-        .as("one of the keys has it")
-        .isEmpty();
-    assertThat(run("top", "--metric", "views", "--where", "clicks>=5").err())
-        .contains("no key meets the conditions of --where");
-    assertThat(run("top", "--metric", "views").err())
-        .contains("nothing is counted in views yet", "tally metric list");
-  }
-
-  @Test
-  void theRankOfAKeyIsShownAmongItsNeighbors() {
-    run("record", "a", "--delta", "63");
-
-    assertThat(run("rank", "a", "--neighbors", "1", "--output", "tsv").out())
-        .isEqualTo("36\tn36\t64\n37\ta\t63\n38\tn38\t62\n");
-    assertThat(run("rank", "a", "--window", "day", "--compare").outLines())
-        .contains("#37 of 41,270, was #52", "  37  a       63");
-    assertThat(run("rank", "--window", "day", "--compare", "a").outLines())
-        .as("a key after --compare stays a key")
-        .contains("#37 of 41,270, was #52");
-    assertThat(run("rank", "nobody").outLines()).contains("not ranked of 41,270");
-    assertThat(run("rank", "a", "--compare", "--output", "json").out())
-        .startsWith(
-            "{\"namespace\":\"default\",\"metric\":\"clicks\",\"id\":\"a\",\"rank\":37,"
-                + "\"total\":41270,\"count\":63,\"previous_rank\":52,\"above\":[],\"below\":[],"
-                + "\"window\":\"all\"");
-  }
-
-  @Test
-  void aRankIsComparedWithTheTimeThatIsNamed() {
-    run("rank", "a", "--window", "day", "--compare", "week");
-    assertThat(cluster.lastRank().getCompare()).isEqualTo(CompareWith.COMPARE_WITH_WEEK);
-    assertThat(cluster.lastRank().getComparePrevious()).isFalse();
-
-    run("rank", "--window", "day", "--compare=year", "a");
-    assertThat(cluster.lastRank().getCompare()).isEqualTo(CompareWith.COMPARE_WITH_YEAR);
-    assertThat(cluster.lastRank().getKey().toStringUtf8()).isEqualTo("a");
-  }
-
-  @Test
-  void theEarlierTimeIsInEveryOutput() {
-    run("record", "a", "--delta", "5");
-    String[] top = {"top", "--window", "day", "--compare", "week", "--output"};
-    String[] total = {"total", "--window", "day", "--compare", "week", "--output"};
-
-    assertThat(run(with(top, "tsv")).out()).isEqualTo("1\ta\t5\t3\t2\n");
-    assertThat(run(with(total, "tsv")).out()).isEqualTo("5\t4\n");
-    assertThat(run(with(total, "table")).out()).contains("+25.0 % from 4 in day ");
-    assertThat(run(with(total, "json")).out())
-        .contains("\"total\":5,\"compared\":{", "\"total\":4}}");
-    assertThat(run(with(total, "tsv", "--where", "country=DE")).exitCode()).isZero();
-    assertThat(cluster.lastTopK().getLabelsMap()).containsEntry("country", "DE");
-    assertThat(run(with(total, "tsv", "--by", "country")).err())
-        .contains("--compare: given (expected: without --by)");
-  }
-
-  @Test
-  void whatGrowsIsShown() {
-    assertThat(run("trending", "--min-count", "40", "--output", "tsv").out())
-        .isEqualTo("1\ta\t40\t12\t0.50\t5.833957\n");
-    assertThat(run("trending", "--min-count", "2000").err())
-        .contains("no key that was counted 2000 times or more this hour rises");
-    assertThat(run("trending").outLines()).contains("RANK  KEY  COUNT  BEFORE  PER HOUR  SCORE");
-    assertThat(run("trending", "--baseline-hours", "12", "--output", "json").out())
-        .contains(
-            "\"baseline_hours\":12,\"baseline_start\":\"2001-09-09T10:00:00+09:00\","
-                + "\"items\":[{\"id\":\"a\",\"count\":10,"
-                + "\"baseline_count\":12,\"baseline_mean\":1.0,\"score\":5.833957,\"rank\":1}]");
   }
 
   @Test

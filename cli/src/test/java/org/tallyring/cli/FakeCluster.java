@@ -11,7 +11,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.Comparator;
 import java.util.HashSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -35,8 +34,6 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.BookieState;
-import org.tallyring.proto.v1.CompareWith;
-import org.tallyring.proto.v1.ComparedTime;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateMetricResponse;
@@ -49,8 +46,6 @@ import org.tallyring.proto.v1.DeleteThresholdResponse;
 import org.tallyring.proto.v1.DrainShardRequest;
 import org.tallyring.proto.v1.DrainShardResponse;
 import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.GetBreakdownRequest;
-import org.tallyring.proto.v1.GetBreakdownResponse;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
@@ -59,20 +54,13 @@ import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.GetNamespaceUseRequest;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
-import org.tallyring.proto.v1.GetRankRequest;
-import org.tallyring.proto.v1.GetRankResponse;
 import org.tallyring.proto.v1.GetSeriesRequest;
 import org.tallyring.proto.v1.GetSeriesResponse;
-import org.tallyring.proto.v1.GetTopKRequest;
-import org.tallyring.proto.v1.GetTopKResponse;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.GetTopologyResponse;
-import org.tallyring.proto.v1.GetTrendingRequest;
-import org.tallyring.proto.v1.GetTrendingResponse;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.KeyCount;
-import org.tallyring.proto.v1.LabelCount;
 import org.tallyring.proto.v1.ListBookiesRequest;
 import org.tallyring.proto.v1.ListBookiesResponse;
 import org.tallyring.proto.v1.ListNamespacesRequest;
@@ -87,8 +75,6 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.RangeVerification;
-import org.tallyring.proto.v1.RankedKey;
-import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import org.tallyring.proto.v1.RebalanceRequest;
@@ -108,10 +94,8 @@ import org.tallyring.proto.v1.SetThresholdResponse;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.SwapMetricResponse;
-import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
-import org.tallyring.proto.v1.TrendingKey;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.proto.v1.WatchEventsRequest;
@@ -120,8 +104,10 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.proto.window.Calendars;
-import org.tallyring.topology.window.Calendar;
+import org.tallyring.proto.window.Selections;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.topology.window.BucketWidth;
+import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -130,8 +116,6 @@ import org.tallyring.topology.window.WindowLevel;
  */
 final class FakeCluster implements AutoCloseable {
 
-  private static final Calendar TOKYO =
-      Calendar.of("Asia/Tokyo", new long[0], new long[] {32_400_000});
   private static final int RANGES = 2;
 
   /** Would tell of each question that was first asked without a channel. */
@@ -146,6 +130,7 @@ final class FakeCluster implements AutoCloseable {
   static final long LATEST_EVENT_MILLIS = 4_000_000_000_000L;
 
   private final Server server;
+  private final FakeQueries queries = new FakeQueries(this);
   private final Map<String, NamespaceDefinition> namespaces = new ConcurrentHashMap<>();
   private final Map<String, Long> counts = new TreeMap<>();
   private final List<RecordRequest> records = new ArrayList<>();
@@ -172,8 +157,7 @@ final class FakeCluster implements AutoCloseable {
 
   private volatile @Nullable NamespaceDefinition madeAfterListing;
   private volatile int rangesIncluded = RANGES;
-  private volatile GetTopKRequest lastTopK = GetTopKRequest.getDefaultInstance();
-  private volatile GetRankRequest lastRank = GetRankRequest.getDefaultInstance();
+
   private volatile boolean outOfTouch;
   private int unavailableAnswers;
 
@@ -183,7 +167,7 @@ final class FakeCluster implements AutoCloseable {
       server =
           Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
               .addService(new Counter())
-              .addService(new Ranking())
+              .addService(queries)
               .addService(new Admin())
               .addService(new Topologies())
               .build()
@@ -280,13 +264,22 @@ final class FakeCluster implements AutoCloseable {
     rangesIncluded = ranges;
   }
 
-  /** The last question for a ranking. */
-  GetTopKRequest lastTopK() {
-    return lastTopK;
+  /** Responds to queries. */
+  FakeQueries queries() {
+    return queries;
   }
 
-  GetRankRequest lastRank() {
-    return lastRank;
+  /** The counts of a metric by key. */
+  synchronized Map<String, Long> counts(String namespace, String metric) {
+    String prefix = namespace + "/" + metric + "/";
+    Map<String, Long> ofMetric = new TreeMap<>();
+    counts.forEach(
+        (name, count) -> {
+          if (name.startsWith(prefix)) {
+            ofMetric.put(name.substring(prefix.length()), count);
+          }
+        });
+    return ofMetric;
   }
 
   List<String> metrics(String namespace) {
@@ -306,9 +299,12 @@ final class FakeCluster implements AutoCloseable {
         || eventIds.add(key.toStringUtf8() + "/" + HexFormat.of().formatHex(eventId.toByteArray()));
   }
 
-  private AnswerLabel label(WindowSelector selector) {
+  AnswerLabel label(WindowSelector selector) {
     selectors.add(selector);
-    AnswerLabel.Builder label = label().setWindow(selector.getWindow());
+    AnswerLabel.Builder label =
+        label()
+            .setWindow(
+                RequestChecks.isAllTime(selector) ? Window.WINDOW_ALL : selector.getWindow());
     if (selector.hasLast()) {
       long end = selector.getTime().getSeconds();
       label
@@ -513,9 +509,10 @@ final class FakeCluster implements AutoCloseable {
     @Override
     public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> observer) {
       series.add(request);
-      WindowLevel step = WindowLevel.valueOf(request.getStep().name().substring(7));
-      long start = step.start(ProtoTimes.millis(request.getStartTime()));
-      long end = ProtoTimes.millis(request.getEndTime());
+      Interval period = Selections.period(request, BucketWidth.MINUTE, System.currentTimeMillis());
+      WindowLevel step = period.level();
+      long start = period.startMillis();
+      long end = period.endMillis();
       GetSeriesResponse.Builder response =
           GetSeriesResponse.newBuilder()
               .setLabel(
@@ -531,130 +528,6 @@ final class FakeCluster implements AutoCloseable {
         count = 0;
       }
       answer(observer, response.build());
-    }
-  }
-
-  private final class Ranking extends TopKServiceGrpc.TopKServiceImplBase {
-    @Override
-    public void getTopK(GetTopKRequest request, StreamObserver<GetTopKResponse> observer) {
-      if (!metrics(request.getNamespace()).contains(request.getMetric())) {
-        observer.onError(
-            Errors.of(
-                Status.Code.NOT_FOUND,
-                ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
-                "metric: " + request.getMetric() + " (expected: one that exists)"));
-        return;
-      }
-      lastTopK = request;
-      String prefix = request.getNamespace() + "/" + request.getMetric() + "/";
-      GetTopKResponse.Builder response =
-          GetTopKResponse.newBuilder().setLabel(label(request.getWindow()));
-      synchronized (FakeCluster.this) {
-        counts.entrySet().stream()
-            .filter(entry -> entry.getKey().startsWith(prefix))
-            .sorted(Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder()))
-            .limit(request.getK())
-            .forEach(
-                entry ->
-                    response.addItems(
-                        RankedKey.newBuilder()
-                            .setRank(response.getItemsCount() + 1)
-                            .setKey(
-                                ByteString.copyFromUtf8(entry.getKey().substring(prefix.length())))
-                            .setCount(entry.getValue())
-                            .setScoreMicros(request.getScoreCount() * 1_500_000L)
-                            .addAllIncluded(
-                                request.getIncludeList().stream()
-                                    .map(
-                                        metric ->
-                                            count(
-                                                request.getNamespace(),
-                                                metric,
-                                                entry.getKey().substring(prefix.length())))
-                                    .toList())));
-      }
-      if (request.getCompare() != CompareWith.COMPARE_WITH_UNSPECIFIED) {
-        response
-            .setTotalCount(5)
-            .setCompared(ComparedTime.newBuilder().setLabel(response.getLabel()).setTotalCount(4))
-            .getItemsBuilderList()
-            .forEach(item -> item.getComparedBuilder().setRank(3).setCount(2));
-      }
-      answer(observer, response.build());
-    }
-
-    @Override
-    public void getRank(GetRankRequest request, StreamObserver<GetRankResponse> observer) {
-      lastRank = request;
-      GetRankResponse.Builder response =
-          GetRankResponse.newBuilder()
-              .setLabel(label(request.getWindow()))
-              .setTotal(41_270)
-              .setCount(
-                  count(
-                      request.getNamespace(),
-                      request.getMetric(),
-                      request.getKey().toStringUtf8()));
-      if (response.getCount() > 0) {
-        response.setRank(37);
-      }
-      for (int i = 0; i < request.getNeighbors(); i++) {
-        response.addAbove(row(37 - request.getNeighbors() + i)).addBelow(row(38 + i));
-      }
-      if (request.getComparePrevious()) {
-        response.setPreviousRank(52);
-      }
-      answer(observer, response.build());
-    }
-
-    private static RankedRow row(long rank) {
-      return RankedRow.newBuilder()
-          .setRank(rank)
-          .setKey(ByteString.copyFromUtf8("n" + rank))
-          .setCount(100 - rank)
-          .build();
-    }
-
-    @Override
-    public void getBreakdown(
-        GetBreakdownRequest request, StreamObserver<GetBreakdownResponse> observer) {
-      GetBreakdownResponse.Builder response =
-          GetBreakdownResponse.newBuilder().setLabel(label(request.getWindow()));
-      if (request.getLabelsMap().containsValue("de")
-          || request.getKey().toStringUtf8().equals("0")) {
-        answer(observer, response.build());
-        return;
-      }
-      response.setTotal(7);
-      if (!request.getBy().isEmpty()) {
-        response.addRows(LabelCount.newBuilder().setValue("DE").setCount(5)).setOthers(2);
-      }
-      answer(observer, response.build());
-    }
-
-    @Override
-    public void getTrending(
-        GetTrendingRequest request, StreamObserver<GetTrendingResponse> observer) {
-      int hours = request.hasBaselineHours() ? request.getBaselineHours() : 24;
-      if (request.getMinCount() > 1_000) {
-        answer(observer, GetTrendingResponse.newBuilder().setBaselineHours(hours).build());
-        return;
-      }
-      answer(
-          observer,
-          GetTrendingResponse.newBuilder()
-              .setLabel(label().setWindow(Window.WINDOW_HOUR).setTimeZone(Calendars.toProto(TOKYO)))
-              .setBaselineHours(hours)
-              .setBaselineStartTime(Timestamp.newBuilder().setSeconds(999_997_200))
-              .addItems(
-                  TrendingKey.newBuilder()
-                      .setRank(1)
-                      .setKey(ByteString.copyFromUtf8("a"))
-                      .setCount(request.getMinCount())
-                      .setBaselineCount(12)
-                      .setBaselineMean(12.0 / hours)
-                      .setScoreMicros(5_833_957))
-              .build());
     }
   }
 

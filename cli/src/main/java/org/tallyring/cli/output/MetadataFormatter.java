@@ -3,14 +3,12 @@ package org.tallyring.cli.output;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.Timestamp;
 import java.io.IOException;
-import java.time.Instant;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.cli.config.DurationText;
-import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.Window;
-import org.tallyring.proto.window.Calendars;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.query.text.MetadataFields;
 
 /**
  * What an answer says about itself, for people and for programs. The names in JSON are those of the
@@ -32,14 +30,16 @@ public final class MetadataFormatter {
           + " to "
           + end()
           + ", whole "
-          + (label.hasBucketLength() ? "buckets of " + bucket() : bucket() + "s")
+          + (label.hasBucketLength()
+              ? "buckets of " + MetadataFields.bucket(label)
+              : MetadataFields.bucket(label) + "s")
           + zone()
           + (label.getWider() ? ", wider than asked for" : "");
     }
     if (label.getWindow() == Window.WINDOW_ALL) {
       return "all time" + zone();
     }
-    return name(label.getWindow()) + " " + start() + " to " + end() + zone();
+    return Windows.name(label.getWindow()) + " " + start() + " to " + end() + zone();
   }
 
   private String zone() {
@@ -52,7 +52,7 @@ public final class MetadataFormatter {
         + " to "
         + end()
         + " by "
-        + (label.hasBucketLength() ? bucket() : name(label.getWindow()))
+        + (label.hasBucketLength() ? MetadataFields.bucket(label) : Windows.name(label.getWindow()))
         + zone();
   }
 
@@ -75,7 +75,10 @@ public final class MetadataFormatter {
   }
 
   private String precision() {
-    String since = label.hasSinceTime() ? ", counted since " + text(label.getSinceTime()) : "";
+    String since =
+        label.hasSinceTime()
+            ? ", counted since " + MetadataFields.instant(label.getSinceTime())
+            : "";
     if (label.getExact()) {
       return ", exact" + since;
     }
@@ -113,53 +116,13 @@ public final class MetadataFormatter {
         + " ranges are in this answer; `tally ranges` shows which have no owner";
   }
 
-  /** Writes the label as fields of the object that was begun. */
+  /** Writes the metadata as fields of the open object. */
   public void writeFields(JsonGenerator json) throws IOException {
-    json.writeStringField("window", isSpan() ? "span" : name(label.getWindow()));
-    if (isSpan() || label.hasBucketLength()) {
-      json.writeStringField("bucket", bucket());
-    }
-    if (label.hasTimeZone()) {
-      json.writeStringField("time_zone", label.getTimeZone().getName());
-    }
-    json.writeStringField("start", start());
-    json.writeStringField("end", end());
-    if (label.getWider()) {
-      json.writeBooleanField("wider", true);
-    }
-    json.writeStringField("as_of", asOf());
-    json.writeBooleanField("final", label.getFinal());
-    json.writeNumberField("revision", label.getRevision());
-    json.writeBooleanField("exact", label.getExact());
-    if (label.getMaxError() != 0) {
-      json.writeNumberField("max_error", label.getMaxError());
-    }
-    if (label.getStandardError() > 0) {
-      json.writeNumberField("standard_error", label.getStandardError());
-    }
-    if (label.hasSinceTime()) {
-      json.writeStringField("since", text(label.getSinceTime()));
-    }
-    json.writeNumberField("ranges_total", label.getRangesTotal());
-    json.writeNumberField("ranges_included", label.getRangesIncluded());
-    if (label.getRangesOutdated() > 0) {
-      json.writeNumberField("ranges_outdated", label.getRangesOutdated());
-    }
+    JsonLine.writeFields(json, MetadataFields.of(label));
   }
 
   private boolean isSpan() {
     return label.getBucket() != Window.WINDOW_UNSPECIFIED;
-  }
-
-  /** What it is put together of, for example {@code hour} or {@code 10s}. */
-  private String bucket() {
-    return label.hasBucketLength()
-        ? DurationText.format(ProtoTimes.duration(label.getBucketLength()))
-        : name(label.getBucket());
-  }
-
-  private static String name(Window window) {
-    return window.name().substring("WINDOW_".length()).toLowerCase(Locale.ROOT);
   }
 
   private @Nullable String start() {
@@ -171,18 +134,10 @@ public final class MetadataFormatter {
   }
 
   private String asOf() {
-    return text(label.getAsOfTime());
+    return MetadataFields.instant(label.getAsOfTime());
   }
 
-  /** Where a window or step begins or ends, by the clock that cut it. */
-  public String border(Timestamp time) {
-    return label.hasTimeZone()
-        ? Calendars.fromProto(label.getTimeZone()).text(ProtoTimes.millis(time))
-        : text(time);
-  }
-
-  /** A moment as all answers write it. */
-  public static String text(Timestamp time) {
-    return Instant.ofEpochSecond(time.getSeconds(), time.getNanos()).toString();
+  private String border(Timestamp time) {
+    return MetadataFields.boundaries(label).apply(time);
   }
 }

@@ -2,18 +2,15 @@ package org.tallyring.cli.query;
 
 import com.google.protobuf.ByteString;
 import java.io.IOException;
-import java.io.PrintWriter;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.concurrent.Callable;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.EncodingOption;
-import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameChecks;
-import org.tallyring.cli.option.NamespaceOption;
-import org.tallyring.cli.option.OutputOption;
-import org.tallyring.cli.option.ServerOption;
-import org.tallyring.cli.option.WindowOptions;
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
@@ -21,14 +18,15 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.files.InputFile;
 import org.tallyring.files.KeyFile;
 import org.tallyring.files.Rejections;
-import org.tallyring.proto.limit.Limits;
-import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.CounterServiceGrpc;
-import org.tallyring.proto.v1.GetBreakdownRequest;
 import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
-import org.tallyring.proto.v1.GetRankRequest;
-import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.proto.v1.KeyCount;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.query.plan.DirectLookups;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.text.QueryForm;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -36,31 +34,26 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "count",
-    description = "Shows the counts of keys, in the order asked for.",
+    description = "Shows the counts of keys, in the given order.",
     footer = {
       "",
       "Examples:",
       "  tally count sku-17 sku-18",
       "  tally count --metric purchases --window month --at 2012-07 sku-17",
       "  tally count --last 24h sku-17",
+      "  tally count --start 2012-07-01 --end 2012-07-15 sku-17",
       "  tally count --metric views --by country sku-17",
       "  cut -f1 products.tsv | tally count --from - --output tsv"
     })
-public final class CountCommand implements Callable<Integer> {
+public final class CountCommand extends QueryCommand {
 
-  /** Keys a request; the interface allows 10,000. */
+  /** Keys per request; the API allows 10,000. */
   private static final int BATCH = 5_000;
 
-  private final Console console;
+  /** Stands for the keys while the options are checked. */
+  private static final ByteString ANY_KEY = ByteString.copyFromUtf8("key");
 
-  @Mixin private ServerOption server = new ServerOption();
-  @Mixin private NamespaceOption namespace = new NamespaceOption();
-  @Mixin private MetricOption metric = new MetricOption();
-  @Mixin private WindowOptions window = new WindowOptions();
-  @Mixin private OutputOption output = new OutputOption();
   @Mixin private EncodingOption encoding = new EncodingOption();
-  @Mixin private LabelOptions labels = new LabelOptions();
-  @Mixin private CompareOption compare = new CompareOption();
 
   @Parameters(paramLabel = "KEY", arity = "0..*", description = "The keys.")
   private List<String> keys = new ArrayList<>();
@@ -68,143 +61,149 @@ public final class CountCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "FILE",
-      description = "Read the keys from a file, one a line; - is standard input.")
+      description = "Read the keys from a file, one per line; - is standard input.")
   private @Nullable String from;
 
-  @Option(
-      names = "--exact-keys",
-      description = "Take the keys in the file as they are, with blanks around them.")
+  @Option(names = "--exact-keys", description = "Keep the whitespace around the keys in the file.")
   private boolean exactKeys;
 
+  private @Nullable InputFile file;
+
   public CountCommand(Console console) {
-    this.console = console;
+    super(console, QueryForm.COUNT);
   }
 
   @Override
-  public Integer call() {
+  QueryRequest.Builder request() {
     if ((from == null) == keys.isEmpty()) {
       throw CliException.usage("keys: give them as KEY..., or in a file with --from FILE");
     }
-    List<byte[]> given = keys.stream().map(NameChecks::key).toList();
-    if (compare.time() != CompareWith.COMPARE_WITH_UNSPECIFIED) {
-      return printCompared(given);
+    keys.forEach(NameChecks::key);
+    QueryRequest.Builder request = options.parse(options.values(), ANY_KEY);
+    file = from == null ? null : InputFile.of(from, console.in());
+    return request;
+  }
+
+  @Override
+  int run(ServerConnection connection, QueryRequest request) {
+    if (!DirectLookups.isPlain(request.toBuilder().clearKeys())) {
+      // Released combinations of --by and --where have no key column.
+      boolean keyed =
+          file != null
+              || !DirectLookups.isPlain(request.toBuilder().clearKeys().clearBy().clearWhere());
+      ResultPrinter printer = new ResultPrinter(console, format);
+      int exitCode =
+          forEachKey(
+              key -> {
+                QueryRequest ofKey = withKey(request, key);
+                printer.printPart(ofKey, query(connection, ofKey), keyed);
+              });
+      printer.finish();
+      return exitCode;
     }
-    if (labels.isGiven()) {
-      return printBreakdowns(given);
+    CountPrinter printer = CountPrinter.of(format, console.out(), request);
+    Optional<GetCountsRequest> lookup = DirectLookups.counts(request);
+    return lookup.isPresent()
+        ? printBatches(connection, lookup.get(), printer)
+        : printEach(connection, request, printer);
+  }
+
+  private static QueryRequest withKey(QueryRequest request, ByteString key) {
+    return (request.getKeysCount() > 0
+            ? request.toBuilder().setKeys(0, key)
+            : request.toBuilder().setRankOf(key))
+        .build();
+  }
+
+  private int printBatches(
+      ServerConnection connection, GetCountsRequest lookup, CountPrinter printer) {
+    Batches batches = new Batches(connection, lookup, printer);
+    int exitCode = forEachKey(batches::add);
+    batches.send();
+    printer.finish();
+    RequestChecks.ignoredAt(lookup.getWindow()).ifPresent(console::note);
+    if (batches.missing > 0) {
+      console.note(
+          batches.missing
+              + " keys are left out, because their ranges have no owner at the moment; `tally ranges` shows which, ask again soon");
+      return ExitCode.FAILED;
     }
-    GetCountsRequest.Builder request =
-        GetCountsRequest.newBuilder().setNamespace(namespace.name()).setWindow(window.selector());
-    InputFile file = from == null ? null : InputFile.of(from, console.in());
-    try (ServerConnection connection = server.connection()) {
-      request.setMetric(metric.name(connection, request.getNamespace()));
-      Answers answers = new Answers(connection, request.build());
-      Rejections rejections = new Rejections(console.err(), "");
-      if (file == null) {
-        given.forEach(answers::ask);
-      } else {
-        KeyFile.read(file, exactKeys, encoding.charset(), rejections, answers::ask);
-      }
-      int exitCode = answers.finish();
-      return exitCode == ExitCode.DONE && rejections.count() > 0
-          ? ExitCode.INPUT_REJECTED
-          : exitCode;
+    return exitCode;
+  }
+
+  /** Prints plain counts of a time that has no direct lookup, in the same layout. */
+  private int printEach(ServerConnection connection, QueryRequest request, CountPrinter printer) {
+    Set<String> notes = new LinkedHashSet<>();
+    int exitCode =
+        forEachKey(
+            key -> {
+              QueryResponse response = query(connection, withKey(request, key));
+              notes.addAll(response.getNotesList());
+              printer.print(
+                  GetCountsResponse.newBuilder()
+                      .setLabel(response.getLabel())
+                      .addCounts(
+                          KeyCount.newBuilder()
+                              .setKey(key)
+                              .setCount(response.getTotal().getCount()))
+                      .build());
+            });
+    printer.finish();
+    notes.forEach(console::note);
+    return exitCode;
+  }
+
+  /** Passes each valid key to an action, and returns the exit code of reading them. */
+  private int forEachKey(Consumer<ByteString> action) {
+    if (file == null) {
+      keys.forEach(key -> action.accept(ByteString.copyFromUtf8(key)));
+      return ExitCode.DONE;
+    }
+    Rejections rejections = new Rejections(console.err(), "");
+    try {
+      KeyFile.read(
+          file,
+          exactKeys,
+          encoding.charset(),
+          rejections,
+          key -> action.accept(ByteString.copyFrom(key)));
     } catch (IOException e) {
       throw CliException.failed("cannot read " + from + ": " + e.getMessage(), e);
     }
+    return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
   }
 
-  /** A count is compared together with its rank. */
-  private int printCompared(List<byte[]> given) {
-    if (from != null || labels.isGiven()) {
-      throw CliException.usage("--compare: given (expected: without --from, --by and --where)");
-    }
-    GetRankRequest.Builder request =
-        GetRankRequest.newBuilder()
-            .setNamespace(namespace.name())
-            .setWindow(window.selector())
-            .setCompare(compare.time());
-    try (ServerConnection connection = server.connection()) {
-      request.setMetric(metric.name(connection, request.getNamespace()));
-      RankPrinter printer = new RankPrinter(console, output.format());
-      for (byte[] key : given) {
-        GetRankRequest question = request.setKey(ByteString.copyFrom(key)).build();
-        printer.print(
-            question,
-            connection.call(
-                TopKServiceGrpc.newBlockingStub(connection.channel()),
-                stub -> stub.getRank(question)));
-      }
-    }
-    return ExitCode.DONE;
-  }
-
-  private int printBreakdowns(List<byte[]> given) {
-    if (from != null) {
-      throw CliException.usage("--from: given (expected: without --by and --where)");
-    }
-    GetBreakdownRequest.Builder request =
-        labels
-            .addTo(GetBreakdownRequest.newBuilder())
-            .setNamespace(namespace.name())
-            .setWindow(window.selector())
-            .setK(Limits.RANKED_KEYS);
-    try (ServerConnection connection = server.connection()) {
-      request.setMetric(metric.name(connection, request.getNamespace()));
-      BreakdownPrinter printer = new BreakdownPrinter(console, output.format());
-      for (byte[] key : given) {
-        printer.ask(connection, request.setKey(ByteString.copyFrom(key)).build());
-      }
-      printer.adviseWhereNothingIs();
-    }
-    return ExitCode.DONE;
-  }
-
-  /** Asks in batches and writes what is answered. */
-  private final class Answers {
+  /** Looks keys up in batches and prints their counts. */
+  private static final class Batches {
     private final ServerConnection connection;
-    private final GetCountsRequest template;
+    private final GetCountsRequest.Builder batch;
     private final CountPrinter printer;
-    private final List<ByteString> batch = new ArrayList<>();
     private long missing;
 
-    Answers(ServerConnection connection, GetCountsRequest template) {
+    Batches(ServerConnection connection, GetCountsRequest lookup, CountPrinter printer) {
       this.connection = connection;
-      this.template = template;
-      PrintWriter out = console.out();
-      printer = CountPrinter.of(output.format(), out, template);
+      this.batch = lookup.toBuilder().clearKeys();
+      this.printer = printer;
     }
 
-    void ask(byte[] key) {
-      batch.add(ByteString.copyFrom(key));
-      if (batch.size() == BATCH) {
+    void add(ByteString key) {
+      if (batch.addKeys(key).getKeysCount() == BATCH) {
         send();
       }
     }
 
-    private void send() {
-      GetCountsRequest request = template.toBuilder().addAllKeys(batch).build();
+    void send() {
+      if (batch.getKeysCount() == 0) {
+        return;
+      }
+      GetCountsRequest request = batch.build();
       GetCountsResponse response =
           connection.call(
               CounterServiceGrpc.newBlockingStub(connection.channel()),
               stub -> stub.getCounts(request));
-      missing += batch.size() - response.getCountsCount();
+      missing += request.getKeysCount() - response.getCountsCount();
       printer.print(response);
-      batch.clear();
-    }
-
-    int finish() {
-      if (!batch.isEmpty()) {
-        send();
-      }
-      printer.finish();
-      if (missing > 0) {
-        console.note(
-            missing
-                + " keys are left out, because their ranges have no owner at the moment; `tally"
-                + " ranges` shows which, ask again soon");
-        return ExitCode.FAILED;
-      }
-      return ExitCode.DONE;
+      batch.clearKeys();
     }
   }
 }

@@ -5,14 +5,15 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.MetadataFormatter;
-import org.tallyring.cli.output.OutputFormat;
 import org.tallyring.cli.output.TextTable;
 import org.tallyring.proto.v1.AnswerLabel;
-import org.tallyring.proto.v1.GetCountsRequest;
 import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.KeyCount;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.query.text.ResultTable;
 
 /**
  * Writes the counts of many requests as one answer. Its label is that of the worst part: the part
@@ -23,10 +24,11 @@ abstract class CountPrinter {
   private @Nullable AnswerLabel worst;
 
   /** A printer that writes in {@code format}. */
-  static CountPrinter of(OutputFormat format, PrintWriter out, GetCountsRequest request) {
+  static CountPrinter of(ResultFormat format, PrintWriter out, QueryRequest request) {
     return switch (format) {
       case TABLE -> new Table(out, request);
       case TSV -> new Tsv(out);
+      case CSV -> new Csv(out);
       case JSON -> new Json(out, request);
     };
   }
@@ -64,10 +66,10 @@ abstract class CountPrinter {
 
   private static final class Table extends CountPrinter {
     private final PrintWriter out;
-    private final GetCountsRequest request;
+    private final QueryRequest request;
     private final TextTable table = new TextTable("KEY", "COUNT");
 
-    Table(PrintWriter out, GetCountsRequest request) {
+    Table(PrintWriter out, QueryRequest request) {
       this.out = out;
       this.request = request;
     }
@@ -108,12 +110,36 @@ abstract class CountPrinter {
     }
   }
 
+  private static final class Csv extends CountPrinter {
+    private static final List<String> COLUMNS = List.of("key", "count");
+
+    private final PrintWriter out;
+    private final CsvWriter csv;
+
+    Csv(PrintWriter out) {
+      this.out = out;
+      csv = new CsvWriter(out);
+    }
+
+    @Override
+    void print(String key, long count) {
+      csv.write(new ResultTable(COLUMNS, List.of(List.of(key, count))));
+    }
+
+    @Override
+    void finish(@Nullable MetadataFormatter label) {
+      // The header of a result without keys.
+      csv.write(new ResultTable(COLUMNS, List.of()));
+      out.flush();
+    }
+  }
+
   /** Streams, so that the number of keys is not limited by memory. */
   private static final class Json extends CountPrinter {
     private final PrintWriter out;
     private final JsonGenerator json;
 
-    Json(PrintWriter out, GetCountsRequest request) {
+    Json(PrintWriter out, QueryRequest request) {
       this.out = out;
       try {
         json =

@@ -1,6 +1,6 @@
 /**
- * Commands that read counts: {@code top}, {@code count}, {@code total}, {@code rank}, {@code
- * series} and {@code trending}.
+ * Commands that run queries. Each is an adapter: {@code QueryForm} parses its options, and {@code
+ * ResultPrinter} prints the result.
  */
 @NullMarked
 package org.tallyring.cli.query;

@@ -4,8 +4,7 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.cli.output.Console;
-import org.tallyring.cli.output.OutputFormat;
-import org.tallyring.cli.query.TopPrinter;
+import org.tallyring.cli.query.ResultPrinter;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.connection.Login;
@@ -13,9 +12,9 @@ import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.CreateMetricRequest;
-import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.MetricDefinition;
-import org.tallyring.proto.v1.TopKServiceGrpc;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 import org.tallyring.standalone.demo.ShopTraffic;
@@ -31,7 +30,7 @@ final class Demo implements AutoCloseable {
   private final ServerConnection connection;
   private final TallyringClient client;
   private final ShopTraffic traffic;
-  private final TopPrinter printer;
+  private final ResultPrinter printer;
   private final ScheduledExecutorService screen =
       Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "demo-screen"));
 
@@ -40,7 +39,7 @@ final class Demo implements AutoCloseable {
     this.connection = connection;
     this.client = client;
     this.traffic = ShopTraffic.start(client);
-    this.printer = new TopPrinter(console, OutputFormat.TABLE);
+    this.printer = new ResultPrinter(console);
   }
 
   /** Makes the metrics, opens the shop and shows its ranking until closed. */
@@ -64,8 +63,9 @@ final class Demo implements AutoCloseable {
   }
 
   private void draw() {
-    GetTopKRequest request =
-        GetTopKRequest.newBuilder()
+    QueryRequest request =
+        QueryRequest.newBuilder()
+            .setRankKeys(true)
             .setNamespace(NAMESPACE)
             .setMetric(SHOWN_METRIC)
             .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_HOUR).setCurrent(true))
@@ -75,8 +75,7 @@ final class Demo implements AutoCloseable {
       printer.redraw(
           request,
           connection.call(
-              TopKServiceGrpc.newBlockingStub(connection.channel()),
-              stub -> stub.getTopK(request)));
+              QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request)));
       console
           .out()
           .println(

@@ -1,0 +1,24 @@
+package org.tallyring.cli.query;
+
+import org.tallyring.cli.output.Console;
+import org.tallyring.query.text.QueryForm;
+import picocli.CommandLine.Command;
+
+@Command(
+    name = "cohorts",
+    description = {
+      "Shows how many users of each cohort were active in later periods.",
+      "A cohort is the keys that were first active in a step, so the namespace must be keyed by user. A key is active in a step if its count is above 0."
+    },
+    footer = {
+      "",
+      "Examples:",
+      "  tally cohorts --metric view --step month",
+      "  tally cohorts --metric purchase --step week --start 2012-07-02 --output csv"
+    })
+public final class CohortsCommand extends QueryCommand {
+
+  public CohortsCommand(Console console) {
+    super(console, QueryForm.COHORTS);
+  }
+}

@@ -1,0 +1,90 @@
+package org.tallyring.cli.query;
+
+import java.util.List;
+import java.util.Optional;
+import org.tallyring.proto.v1.Dimension;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryRow;
+import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.v1.WindowSelector;
+import org.tallyring.proto.window.Selections;
+import org.tallyring.proto.window.Windows;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.text.EmptyResult;
+
+/** Suggests what to change in a query whose result is empty. */
+final class EmptyAdvice {
+  private static final long DEFAULT_MIN_COUNT = 10;
+
+  private EmptyAdvice() {}
+
+  /** The advice; absent if the result has counts, or if 0 is an ordinary result of the query. */
+  static Optional<String> of(Result result) {
+    QueryRequest request = result.request();
+    QueryRow root = result.response().getTotal();
+    if (request.hasTrend()) {
+      return root.getRowsCount() == 0 ? Optional.of(nothingRises(request)) : Optional.empty();
+    }
+    boolean ranksKeys = result.has(Dimension.Kind.KIND_KEY) && request.getRankOf().isEmpty();
+    if (ranksKeys ? !result.leaves().isEmpty() : root.getCount() != 0) {
+      return Optional.empty();
+    }
+    Optional<String> filters =
+        EmptyResult.labelFilters(request, result.response()).map(EmptyAdvice::noSuchValues);
+    boolean isTotal = result.response().getDimensionsCount() == 0 && request.getKeysCount() == 0;
+    return filters.isEmpty() && (ranksKeys || isTotal) && request.getPageToken().isEmpty()
+        ? Optional.of(noKeys(result))
+        : filters;
+  }
+
+  private static String nothingRises(QueryRequest request) {
+    long minCount =
+        request.getTrend().hasMinCount() ? request.getTrend().getMinCount() : DEFAULT_MIN_COUNT;
+    Window window = request.getWindow().getWindow();
+    return "no key that was counted "
+        + minCount
+        + " times or more this "
+        + (window == Window.WINDOW_UNSPECIFIED ? "hour" : Windows.name(window))
+        + " rises"
+        + (minCount > 1 ? "; --min-count 1 takes in those with less" : "");
+  }
+
+  private static String noSuchValues(List<Filter> filters) {
+    return "nothing was counted with "
+        + EmptyResult.text(filters)
+        + " in this time; --by "
+        + filters.get(0).getName()
+        + " shows which values there are, as they have to be written";
+  }
+
+  private static String noKeys(Result result) {
+    QueryRequest request = result.request();
+    WindowSelector window = request.getWindow();
+    if (request.getWhereCount() > 0) {
+      return "no key meets the conditions of --where in this time; without it all keys are shown";
+    }
+    if (!request.getPrefix().isEmpty() || !request.getContains().isEmpty()) {
+      return "no key that was counted in this time matches --prefix and --contains; both are case-sensitive";
+    }
+    if (request.hasRatio()) {
+      return "no key has a count of "
+          + request.getRatio().getDenominator()
+          + " in this time, so no key has a ratio";
+    }
+    if (Selections.isDateRange(window)) {
+      return "nothing was counted in this date range; --end is exclusive, --window all shows everything";
+    }
+    if (window.hasLast()) {
+      return "nothing was counted in this span; --at 2012-07-04 lets it end in the past, --window all shows everything";
+    }
+    if (RequestChecks.isAllTime(window)) {
+      return "nothing is counted in "
+          + result.response().getMetric()
+          + " yet; tally record KEY counts something, tally replay FILE a whole file, tally metric list shows what is in other metrics";
+    }
+    return "nothing was counted in this window; "
+        + (window.getCurrent() ? "" : "--at current shows the open one, ")
+        + "--at 2012-07-04 the one of a day in the past, --window all everything";
+  }
+}

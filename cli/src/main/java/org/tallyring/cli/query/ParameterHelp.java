@@ -1,0 +1,149 @@
+package org.tallyring.cli.query;
+
+import org.tallyring.proto.limit.Limits;
+import org.tallyring.query.plan.QueryValidator;
+import org.tallyring.query.plan.RequestChecks;
+import org.tallyring.query.text.QueryForm;
+
+/**
+ * The help of a query parameter.
+ *
+ * @param valueLabel the placeholder of its value; empty for a flag
+ */
+record ParameterHelp(String valueLabel, String description) {
+  /** The help of a parameter of a form. */
+  static ParameterHelp of(QueryForm form, String parameter) {
+    return switch (parameter) {
+      case "window" -> new ParameterHelp("WINDOW", window(form));
+      case "last" -> new ParameterHelp("SPAN", last(form));
+      case "at" -> new ParameterHelp("WHEN", at(form));
+      case "align" ->
+          new ParameterHelp(
+              "HOW",
+              "around: if the buckets at the boundaries of a span or date range have expired, use the smallest span of whole buckets that contains it. Default: fail, and name the nearest retained spans.");
+      case "start" ->
+          new ParameterHelp(
+              "TIME",
+              "The start of a date range, for example 2012-07-04 or 2012-07-04T07:15:00Z. Without an offset, in the namespace's time zone.");
+      case "end" -> new ParameterHelp("TIME", "The end of a date range, exclusive. Default: now.");
+      case "where" ->
+          new ParameterHelp(
+              "FILTER",
+              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=. Repeatable; all must hold.");
+      case "prefix" -> new ParameterHelp("TEXT", "Read only keys that start with this string.");
+      case "contains" -> new ParameterHelp("TEXT", "Read only keys that contain this string.");
+      case "filter_scope" ->
+          new ParameterHelp(
+              "SCOPE",
+              "all: apply label filters also to --include and count conditions. metric: only to the ranked metric. See docs/queries.md for the default.");
+      case "by" -> new ParameterHelp("LABEL", by(form));
+      case "step" -> new ParameterHelp("STEP", step(form));
+      case "steps" -> new ParameterHelp("METRICS", "The steps, instead of the argument METRICS.");
+      case "include" ->
+          new ParameterHelp(
+              "METRICS",
+              "Add the counts of at most 8 other metrics: views,purchases. A heavy_hitters metric shows 0 for a key that it does not hold.");
+      case "score" ->
+          new ParameterHelp(
+              "TERMS",
+              "Compute and rank by a weighted sum, 0.1*views+10*purchases, or a ratio, purchases/views. Keys with a denominator of 0 are not ranked.");
+      case "keys" -> new ParameterHelp("", "Add the number of matching keys.");
+      case "compare" -> new ParameterHelp("WITH", compare(form));
+      case "k" -> new ParameterHelp("K", k(form));
+      case "order" ->
+          new ParameterHelp("ORDER", "asc ranks the lowest value first. Default: desc.");
+      case "ties" ->
+          new ParameterHelp(
+              "RANKS",
+              "equal: give equal values the same rank: 1, 2, 2, 4. Default: rank them by key.");
+      case "neighbors" ->
+          new ParameterHelp(
+              "N",
+              "Show this many rows above and below the key, 0 to "
+                  + RequestChecks.MAX_NEIGHBORS
+                  + (form == QueryForm.COUNT ? "; only with --compare" : "")
+                  + ". Default: 0.");
+      case "page_size" ->
+          new ParameterHelp(
+              "N",
+              "The rows per page, at most "
+                  + Limits.RANKED_KEYS
+                  + ". Default: "
+                  + QueryValidator.DEFAULT_PAGE_SIZE
+                  + ".");
+      case "page_token" ->
+          new ParameterHelp(
+              "TOKEN",
+              "Continue after the page that printed this token. The other options must be the same.");
+      case "min_count" ->
+          new ParameterHelp("N", "Omit rows with a lower count in the window. Default: 10.");
+      case "baseline_hours" ->
+          new ParameterHelp(
+              "HOURS",
+              "Compare an hour with this many hours right before it, 1 to "
+                  + RequestChecks.MAX_BASELINE_HOURS
+                  + ". Default: the same hour in up to 4 earlier weeks, or 24 if those have no counts.");
+      case "require_complete" ->
+          new ParameterHelp("", "Fail instead of omitting ranges that have no owner.");
+      default -> throw new IllegalArgumentException("the parameter " + parameter + " has no help");
+    };
+  }
+
+  private static String window(QueryForm form) {
+    return switch (form) {
+      case TRENDING -> "hour, day or week. Default: hour.";
+      case SERIES -> "Instead of --last: hour, day, week, month, quarter, year or all.";
+      default -> "hour, day, week, month, quarter, year or all. Default: all.";
+    };
+  }
+
+  private static String last(QueryForm form) {
+    return form == QueryForm.SERIES
+        ? "Instead of --start: the length of the series, for example 30m, 48h or 7d. Default: 1d, or all time with a step of week, quarter or year."
+        : "Instead of --window: a sliding span of at most 400 days, for example 1500ms, 90s, 30m, 24h or 7d. The result states the whole buckets that it covers.";
+  }
+
+  private static String at(QueryForm form) {
+    String time =
+        "Or a time in the window, for example 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z; without an offset, in the namespace's time zone.";
+    return form == QueryForm.TRENDING
+        ? "current: the open window (default). sealed: the latest final one. " + time
+        : "current: the open window. sealed: the latest final one (default). "
+            + time
+            + " With --last, the end of the span (default: now).";
+  }
+
+  private static String by(QueryForm form) {
+    return switch (form) {
+      case TOP, TRENDING ->
+          "Rank the values of a label instead of keys: country. country,key ranks the keys within each value."
+              + (form == QueryForm.TOP ? " Also hour_of_day or weekday." : "");
+      case RANKING -> "Rank the values of a label instead of keys: country.";
+      case SERIES -> "Show one series per value of a label: country.";
+      default -> "Group by a label, such as country, by hour_of_day or by weekday.";
+    };
+  }
+
+  private static String step(QueryForm form) {
+    return "Group by time: bucket (the metric's base resolution), minute, hour, day, week, month, quarter or year."
+        + switch (form) {
+          case SERIES -> " Default: hour.";
+          case COHORTS -> " Default: month.";
+          default -> "";
+        };
+  }
+
+  private static String compare(QueryForm form) {
+    return "Compare with an earlier time. week: the same hours a week before. period: the time right before. year: the same weekday or months a year before. For a window in progress, only the elapsed part is compared."
+        + (form == QueryForm.RANK
+            ? " Without a value: the rank in the whole previous window or span."
+            : "");
+  }
+
+  private static String k(QueryForm form) {
+    return switch (form) {
+      case TOP, TRENDING -> "The number of rows, 1 to " + Limits.RANKED_KEYS + ". Default: 10.";
+      default -> "The most label values to show with --by, 1 to " + Limits.RANKED_KEYS + ".";
+    };
+  }
+}

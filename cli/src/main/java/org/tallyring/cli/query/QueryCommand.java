@@ -1,0 +1,87 @@
+package org.tallyring.cli.query;
+
+import com.google.protobuf.ByteString;
+import java.util.concurrent.Callable;
+import org.tallyring.cli.option.MetricOption;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.ServerOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.ExitCode;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryServiceGrpc;
+import org.tallyring.query.text.QueryForm;
+import picocli.CommandLine;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+
+/** Parses the options of a {@link QueryForm}, runs the query and prints its result. */
+public abstract class QueryCommand implements Callable<Integer> {
+  final Console console;
+  final QueryOptions options;
+  private final QueryForm form;
+  private final MetricOption metric = new MetricOption();
+
+  @Mixin private ServerOption server = new ServerOption();
+  @Mixin private NamespaceOption namespace = new NamespaceOption();
+
+  @Option(
+      names = "--output",
+      paramLabel = "FORMAT",
+      defaultValue = "table",
+      description =
+          "table, tsv (tabs, no header), csv (with a header) or json. Default: ${DEFAULT-VALUE}.")
+  ResultFormat format = ResultFormat.TABLE;
+
+  QueryCommand(Console console, QueryForm form) {
+    this.console = console;
+    this.form = form;
+    this.options = new QueryOptions(form);
+  }
+
+  /** The command with the options of its form. */
+  public final CommandLine commandLine() {
+    CommandSpec command = CommandSpec.forAnnotatedObject(this);
+    options.addTo(command);
+    if (hasMetric()) {
+      command.addMixin("metric", CommandSpec.forAnnotatedObject(metric));
+    }
+    return new CommandLine(command);
+  }
+
+  /** The steps of a funnel name its metrics. */
+  private boolean hasMetric() {
+    return form != QueryForm.FUNNEL;
+  }
+
+  @Override
+  public final Integer call() {
+    QueryRequest.Builder request = request().setNamespace(namespace.name());
+    try (ServerConnection connection = server.connection()) {
+      if (hasMetric()) {
+        request.setMetric(metric.name(connection, request.getNamespace()));
+      }
+      return run(connection, request.build());
+    }
+  }
+
+  /**
+   * The query without its namespace and metric. Reports usage errors before any connection is made.
+   */
+  QueryRequest.Builder request() {
+    return options.parse(options.values(), ByteString.EMPTY);
+  }
+
+  /** Runs the query, prints its result and returns the exit code. */
+  int run(ServerConnection connection, QueryRequest request) {
+    new ResultPrinter(console, format).print(request, query(connection, request));
+    return ExitCode.DONE;
+  }
+
+  QueryResponse query(ServerConnection connection, QueryRequest request) {
+    return connection.call(
+        QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request));
+  }
+}

@@ -1,0 +1,143 @@
+package org.tallyring.cli.query;
+
+import java.io.PrintWriter;
+import java.util.Locale;
+import org.tallyring.cli.output.MetadataFormatter;
+import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.Baseline;
+import org.tallyring.proto.v1.Dimension;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+
+/** Prints a result for a person: a title, the numbers and the response metadata. */
+final class ResultReport {
+  private static final String EXPIRED = " is not kept any more, or not with these edges";
+
+  private final Result result;
+  private final QueryRequest request;
+  private final QueryResponse response;
+
+  ResultReport(Result result) {
+    this.result = result;
+    this.request = result.request();
+    this.response = result.response();
+  }
+
+  void print(PrintWriter out) {
+    out.println(TerminalText.of(title()));
+    if (request.getCohorts()) {
+      ActivityTables.cohorts(result).print(out);
+    } else if (request.getFunnelCount() > 0) {
+      ActivityTables.funnel(result).print(out);
+      out.println(ActivityTables.resolution(result));
+    } else if (result.isRank()) {
+      out.println(rank());
+      RowTable.of(result).print(out);
+    } else if (result.presentColumns().size() == 1) {
+      out.println(response.getTotal().getCount());
+      if (result.isCompared()) {
+        out.println(change());
+      }
+    } else {
+      RowTable.of(result).print(out);
+      if (response.hasCompared()) {
+        out.println("compared with " + earlierTime());
+      } else if (result.isCompared() && result.innermost() != Dimension.Kind.KIND_TIME) {
+        out.println("the time to compare with" + EXPIRED);
+      }
+    }
+    if (response.getUnknown() != 0 && !result.has(Dimension.Kind.KIND_KEY)) {
+      out.println(
+          response.getUnknown()
+              + " were counted without a value that is known: there were too many different ones");
+    }
+    out.println(result.metadata().quality() + (request.hasTrend() ? ", " + baseline() : ""));
+  }
+
+  private String title() {
+    String name =
+        response.getNamespace()
+            + "/"
+            + (request.getFunnelCount() > 0
+                ? String.join(",", request.getFunnelList())
+                : response.getMetric());
+    boolean isSeries = result.has(Dimension.Kind.KIND_TIME);
+    String key =
+        request.getKeysCount() == 1
+            ? (isSeries ? ", " : " of ") + request.getKeys(0).toStringUtf8()
+            : "";
+    String by = request.getByCount() == 0 ? "" : " by " + String.join(",", request.getByList());
+    return name + key + by + ", " + time(response.getLabel());
+  }
+
+  private String earlierTime() {
+    return time(response.getCompared().getLabel());
+  }
+
+  private String time(AnswerLabel label) {
+    MetadataFormatter metadata = new MetadataFormatter(label);
+    return result.has(Dimension.Kind.KIND_TIME) ? metadata.series() : metadata.window();
+  }
+
+  /** For example {@code +12.5 % from 800 in day 2026-12-14T00:00:00Z to 2026-12-15T00:00:00Z}. */
+  private String change() {
+    QueryRow total = response.getTotal();
+    if (!total.hasCompared()) {
+      return "the time to compare with" + EXPIRED;
+    }
+    long was = total.getCompared().getCount();
+    String change =
+        was > 0
+            ? String.format(Locale.ROOT, "%+.1f %% ", 100.0 * (total.getCount() - was) / was)
+            : "";
+    return change + "from " + was + " in " + earlierTime();
+  }
+
+  /** For example {@code #37 of 41,270, was #52}. */
+  private String rank() {
+    QueryRow own =
+        response.getTotal().getRowsList().stream()
+            .filter(row -> row.getKey().equals(request.getRankOf()))
+            .findFirst()
+            .orElseThrow();
+    String rank =
+        ordinal(own) + String.format(Locale.ROOT, " of %,d", response.getTotal().getKeys());
+    if (!own.hasCompared()) {
+      return result.isCompared() ? rank + "; the time before" + EXPIRED : rank;
+    }
+    QueryRow then = own.getCompared();
+    if (request.getComparePrevious()) {
+      return rank + ", was " + ordinal(then);
+    }
+    String value =
+        result.isScored()
+            ? "the score " + Result.text(result.value(then))
+            : String.format(Locale.ROOT, "%,d", then.getCount());
+    return rank
+        + ", was "
+        + ordinal(then)
+        + (then.getRank() == 0 ? "" : " with " + value)
+        + " in "
+        + earlierTime();
+  }
+
+  private static String ordinal(QueryRow row) {
+    return row.getRank() == 0 ? "not ranked" : String.format(Locale.ROOT, "#%,d", row.getRank());
+  }
+
+  private String baseline() {
+    Baseline baseline = response.getBaseline();
+    if (baseline.getWeeks() == 0) {
+      return "against " + (int) baseline.getHours() + " hours before";
+    }
+    String part =
+        switch (request.getWindow().getWindow()) {
+          case WINDOW_WEEK -> "";
+          case WINDOW_DAY -> "this weekday in ";
+          default -> "this hour of the weekday in ";
+        };
+    return "against " + part + baseline.getWeeks() + " weeks before";
+  }
+}

@@ -1,0 +1,118 @@
+package org.tallyring.cli.query;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.tallyring.cli.output.TextTable;
+import org.tallyring.proto.v1.Dimension;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+
+/** Lays out the innermost rows of a result, with shares and changes of rank. */
+final class RowTable {
+  private static final Map<String, String> TREND_HEADINGS =
+      Map.of("baseline_count", "BEFORE", "baseline_mean", "PER HOUR");
+
+  private final Result result;
+  private final boolean compared;
+  private final boolean ranked;
+  private final boolean hasShare;
+
+  private RowTable(Result result) {
+    this.result = result;
+    ranked =
+        result.innermost() == Dimension.Kind.KIND_KEY
+            || result.innermost() == Dimension.Kind.KIND_LABEL;
+    // The rank of a key has its comparison in a sentence. A series marks each expired point.
+    compared =
+        result.isCompared() && !result.isRank() && (!ranked || result.response().hasCompared());
+    hasShare = result.isBreakdown() || (ranked && compared);
+  }
+
+  static TextTable of(Result result) {
+    return new RowTable(result).table();
+  }
+
+  private TextTable table() {
+    List<String> headings = headings();
+    TextTable table = new TextTable(headings.toArray(String[]::new));
+    Consumer<List<Object>> add =
+        cells ->
+            table.add(
+                Stream.concat(cells.stream().map(Result::text), Stream.generate(() -> ""))
+                    .limit(headings.size())
+                    .toArray());
+    result.leaves().forEach(leaf -> add.accept(cells(leaf)));
+    if (result.isBreakdown()) {
+      long total = result.response().getTotal().getCount();
+      long others = result.response().getOthers();
+      List<Object> cells = new ArrayList<>(List.of("(others)", others));
+      cells.addAll(Collections.nCopies(result.presentColumns().size() - cells.size(), ""));
+      cells.add(Result.share(others, total));
+      add.accept(cells);
+      add.accept(List.of("(total)", total));
+    }
+    return table;
+  }
+
+  private List<String> headings() {
+    Map<String, String> renamed = result.request().hasTrend() ? TREND_HEADINGS : Map.of();
+    List<String> headings = new ArrayList<>();
+    result
+        .presentColumns()
+        .forEach(
+            column -> headings.add(renamed.getOrDefault(column, column.toUpperCase(Locale.ROOT))));
+    if (hasShare) {
+      headings.add("SHARE");
+    }
+    if (compared && ranked) {
+      headings.addAll(
+          List.of("WAS", "MOVE", result.isScored() ? "SCORE THEN" : "COUNT THEN", "SHARE THEN"));
+    } else if (compared) {
+      headings.add(result.isScored() ? "SCORE THEN" : "THEN");
+    }
+    return headings;
+  }
+
+  private List<Object> cells(Result.Leaf leaf) {
+    QueryResponse response = result.response();
+    QueryRow row = leaf.row();
+    // The shares of one ranking are of the total before count conditions.
+    boolean ofTotal = result.hasOnly(Dimension.Kind.KIND_KEY);
+    List<Object> cells = new ArrayList<>(leaf.cells());
+    if (hasShare) {
+      cells.add(
+          Result.share(
+              row.getCount(), ofTotal ? response.getTotalCount() : leaf.parent().getCount()));
+    }
+    if (compared && !ranked) {
+      cells.add(row.hasCompared() ? result.value(row.getCompared()) : "not kept");
+    } else if (compared && row.hasCompared()) {
+      QueryRow then = row.getCompared();
+      cells.add(then.getRank() == 0 ? "-" : then.getRank());
+      cells.add(move(then.getRank(), row.getRank()));
+      cells.add(result.value(then));
+      cells.add(
+          Result.share(
+              then.getCount(),
+              ofTotal
+                  ? response.getCompared().getTotalCount()
+                  : leaf.parent().getCompared().getCount()));
+    }
+    return cells;
+  }
+
+  private static String move(long was, long is) {
+    if (is == 0) {
+      return "-";
+    }
+    if (was == 0) {
+      return "new";
+    }
+    return was == is ? "=" : String.format(Locale.ROOT, "%+d", was - is);
+  }
+}

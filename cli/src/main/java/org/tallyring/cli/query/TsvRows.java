@@ -1,0 +1,36 @@
+package org.tallyring.cli.query;
+
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import org.tallyring.proto.v1.Dimension;
+
+/** The cells of a result as TSV has them. A row that has no earlier value has no compared cells. */
+final class TsvRows {
+  private TsvRows() {}
+
+  static List<List<Object>> of(Result result) {
+    Iterator<List<Object>> complete = result.table().rows().iterator();
+    // The released rank of a key shows its previous rank only in the table and in JSON.
+    boolean compared = !(result.isRank() && result.request().getComparePrevious());
+    List<List<Object>> rows = new ArrayList<>();
+    for (Result.Leaf leaf : result.leaves()) {
+      List<Object> all = complete.next();
+      if (!compared || !leaf.row().hasCompared()) {
+        rows.add(leaf.cells());
+      } else if (result.innermost() == Dimension.Kind.KIND_KEY) {
+        // Released rankings have two compared columns, whatever they include.
+        List<Object> cells = new ArrayList<>(leaf.cells());
+        cells.add(leaf.row().getCompared().getRank());
+        cells.add(result.value(leaf.row().getCompared()));
+        rows.add(cells);
+      } else {
+        rows.add(all);
+      }
+    }
+    if (result.isBreakdown()) {
+      rows.add(List.of("others", result.response().getOthers()));
+    }
+    return rows;
+  }
+}
