@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -195,13 +196,13 @@ final class QueryRun {
       request.getRowsBuilder().setAfter(cursor.getLast());
     }
     return scan(time, request)
+        .thenCompose(
+            found ->
+                cursor.hasLast() && !found.isComplete()
+                    ? failPage(request.getRangesList(), found)
+                    : CompletableFuture.completedFuture(found))
         .thenApply(
             found -> {
-              if (cursor.hasLast() && !found.isComplete()) {
-                throw found.allShards()
-                    ? cursorExpired()
-                    : incomplete("a range of the first page cannot be included now");
-              }
               BitSet missing = new BitSet();
               missing.set(0, scans.rangeCount());
               found.response().getRangesList().forEach(range -> missing.clear(range.getRangeId()));
@@ -217,6 +218,29 @@ final class QueryRun {
                       .setReading(found.reading())
                       .setMissingRanges(ByteString.copyFrom(missing.toByteArray()))
                       .build());
+            });
+  }
+
+  /**
+   * A ranking is gone for good if a shard serves its range and does not have it. Otherwise its
+   * shard may come back.
+   */
+  private CompletableFuture<ClusterScans.Result> failPage(
+      List<Integer> wanted, ClusterScans.Result found) {
+    Set<Integer> missing = new TreeSet<>(wanted);
+    found.response().getRangesList().forEach(range -> missing.remove(range.getRangeId()));
+    return scans
+        .run(
+            plan,
+            ScanRequest.newBuilder().setPlan(Extent.scan(plan)).addAllRanges(missing),
+            Long.MAX_VALUE,
+            nowMillis,
+            abandoned)
+        .thenApply(
+            served -> {
+              throw served.response().getRangesCount() > 0
+                  ? cursorExpired()
+                  : incomplete("a range of the first page cannot be included now");
             });
   }
 

@@ -49,9 +49,8 @@ public final class ClusterScans {
    * The merged result of the ranges that responded.
    *
    * @param reading the number under which the shards have pinned their rankings
-   * @param allShards whether every live shard responded
    */
-  public record Result(ScanResponse response, int rangesTotal, long reading, boolean allShards) {
+  public record Result(ScanResponse response, int rangesTotal, long reading) {
 
     /** Whether no range is missing. */
     public boolean isComplete() {
@@ -222,7 +221,7 @@ public final class ClusterScans {
     Result result() {
       ScanMerge merge = new ScanMerge(request);
       parts.forEach(merge::add);
-      return new Result(merge.result(), wanted.cardinality(), reading, allShards);
+      return new Result(merge.result(), wanted.cardinality(), reading);
     }
   }
 

@@ -360,7 +360,9 @@ final class GrpcTest {
     assertRefused(hour().toBuilder().setK(1001).build(), ErrorReason.ERROR_REASON_BAD_K);
     assertRefused(GetTopKRequest.getDefaultInstance(), ErrorReason.ERROR_REASON_BAD_WINDOW);
     assertRefused(
-        GetTopKRequest.newBuilder().setWindow(at("10:15:00").toBuilder().setWindowValue(9)).build(),
+        GetTopKRequest.newBuilder()
+            .setWindow(at("10:15:00").toBuilder().setWindowValue(99))
+            .build(),
         ErrorReason.ERROR_REASON_BAD_WINDOW);
     assertRefused(span("59S"), ErrorReason.ERROR_REASON_BAD_WINDOW);
     assertRefused(span("9601h"), ErrorReason.ERROR_REASON_BAD_WINDOW);

@@ -140,15 +140,19 @@ final class RankingsGrpcTest {
             rank(r -> r.setMetric("guesses").setWindow(current).setKey(key("a"))).getLabel(),
             service
                 .listRanking(ranking().setMetric("guesses").setWindow(current).build())
-                .getLabel(),
-            service
-                .getTrending(GetTrendingRequest.newBuilder().setMetric("guesses").build())
                 .getLabel())) {
       assertThat(label.getExact()).isFalse();
       assertThat(label.getStandardError()).isEqualTo(0.25);
       assertThat(label.getMaxError()).isEqualTo(7);
       assertThat(label.getSinceTime().getSeconds()).isEqualTo((HALF_PAST_TEN - HOUR) / 1_000);
     }
+    assertThat(
+            service
+                .getTrending(GetTrendingRequest.newBuilder().setMetric("guesses").build())
+                .getLabel()
+                .getMaxError())
+        .as("that of the baseline")
+        .isEqualTo(9);
     assertThat(
             rank(r ->
                     r.setMetric("guesses")
@@ -355,11 +359,6 @@ final class RankingsGrpcTest {
     assertBad(
         request ->
             request.addWhere(MetricFilter.newBuilder().setMetric("views").setComparisonValue(9)));
-    assertBad(
-        request ->
-            request
-                .addWhere(filter("views", Comparison.COMPARISON_EQUAL, 1))
-                .addWhere(filter("views", Comparison.COMPARISON_EQUAL, 1)));
     assertBad(request -> request.addScore(term("views", 0)));
     assertBad(request -> request.addScore(term("views", 1_000_000_000_000_001L)));
     assertBad(request -> request.addScore(term("views", Long.MIN_VALUE)));
@@ -703,7 +702,7 @@ final class RankingsGrpcTest {
     // Who says how many hours gets those.
     GetTrendingRequest before = GetTrendingRequest.newBuilder().setBaselineHours(24).build();
     assertThat(service.getTrending(before).getBaselineWeeks()).isZero();
-    assertThat(service.getTrending(before).getItemsList()).isEmpty();
+    assertThat(service.getTrending(before).getItems(0).getBaselineCount()).isEqualTo(1_000);
   }
 
   @Test
@@ -711,7 +710,7 @@ final class RankingsGrpcTest {
     running.shards.count(THIS_HOUR, "rising", 50);
     running.shards.count(LAST_HOUR, "rising", 12);
     running.shards.count(THIS_HOUR, "falling", 60);
-    running.shards.count(LAST_HOUR, "falling", 600);
+    running.shards.count(LAST_HOUR, "falling", 6_000);
     running.shards.count(THIS_HOUR, "rare", 9);
 
     GetTrendingResponse trending = service.getTrending(GetTrendingRequest.getDefaultInstance());
@@ -722,7 +721,7 @@ final class RankingsGrpcTest {
     assertThat(trending.getItems(0).getCount()).isEqualTo(50);
     assertThat(trending.getItems(0).getBaselineCount()).isEqualTo(12);
     assertThat(trending.getItems(0).getBaselineMean()).isEqualTo(0.5);
-    assertThat(trending.getItems(0).getScoreMicros()).isEqualTo(38_000_000);
+    assertThat(trending.getItems(0).getScoreMicros()).isEqualTo(13_044_386);
     assertThat(trending.getBaselineHours()).isEqualTo(24);
     assertThat(trending.getLabel().getWindow()).isEqualTo(Window.WINDOW_HOUR);
     assertThat(trending.getLabel().getFinal()).isFalse();

@@ -79,10 +79,10 @@ final class RankingsRestTest {
     assertThat(running.get(CLICKS + "/ranks/k3?neighbors=1").body())
         .isEqualTo(
             """
-            {"namespace":"default","metric":"clicks","id":"k3","rank":3,"total":5,"count":3,\
-            "above":[{"id":"k4","count":4,"rank":2}],"below":[{"id":"k2","count":2,"rank":4}],\
-            "window":"all","start":null,"end":null,"as_of":"2026-01-15T10:30:00Z","final":false,\
-            "revision":0,"exact":true,"ranges_total":4,"ranges_included":4}""");
+            {"window":"all","start":null,"end":null,"as_of":"2026-01-15T10:30:00Z","final":false,\
+            "revision":0,"exact":true,"ranges_total":4,"ranges_included":4,\
+            "namespace":"default","metric":"clicks","id":"k3","rank":3,"total":5,"count":3,\
+            "above":[{"id":"k4","count":4,"rank":2}],"below":[{"id":"k2","count":2,"rank":4}]}""");
   }
 
   @Test
@@ -143,8 +143,8 @@ final class RankingsRestTest {
     assertThat(running.get(CLICKS + "/trending?baseline_hours=12").body())
         .endsWith(
             """
-            "baseline_hours":12,"baseline_start":"2026-01-14T22:00:00Z","items":[{"id":"k2","count":40,"baseline_count":12,\
-            "baseline_mean":1.0,"score":28,"rank":1}]}""");
+            "baseline_hours":12,"baseline_start":"2026-01-14T22:00:00Z","items":[{"id":"k2","count":40,"rank":1,\
+            "baseline_count":12,"baseline_mean":1.0,"score":11.044381}]}""");
   }
 
   @Test
@@ -179,9 +179,9 @@ final class RankingsRestTest {
             running
                 .get("/v1/namespaces/default/metrics/visits/" + target.replace(">", "%3E"))
                 .body())
+        .contains(found + "\"note\":")
         .endsWith(
-            found
-                + "\"note\":\"where: country=>DE (expected: what was counted in this time;"
+            "where: country=>DE (expected: what was counted in this time;"
                 + " top-k?by=country shows which values there are)\"}");
   }
 
@@ -189,8 +189,8 @@ final class RankingsRestTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "/top-k?window=all&where=views      | BAD_PARAMETER | where: views (expected: a metric, one of >= <= > < =, and a whole number of 64 bits; or a label, = and a value)",
-        "/top-k?where=views==1              | BAD_PARAMETER | where: views==1 (expected: after the name of a metric one of >= <= > < = and a whole number)",
+        "/top-k?window=all&where=views      | BAD_PARAMETER | where: views (expected: a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and an integer of 64 bits)",
+        "/top-k?where=views==1              | BAD_PARAMETER | where: views==1 (expected: after the name of a metric one of >= <= > < = != and an integer)",
         "/top-k?window=all&score=views      | BAD_PARAMETER | score: views (expected: terms such as 0.1*views joined by +, weights with at most 6 digits after the point)",
         "/top-k?window=all&score=1*views&score=1*clicks | BAD_PARAMETER | score: given more than once (expected: once)",
         "/top-k?window=all&include=views,views | BAD_PARAMETER | include: views twice (expected: each metric once)",
@@ -202,7 +202,7 @@ final class RankingsRestTest {
         "/ranks/k1?compare=previous         | BAD_WINDOW    | compare_previous: all time (expected: a window that has one before it)",
         "/ranking?page_size=0               | BAD_SIZE      | page_size: 0 (expected: at least 1)",
         "/ranking?page_token=x              | BAD_CURSOR    | page_token: damaged (expected: the next_page_token of a page of this ranking)",
-        "/trending?window=day               | BAD_PARAMETER | window: unknown parameter (expected: k, min_count, baseline_hours, require_complete, numbers)",
+        "/trending?window=year              | BAD_WINDOW    | window: trending needs hour, day or week",
         "/trending?baseline_hours=169       | BAD_PARAMETER | baseline_hours: 169 (expected: 1..168)",
         "/trending?min_count=0              | BAD_PARAMETER | min_count: 0 (expected: at least 1)",
       })

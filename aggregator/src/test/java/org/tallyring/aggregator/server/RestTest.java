@@ -121,10 +121,10 @@ final class RestTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "/top-k?window=week                | BAD_WINDOW    | window: week (expected: hour, day,"
-            + " month or all)",
+        "/top-k?window=decade              | BAD_WINDOW    | window: decade (expected: hour, day,"
+            + " week, month, quarter, year or all)",
         "/top-k?window=HOUR                | BAD_WINDOW    | window: HOUR (expected: hour, day,"
-            + " month or all)",
+            + " week, month, quarter, year or all)",
         "/top-k?window=hour&k=0            | BAD_K         | k: 0 (expected: 1..1000)",
         "/top-k?window=hour&k=1001         | BAD_K         | k: 1001 (expected: 1..1000)",
         "/top-k?window=hour&k=-1           | BAD_K         | k: -1 (expected: 1..1000)",
@@ -132,8 +132,8 @@ final class RestTest {
         "/top-k?window=hour&k=99999999999  | BAD_K         | k: 99999999999 (expected: 1..1000)",
         "/top-k?window=hour&k=             | BAD_PARAMETER | k: no value (expected: one, as percent-encoded UTF-8)",
         "/top-k?window=hour&k=1&k=2        | BAD_PARAMETER | k: given more than once (expected: once)",
-        "/top-k?window=hour&limit=3        | BAD_PARAMETER | limit: unknown parameter (expected: window, last, at, align, k, namespace, metric, include, where, score, ties, require_complete, by, compare, numbers)",
-        "/top-k?window=hour&               | BAD_PARAMETER | : unknown parameter (expected: window, last, at, align, k, namespace, metric, include, where, score, ties, require_complete, by, compare, numbers)",
+        "/top-k?window=hour&limit=3        | BAD_PARAMETER | limit: unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, prefix, contains, filter_scope, by, step, include, score, keys, compare, k, order, ties, require_complete, format, numbers)",
+        "/top-k?window=hour&               | BAD_PARAMETER | : unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, prefix, contains, filter_scope, by, step, include, score, keys, compare, k, order, ties, require_complete, format, numbers)",
         "/top-k?window=hour&last=24h       | BAD_WINDOW    | last: 24h (expected: either last or window, not both)",
         "/top-k?last=0                     | BAD_WINDOW    | last: 0 (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
         "/top-k?last=59s                   | BAD_WINDOW    | last: PT59S (expected: 1m, the metric's finest bucket, to 400 days)",
@@ -147,16 +147,15 @@ final class RestTest {
         "/top-k?last=24h&at=2026-01-15T10:35:00.001Z | BAD_WINDOW | window.time: 2026-01-15T10:35:00.001Z (expected: at most 5 minutes in the future)",
         "/top-k?window=hour&at=2026-01-15T11:00:00Z  | BAD_WINDOW | window.time: 2026-01-15T11:00:00Z (expected: at most 5 minutes in the future)",
         "/v1/namespaces/default/metrics/clicks/counts/a?last=24h&window=all | BAD_WINDOW | last: 24h (expected: either last or window, not both)",
-        "/v1/namespaces/default/metrics/clicks/series/a?step=all&last=24h | BAD_WINDOW | step: all (expected: bucket, minute, hour, day or month)",
-        "/v1/namespaces/default/metrics/clicks/series/a?step=hour&last=1h&start=2026-01-15T10:00:00Z | BAD_WINDOW | start: 2026-01-15T10:00:00Z (expected: either start or last)",
+        "/v1/namespaces/default/metrics/clicks/series/a?step=all&last=24h | BAD_WINDOW | step: all (expected: bucket, minute, hour, day, week, month, quarter or year)",
+        "/v1/namespaces/default/metrics/clicks/series/a?step=hour&last=1h&start=2026-01-15T10:00:00Z | BAD_WINDOW | start: 2026-01-15T10:00:00Z (expected: either start or last, not both)",
         "/v1/namespaces/default/metrics/clicks/series/a?step=hour&start=noon | BAD_WINDOW | start: noon (expected: a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z)",
         "/v1/namespaces/default/metrics/clicks/series/a?step=hour&last=24h&end=current | BAD_WINDOW | end: current (expected: a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z)",
         "/top-k?window=hour&at=yesterday   | BAD_WINDOW    | at: yesterday (expected: current, sealed or a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z)",
         "/top-k?window=hour&at=0000-01-01T00:00:00Z  | BAD_WINDOW | at: 0000-01-01T00:00:00Z (expected: current, sealed or a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z)",
         "/top-k?window=hour&require_complete=yes | BAD_PARAMETER | require_complete: yes (expected: true or false)",
         "/top-k?window=hour&namespace=%FF  | BAD_PARAMETER | namespace: no value (expected: one, as percent-encoded UTF-8)",
-        "/v1/namespaces/default/metrics/clicks/top-k?window=hour&metric=x | BAD_PARAMETER | metric: unknown parameter (expected: window, last, at, align, k, include, where, score, ties, require_complete, by, compare, numbers)",
-        "/v1/namespaces/default/metrics/clicks/counts/a?k=1 | BAD_PARAMETER | k: given (expected: only with by)",
+        "/v1/namespaces/default/metrics/clicks/top-k?window=hour&metric=x | BAD_PARAMETER | metric: unknown parameter (expected: window, last, at, align, start, end, where, prefix, contains, filter_scope, by, step, include, score, keys, compare, k, order, ties, require_complete, format, numbers)",
         "/v1/cluster?verbose=1             | BAD_PARAMETER | verbose: unknown parameter (expected: numbers)",
       })
   void aBadParameterIsNamed(String target, String reason, String message) throws Exception {
@@ -208,13 +207,19 @@ final class RestTest {
     assertThat(
             running.get("/v1/namespaces/default/metrics/clicks/series/c?step=hour&last=3h").body())
         .isEqualTo(
-            """
-            {"namespace":"default","metric":"clicks","id":"c","window":"hour",\
-            "start":"2026-01-15T08:00:00Z","end":"2026-01-15T10:30:00Z","as_of":null,\
+"""
+            {"window":"hour",\
+            "start":"2026-01-15T08:00:00Z","end":"2026-01-15T11:00:00Z","as_of":null,\
             "final":false,"revision":0,"exact":true,"ranges_total":1,"ranges_included":1,\
+            "namespace":"default","metric":"clicks","id":"c",\
             "points":[{"start":"2026-01-15T08:00:00Z","count":0},\
             {"start":"2026-01-15T09:00:00Z","count":9},\
-            {"start":"2026-01-15T10:00:00Z","count":0}]}\
+            {"start":"2026-01-15T10:00:00Z","count":0}]}
+
+@Test void anOptionWithoutEffectIsNamedInTheNote() throws Exception {
+ assertThat(JSON.readTree(running.get("/v1/namespaces/default/metrics/clicks/counts/a?k=1&at=2026-01-01").body()).path("note").asText())
+  .isEqualTo("at has no effect on all time; add window or last. k has no effect without a list of top keys or label values");
+}\
             """);
     assertThat(
             JSON.readTree(
@@ -281,9 +286,9 @@ final class RestTest {
     assertThat(body)
         .isEqualTo(
             """
-            {"namespace":"default","metric":"clicks","id":"ever/und;ä",\
-            "count":9007199254740993,"window":"all","start":null,"end":null,"as_of":null,\
-            "final":false,"revision":0,"exact":true,"ranges_total":1,"ranges_included":1}\
+            {"window":"all","start":null,"end":null,"as_of":null,\
+            "final":false,"revision":0,"exact":true,"ranges_total":1,"ranges_included":1,\
+            "namespace":"default","metric":"clicks","id":"ever/und;ä","count":9007199254740993}\
             """);
     assertThat(
             JSON.readTree(

@@ -171,7 +171,7 @@ final class TopKStreamTest {
 
   @ParameterizedTest
   @CsvSource({
-    "clicks/top-k/stream?window=week, 400, BAD_WINDOW",
+    "clicks/top-k/stream?window=decade, 400, BAD_WINDOW",
     "clicks/top-k/stream?k=0&window=all, 400, BAD_K",
     "clicks/top-k/stream?windw=all, 400, BAD_PARAMETER",
     "sales/top-k/stream?window=all, 404, METRIC_NOT_FOUND",

@@ -58,8 +58,10 @@ final class RestAuthorizerTest {
       GET /v1/events: read:shop admin:shop read:* admin:*
       GET /v1/namespaces: everybody who is known
       GET /v1/namespaces/{namespace}: read:shop write:shop admin:shop read:* admin:*
+      GET /v1/namespaces/{namespace}/funnel: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}: read:shop admin:shop read:* admin:*
+      GET /v1/namespaces/{namespace}/metrics/{metric}/cohorts: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}/counts: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}/counts/{key}: read:shop admin:shop read:* admin:*
       GET /v1/namespaces/{namespace}/metrics/{metric}/ranking: read:shop admin:shop read:* admin:*
@@ -81,6 +83,7 @@ final class RestAuthorizerTest {
       POST /v1/namespaces: admin:shop admin:*
       POST /v1/namespaces/{namespace}/events: write:shop admin:shop admin:*
       POST /v1/namespaces/{namespace}/metrics: admin:shop admin:*
+      POST /v1/namespaces/{namespace}/query: read:shop admin:shop read:* admin:*
       POST /v1/rebalance: admin:*
       POST /v1/session: everybody
       POST /v1/shards/{shard}/drain: admin:*
