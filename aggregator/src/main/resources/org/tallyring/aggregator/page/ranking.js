@@ -93,10 +93,10 @@ function fillForm() {
 
 function showMovement(item) {
   const was = before.ranks.get(item.id);
-  if (before.ranks.size === 0) {
+  if (was === undefined) {
     return ["", ""];
   }
-  const gained = was === undefined ? undefined : was - item.rank;
+  const gained = was === 0 ? undefined : was - item.rank;
   return gained === undefined ? ["new", "not in the period before"]
     : gained > 0 ? [`▲ ${gained}`, `up ${gained}`]
     : gained < 0 ? [`▼ ${-gained}`, `down ${-gained}`]
@@ -154,22 +154,21 @@ function showTruth() {
   write(truth, newest ? quality(newest) : "");
 }
 
-/** Where everybody was in the period before this one: the last of it is a moment before its start. */
+/** Fetches the ranks in the previous period whenever the period changes or a key appears. */
 async function compare(answer) {
-  const question = { ...parameters(), k: "1000" };
-  const of = JSON.stringify([path(""), question.window, question.last, answer.start]);
-  if (of === before.of || answer.start === null) {
+  const of = JSON.stringify([path(""), parameters(), answer.start]);
+  const isKnown = of === before.of && answer.items.every(({ id }) => before.ranks.has(id));
+  if (isKnown || before.isLoading || answer.start === null) {
     return;
   }
-  before = { of, ranks: new Map() };
-  question.at = question.last ? answer.start : new Date(Date.parse(answer.start) - 1).toISOString();
-  if (question.last) {
-    // Minutes are not kept for two days, so it may be some whole hours around it.
-    question.align = "around";
-  }
-  const earlier = await ask(path("top-k"), question).catch(() => ({ items: [] }));
-  if (before.of === of) {
-    before.ranks = new Map(earlier.items.map((item) => [item.id, item.rank]));
+  const loading = { of, ranks: of === before.of ? before.ranks : new Map(), isLoading: true };
+  before = loading;
+  const { items = [], compared } =
+    await ask(path("top-k"), { ...parameters(), compare: "previous" }).catch(() => ({}));
+  const hasCounts = compared && compared.total_count !== 0;
+  items.forEach((item) => loading.ranks.set(item.id, hasCounts ? item.compared.rank : undefined));
+  loading.isLoading = false;
+  if (before === loading) {
     showRanking(newest);
   }
 }
@@ -248,7 +247,7 @@ async function chooseFirst() {
   const { namespace, metric } = fromAddress();
   const { metrics = [] } = namespaces.find(({ name }) => name === namespace) ?? {};
   for (const { name } of metric || metrics.length === 1 ? [] : metrics) {
-    // Users and heavy hitters have no total, and may be there all the same.
+    // Heavy hitters have no total, but may have counts.
     const { total } = await ask(metricPath(namespace, name, "total"), { window: "all" }).catch(() => ({}));
     if (total !== 0) {
       first.set(namespace, name);

@@ -3,22 +3,24 @@
 import { address, ask, copy, curl, metricPath } from "./questions.js";
 import { element, number, write } from "./texts.js";
 
-const WEEK_MILLIS = 7 * 24 * 3600 * 1000;
+/** The `compare` parameter for a period, and its caption. All time has none. */
+function comparison({ window }) {
+  return window === "all" ? { name: "ever" }
+    : window === "month" ? { compare: "period", name: "in the month before" }
+      : { compare: "week", name: "a week before" };
+}
 
-/** When the period to compare with is, and what it is called; nothing for all time. */
-function before(question, answer) {
-  // What the clock of the namespace showed then: without an offset it is taken for that.
-  const at = (text, millis) => new Date(Date.parse(`${text.slice(0, 19)}Z`) + millis).toISOString().slice(0, -1);
-  return question.last
-    // Minutes are not kept for a week, so it may be some whole hours around it.
-    ? { question: { last: question.last, at: at(answer.end, -WEEK_MILLIS), align: "around" }, name: "a week before" }
-    : question.window === "month"
-      ? { question: { window: "month", at: at(answer.start, -1) }, name: "in the month before" }
-      : question.window === "all" ? undefined
-        : {
-          question: { window: question.window, at: at(answer.start, -WEEK_MILLIS) },
-          name: `in the whole ${question.window} a week before`,
-        };
+/** A comparison cuts a period in progress, so the current total is a query of its own. */
+async function describeEarlier(path, question) {
+  const { compare, name } = comparison(question);
+  if (!compare) {
+    return name;
+  }
+  const { total, compared } = await ask(path, { ...question, compare }).catch(() => ({}));
+  if (!compared) {
+    return "nothing retained to compare with";
+  }
+  return `${number(total)} against ${number(compared.total)} ${name}`;
 }
 
 function newItem(metric) {
@@ -42,14 +44,11 @@ async function show(item, namespace, { name: metric, labels }, question) {
   try {
     const answer = await ask(path, question);
     write(total, number(answer.total));
-    const compared = before(question, answer);
-    write(earlier, compared
-      ? await ask(path, { ...compared.question, where: question.where }).then((then) => `${number(then.total)} ${compared.name}`, () => "nothing kept to compare with")
-      : "ever");
-  } catch (refusal) {
-    // Users and heavy hitters do not add up.
+    write(earlier, await describeEarlier(path, question));
+  } catch {
+    // Heavy hitters have no total.
     write(total, "–");
-    write(earlier, refusal.message.includes("users") ? "users do not add up" : "no total");
+    write(earlier, "no total");
   }
 }
 
