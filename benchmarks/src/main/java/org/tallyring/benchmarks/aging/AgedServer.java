@@ -1,5 +1,7 @@
 package org.tallyring.benchmarks.aging;
 
+import com.google.common.io.MoreFiles;
+import com.google.common.io.RecursiveDeleteOption;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -16,18 +18,20 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.load.process.FreePorts;
 
 /** A {@code tally standalone} process with default settings, which can be killed and restarted. */
-final class AgedServer implements AutoCloseable {
+final class AgedServer {
 
   private static final Duration START_LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 50;
   private static final Pattern HEAP_USED = Pattern.compile("used (\\d+)K");
 
   private final ProcessBuilder command;
+  private final Path directory;
   private final Path log;
   private final int port = FreePorts.find(20);
   private @Nullable Process process;
 
   AgedServer(Path tally, Path directory, String heap) {
+    this.directory = directory;
     log = directory.resolve("server.log");
     command =
         new ProcessBuilder(
@@ -114,8 +118,21 @@ final class AgedServer implements AutoCloseable {
     }
   }
 
-  @Override
-  public void close() {
+  /** Adds a shutdown hook, so that an interrupted run leaves no server and no gigabytes behind. */
+  void cleanUpAtExit(boolean keepData) {
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(keepData)));
+  }
+
+  private void cleanUp(boolean keepData) {
     kill();
+    if (keepData) {
+      System.out.println("the data is in " + directory);
+      return;
+    }
+    try {
+      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
+    } catch (IOException e) {
+      System.err.println(directory + " could not be deleted: " + e);
+    }
   }
 }

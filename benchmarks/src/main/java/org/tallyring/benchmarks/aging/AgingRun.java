@@ -1,7 +1,5 @@
 package org.tallyring.benchmarks.aging;
 
-import com.google.common.io.MoreFiles;
-import com.google.common.io.RecursiveDeleteOption;
 import com.google.errorprone.annotations.FormatMethod;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -105,8 +103,7 @@ public final class AgingRun implements Callable<Integer> {
     Arrays.setAll(keys, rank -> ZipfKeys.key(rank).getBytes(StandardCharsets.UTF_8));
     Path directory = ServerProcess.directory(data);
     AgedServer server = new AgedServer(tally, directory, heap);
-    // A hook, so that an interrupted run leaves no server and no gigabytes behind.
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(server, directory)));
+    server.cleanUpAtExit(keep);
     server.start();
     SentCounts counts = new SentCounts(endMillis, days);
     List<String> differences = new ArrayList<>();
@@ -134,23 +131,10 @@ public final class AgingRun implements Callable<Integer> {
     return rejected.get() == 0 && differences.isEmpty() ? 0 : 1;
   }
 
-  private void cleanUp(AgedServer server, Path directory) {
-    server.close();
-    if (keep) {
-      report("the data is in %s", directory);
-      return;
-    }
-    try {
-      MoreFiles.deleteRecursively(directory, RecursiveDeleteOption.ALLOW_INSECURE);
-    } catch (IOException e) {
-      System.err.println(directory + " could not be deleted: " + e);
-    }
-  }
-
   private void age(AgedServer server, SentCounts counts, DailyTable table)
       throws IOException, SQLException {
     try (TallyringClient client = connect(server);
-        ProgressBar progress = progress("days")) {
+        ProgressBar progress = progress("days", days)) {
       client.namespaces().create(NAMESPACE, List.of(PROBE_METRIC));
       client
           .namespaces()
@@ -216,7 +200,7 @@ public final class AgingRun implements Callable<Integer> {
   /** An id that is not recognized shows as a difference in the counts. */
   private void resend(TallyringClient client) {
     long before = sent;
-    try (ProgressBar progress = progress("resend")) {
+    try (ProgressBar progress = progress("resend", days)) {
       for (int number = 1; number <= days; number += resendEvery) {
         workload.generate(day(number), event -> send(client, event));
         progress.stepTo(number);
@@ -258,7 +242,7 @@ public final class AgingRun implements Callable<Integer> {
         .build();
   }
 
-  private ProgressBar progress(String task) {
+  static ProgressBar progress(String task, int days) {
     return new ProgressBarBuilder()
         .setTaskName(task)
         .setInitialMax(days)

@@ -17,14 +17,7 @@ enum Workload {
     void generate(Day day, Consumer<Event> events) {
       Random random = day.random();
       for (long i = 0; i < SHOP_EVENTS; i++) {
-        events.accept(
-            new Event(
-                RANKS.choose(random),
-                day.startMillis() + i * Day.MILLIS / SHOP_EVENTS,
-                1,
-                COUNTRIES.choose(random),
-                DEVICES.choose(random),
-                null));
+        events.accept(shopEvent(day.startMillis() + i * Day.MILLIS / SHOP_EVENTS, random));
       }
     }
   },
@@ -97,6 +90,17 @@ enum Workload {
   record Event(int rank, long timeMillis, long delta, int country, int device, @Nullable UUID id) {}
 
   abstract void generate(Day day, Consumer<Event> events);
+
+  /** An event with a random key, country and device. */
+  static Event shopEvent(long timeMillis, Random random) {
+    return new Event(
+        RANKS.choose(random),
+        timeMillis,
+        1,
+        COUNTRIES.choose(random),
+        DEVICES.choose(random),
+        null);
+  }
 
   private static long poisson(double mean, Random random) {
     if (mean > 16) {
