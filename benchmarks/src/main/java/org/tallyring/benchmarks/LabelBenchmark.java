@@ -3,7 +3,6 @@ package org.tallyring.benchmarks;
 import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import org.openjdk.jmh.annotations.Benchmark;
@@ -24,14 +23,14 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.state.Breakdown;
-import org.tallyring.topology.window.Interval;
-import org.tallyring.topology.window.WindowLevel;
 
 /**
  * What labels cost the engine: nanoseconds for each row of a batch of 1,000, of 16,000 keys,
@@ -119,16 +118,9 @@ public class LabelBenchmark {
   /** Adds up the counts of all keys by country. */
   @Benchmark
   @OutputTimeUnit(TimeUnit.MILLISECONDS)
-  public Breakdown byCountry() {
-    return engine
-        .rankings()
-        .breakdown(
-            1,
-            "clicks",
-            Interval.window(WindowLevel.ALL, 0),
-            labelled ? "country" : "",
-            Map.of(),
-            new byte[0]);
+  public ScanResponse byCountry() {
+    return AllTimeScan.freeze(engine, ScanPlan.newBuilder().setBy(labelled ? "country" : ""))
+        .run(RowSelection.getDefaultInstance(), key -> true);
   }
 
   private JournalEntry entry() {

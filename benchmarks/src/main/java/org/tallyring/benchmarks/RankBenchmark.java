@@ -22,17 +22,20 @@ import org.openjdk.jmh.annotations.Warmup;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.KeyRow;
+import org.tallyring.proto.internal.v1.Probe;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.query.scan.RangeScan;
+import org.tallyring.query.scan.RankedView;
 import org.tallyring.shardserver.engine.RangeEngine;
-import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.query.RankedView;
-import org.tallyring.shardserver.engine.query.RankedViewBuilder;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What ranks cost in one range: making a sorted view, its first step and its longest slice, and
- * what is answered from it.
+ * Measures ranks in one range: freezing the counts, building a view, and selecting rows from it.
  *
  * <p>Counts are those of Zipf(1.0): the key of rank {@code r} has {@code keys / r}, so that half of
  * all keys have the count 1 and are told apart by their bytes. Keys are 16 hexadecimal digits, or,
@@ -53,7 +56,6 @@ import org.tallyring.topology.window.WindowLevel;
     jvmArgsAppend = {"-Xms1g", "-Xmx1g", "-XX:+UseParallelGC"})
 public class RankBenchmark {
 
-  private static final int SLICE_ROWS = 8_192;
   private static final int ROWS = 1_000;
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
 
@@ -67,7 +69,7 @@ public class RankBenchmark {
 
   private final Random random = new Random(1);
   private RangeEngine engine = new RangeEngine(0);
-  private RankedView view = new RangeEngine(0).rankings().view(1, "clicks", ALL).view();
+  private RankedView view = make();
   private byte[][] asked = new byte[0][];
   private int next;
 
@@ -83,62 +85,46 @@ public class RankBenchmark {
     for (int from = 0; from < keys; from += ROWS) {
       engine.apply(entry(order.subList(from, Math.min(keys, from + ROWS))));
     }
-    RankedViewBuilder build = engine.rankings().view(1, "clicks", ALL);
-    build.advance(Integer.MAX_VALUE);
-    view = build.view();
+    view = make();
     asked = new byte[1_000][];
     for (int i = 0; i < asked.length; i++) {
       asked[i] = key(1 + random.nextInt(keys)).getBytes(StandardCharsets.UTF_8);
     }
   }
 
-  /** Copies the counts: the one step that cannot be divided. */
+  /** Freezes the counts: the only step that runs on the range's writer. */
   @Benchmark
-  public RankedViewBuilder copy() {
-    return engine.rankings().view(1, "clicks", ALL);
+  public RangeScan freeze() {
+    return AllTimeScan.freeze(engine, ScanPlan.newBuilder().setRankKeys(true));
   }
 
-  /** Makes a whole view. */
+  /** Builds a view, which is not sorted yet. */
   @Benchmark
   public RankedView make() {
-    RankedViewBuilder build = engine.rankings().view(1, "clicks", ALL);
-    while (!build.advance(SLICE_ROWS)) {
-      // Between slices others would have their turn.
-    }
-    return build.view();
+    return freeze().view();
   }
 
-  /** The place of a key whose count is still the one of the view. */
+  /** The rank of a key of this range. */
   @Benchmark
-  public int place() {
-    byte[] key = nextKey();
-    return view.place(key, engine.count(1, "clicks", ALL, key));
+  public ScanResponse place() {
+    return view.select(
+        RowSelection.newBuilder().addProbes(Probe.newBuilder().setRow(nextRow())).build(),
+        key -> true);
   }
 
-  /** The place of a key whose count has changed. */
+  /** A page of 100 rows. */
   @Benchmark
-  public int placeOfChanged() {
-    byte[] key = nextKey();
-    return view.place(key, engine.count(1, "clicks", ALL, key) + 1);
+  public ScanResponse page() {
+    return view.select(
+        RowSelection.newBuilder().setK(100).setAfter(nextRow()).build(), key -> true);
   }
 
-  /** How many keys come before a key of another range. */
-  @Benchmark
-  public int before() {
-    byte[] key = nextKey();
-    return view.before(engine.count(1, "clicks", ALL, key), key);
-  }
-
-  /** A page of a hundred rows. */
-  @Benchmark
-  public Ranking page() {
-    int from = random.nextInt(keys - 100);
-    return view.rows(from, from + 100);
-  }
-
-  private byte[] nextKey() {
+  private KeyRow nextRow() {
     next = next + 1 == asked.length ? 0 : next + 1;
-    return asked[next];
+    return KeyRow.newBuilder()
+        .setKey(ByteString.copyFrom(asked[next]))
+        .setValue(engine.count(1, "clicks", ALL, asked[next]))
+        .build();
   }
 
   private JournalEntry entry(List<Integer> ranks) {

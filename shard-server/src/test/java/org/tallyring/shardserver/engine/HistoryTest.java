@@ -15,14 +15,19 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Random;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.NamespaceRestored;
+import org.tallyring.proto.internal.v1.RowSelection;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.FixedWindow;
 import org.tallyring.proto.v1.HeavyHitters;
@@ -31,11 +36,14 @@ import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.query.scan.RangeScan;
 import org.tallyring.shardserver.engine.Rows.Row;
+import org.tallyring.shardserver.engine.Scans.Breakdown;
 import org.tallyring.shardserver.engine.counts.Ranking;
+import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
-import org.tallyring.shardserver.engine.state.Breakdown;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -155,24 +163,22 @@ class HistoryTest {
         .isEqualTo(sum(ofKey));
     assertThat(
             flushing.<OptionalLong>deferred(
-                engine -> engine.rankings().total(UID, "sales", interval)))
+                engine -> Scans.of(engine).total(UID, "sales", interval)))
         .hasValue(sum(rows));
     assertThat(
             flushing.<OptionalLong>deferred(
-                engine -> engine.rankings().total(UID, "sales", interval, device)))
+                engine -> Scans.of(engine).total(UID, "sales", interval, device)))
         .hasValue(sum(ofDevice));
     assertThat(
             flushing.<Breakdown>deferred(
                 engine ->
-                    engine
-                        .rankings()
+                    Scans.of(engine)
                         .breakdown(UID, "sales", interval, "country", device, new byte[0])))
         .isEqualTo(new Breakdown(sums(ofDevice, row -> row.labels().get("country")), 0));
     assertThat(
             flushing.<Breakdown>deferred(
                 engine ->
-                    engine
-                        .rankings()
+                    Scans.of(engine)
                         .breakdown(UID, "sales", interval, "country", Map.of(), bytes(key))))
         .isEqualTo(new Breakdown(sums(ofKey, row -> row.labels().get("country")), 0));
     Ranking ranking = flushing.deferred(engine -> engine.ranking(UID, "sales", interval, 100));
@@ -307,6 +313,41 @@ class HistoryTest {
     assertThat(flushing.files.files()).hasSizeLessThanOrEqualTo(3 * 8 + 4);
   }
 
+  @Property(tries = 20)
+  void aFrozenScanDoesNotChangeWhenTheEngineContinuesAndFlushes(@ForAll long seed) {
+    Random random = new Random(seed);
+    InMemoryHistory files = new InMemoryHistory();
+    RangeEngine engine = new RangeEngine(0, files);
+    engine.apply(FlushingEngine.withHistory(Rows.defined(definition(1))));
+    AtomicLong lastFile = new AtomicLong();
+    List<Runnable> checks = new ArrayList<>();
+    RowSelection top = RowSelection.newBuilder().setK(100).build();
+    for (int i = 0; i < 20; i++) {
+      long now = NOON + i * 40 * MINUTE;
+      engine.apply(
+          Rows.entry(now, Stream.generate(() -> row(random, "sales", now, 0)).limit(30).toList()));
+      if (random.nextInt(3) == 0) {
+        // No file is deleted: a shard retains the files of running scans.
+        engine.history().freeze();
+        Checkpoint checkpoint =
+            engine.history().checkpoint(4096, () -> files.create(lastFile.incrementAndGet()));
+        checkpoint.cut().write();
+        checkpoint.install();
+      }
+      Interval time = random.nextBoolean() ? ALL : new Interval(WindowLevel.HOUR, NOON, NOON + DAY);
+      ScanPlan.Builder plan =
+          Scans.plan("sales", time, Map.of())
+              .setRankKeys(true)
+              .setBy(random.nextBoolean() ? "country" : "");
+      ScanResponse atOnce = Scans.of(engine).freeze(UID, time, plan).run(top, key -> true);
+      RangeScan frozen = Scans.of(engine).freeze(UID, time, plan);
+      assertThat(atOnce.getGroupsList()).isNotEmpty();
+      checks.add(() -> assertThat(frozen.run(top, key -> true)).isEqualTo(atOnce));
+    }
+
+    checks.forEach(Runnable::run);
+  }
+
   @Test
   void labelValuesOfEarlierDaysDoNotPushOutTodays() {
     FlushingEngine flushing = started(definition(1));
@@ -327,7 +368,7 @@ class HistoryTest {
                 new Row("sales", "lamp", NOON, 7, Map.of("country", "new"), 0))));
 
     Breakdown all =
-        flushing.engine.rankings().breakdown(UID, "sales", ALL, "country", Map.of(), new byte[0]);
+        Scans.of(flushing.engine).breakdown(UID, "sales", ALL, "country", Map.of(), new byte[0]);
     assertThat(all.counts()).hasSize(1_000).containsEntry("new", 5L);
     assertThat(all.unknown()).as("over the limit of the first day").isEqualTo(201 + 7);
   }

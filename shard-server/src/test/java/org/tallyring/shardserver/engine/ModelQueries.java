@@ -18,15 +18,16 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.shardserver.engine.Scans.Criterion;
+import org.tallyring.shardserver.engine.Scans.Growth;
+import org.tallyring.shardserver.engine.Scans.Term;
+import org.tallyring.shardserver.engine.Scans.Top;
+import org.tallyring.shardserver.engine.Scans.View;
+import org.tallyring.shardserver.engine.Scans.Where;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.IdentifiedRow;
 import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.query.Criterion;
-import org.tallyring.shardserver.engine.query.Criterion.Comparison;
-import org.tallyring.shardserver.engine.query.CriterionRanking;
-import org.tallyring.shardserver.engine.query.Growth;
-import org.tallyring.shardserver.engine.query.RankedView;
-import org.tallyring.shardserver.engine.query.RankedViewBuilder;
 import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -172,7 +173,7 @@ final class ModelQueries {
     for (int k : new int[] {1, K, Integer.MAX_VALUE}) {
       assertThat(engine.ranking(uid, metric, interval, k)).isEqualTo(NaiveEngine.best(all, k));
     }
-    assertThat(engine.rankings().total(uid, metric, interval)).isEqualTo(NaiveEngine.total(all));
+    assertThat(Scans.of(engine).total(uid, metric, interval)).isEqualTo(NaiveEngine.total(all));
     // A few keys are enough: the longest ranking above holds every count that is not 0.
     List<ByteString> keys =
         new ArrayList<>(model.keys.getOrDefault(uid, Set.of()).stream().limit(4).toList());
@@ -189,35 +190,26 @@ final class ModelQueries {
   /** Ranks, neighbours and pages are all places of a view. */
   private void askRanks(long uid, String metric, Interval interval) {
     Ranking all = model.ranking(uid, metric, interval, Integer.MAX_VALUE);
-    RankedViewBuilder build = engine.rankings().view(uid, metric, interval);
-    boolean ready = false;
-    while (!ready) {
-      ready = build.advance(1 + random.nextInt(500));
-    }
-    RankedView view = build.view();
-    assertThat(view.size()).isEqualTo(all.size());
-    assertThat(view.rows(0, Integer.MAX_VALUE)).isEqualTo(all);
-    int from = random.nextInt(all.size() + 1) - 2;
-    Ranking page = view.rows(from, from + 4);
-    for (int i = 0; i < page.size(); i++) {
-      assertThat(page.key(i)).isEqualTo(all.key(Math.max(0, from) + i));
-    }
+    View view = Scans.of(engine).view(uid, metric, interval);
+    assertThat(view.all()).isEqualTo(all);
     for (int i = 0; i < Math.min(5, all.size()); i++) {
       int place = random.nextInt(all.size());
-      assertThat(view.place(all.key(place), all.count(place))).isEqualTo(place);
-      assertThat(view.before(all.count(place), all.key(place))).isEqualTo(place);
+      assertThat(view.before(all.key(place), all.count(place))).isEqualTo(place);
+      Ranking page = view.after(all.key(place), all.count(place), 4);
+      assertThat(page.size()).isEqualTo(Math.min(4, all.size() - place - 1));
+      for (int row = 0; row < page.size(); row++) {
+        assertThat(page.key(row)).isEqualTo(all.key(place + 1 + row));
+      }
     }
     byte[] stranger = Batches.bytes("key-\u00fc-" + random.nextInt(9) + "x");
     long count = random.nextInt(9) - 4L;
     Map.Entry<ByteString, Long> row = Map.entry(ByteString.copyFrom(stranger), count);
-    assertThat(view.before(count, stranger))
+    assertThat(view.before(stranger, count))
         .isEqualTo(
-            (int)
-                model.sum(uid, metric, interval).entrySet().stream()
-                    .filter(each -> each.getValue() != 0)
-                    .filter(each -> NaiveEngine.ORDER.compare(each, row) < 0)
-                    .count());
-    assertThat(view.place(stranger, count)).isEqualTo(-1);
+            model.sum(uid, metric, interval).entrySet().stream()
+                .filter(each -> each.getValue() != 0)
+                .filter(each -> NaiveEngine.ORDER.compare(each, row) < 0)
+                .count());
   }
 
   /** The metrics may have buckets of different lengths. */
@@ -225,18 +217,17 @@ final class ModelQueries {
     Interval interval = span(uid, metrics);
     String metric = metrics[random.nextInt(metrics.length)];
     List<String> include = Arrays.stream(metrics).filter(each -> random.nextBoolean()).toList();
-    List<Criterion.Filter> where = new ArrayList<>();
+    List<Where> where = new ArrayList<>();
     for (int i = random.nextInt(3); i > 0; i--) {
-      Comparison comparison = Comparison.values()[random.nextInt(Comparison.values().length)];
+      Filter.Operator comparison = Where.OPERATORS.get(random.nextInt(Where.OPERATORS.size()));
       where.add(
-          new Criterion.Filter(
-              metrics[random.nextInt(metrics.length)], comparison, random.nextInt(9) - 3L));
+          new Where(metrics[random.nextInt(metrics.length)], comparison, random.nextInt(9) - 3L));
     }
-    List<Criterion.Term> score = new ArrayList<>();
+    List<Term> score = new ArrayList<>();
     for (String each : metrics) {
       if (random.nextInt(3) == 0) {
         long weight = random.nextInt(2_001) - 1_000L;
-        score.add(new Criterion.Term(each, weight == 0 ? 1 : weight));
+        score.add(new Term(each, weight == 0 ? 1 : weight));
       }
     }
     Map<String, Map<ByteString, Long>> sums = new HashMap<>();
@@ -248,23 +239,21 @@ final class ModelQueries {
       BigInteger value = BigInteger.valueOf(count(sums, metric, key));
       if (!score.isEmpty()) {
         value = BigInteger.ZERO;
-        for (Criterion.Term term : score) {
+        for (Term term : score) {
           long count = count(sums, term.metric(), key);
           value =
               value.add(
                   BigInteger.valueOf(count).multiply(BigInteger.valueOf(term.weightMicros())));
         }
       }
-      if (where.stream()
-          .allMatch(
-              each -> each.comparison().holds(count(sums, each.metric(), key), each.value()))) {
+      if (where.stream().allMatch(each -> each.holds(count(sums, each.metric(), key)))) {
         values.put(key, value.longValueExact());
       }
     }
     int k = 1 + random.nextInt(20);
 
-    CriterionRanking found =
-        engine.rankings().best(uid, metric, interval, new Criterion(include, where, score), k);
+    Top found =
+        Scans.of(engine).best(uid, metric, interval, new Criterion(include, where, score), k);
 
     long revision = model.ranking(uid, metric, interval, 1).revision();
     assertThat(found.ranking()).isEqualTo(NaiveEngine.ranking(values, revision, k));
@@ -275,7 +264,7 @@ final class ModelQueries {
         beside.add(count(sums, metric, key));
       }
       include.forEach(each -> beside.add(count(sums, each, key)));
-      assertThat(found.beside()[i]).containsExactly(beside.stream().mapToLong(n -> n).toArray());
+      assertThat(found.beside().get(i)).isEqualTo(beside);
     }
   }
 
@@ -301,7 +290,7 @@ final class ModelQueries {
             new Interval(level, width, start, hour),
             1 + random.nextInt((int) HOUR),
             1 + random.nextInt(4));
-    Map<ByteString, Long> before = model.sum(uid, metric, growth.baseline().get(0));
+    Map<ByteString, Long> before = model.sum(uid, metric, growth.baseline());
     Map<ByteString, Long> counts = model.sum(uid, metric, now);
     double ratio = (double) growth.elapsedMillis() / (hour - start);
     Map<ByteString, Long> scores = new HashMap<>();
@@ -315,13 +304,13 @@ final class ModelQueries {
           }
         });
 
-    CriterionRanking found = engine.rankings().growing(uid, metric, now, growth, K);
+    Top found = Scans.of(engine).growing(uid, metric, now, growth, K);
 
     long revision = model.ranking(uid, metric, now, 1).revision();
     assertThat(found.ranking()).isEqualTo(NaiveEngine.ranking(scores, revision, K));
     for (int i = 0; i < found.ranking().size(); i++) {
       ByteString key = ByteString.copyFrom(found.ranking().key(i));
-      assertThat(found.beside()[i])
+      assertThat(found.beside().get(i))
           .containsExactly(counts.getOrDefault(key, 0L), before.getOrDefault(key, 0L));
     }
   }

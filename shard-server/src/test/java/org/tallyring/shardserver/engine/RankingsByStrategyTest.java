@@ -18,20 +18,22 @@ import net.jqwik.api.Property;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.Distinct;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.FixedWindow;
 import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.SlidingWindow;
+import org.tallyring.query.scan.RangeScan;
+import org.tallyring.shardserver.engine.Scans.Criterion;
+import org.tallyring.shardserver.engine.Scans.Growth;
+import org.tallyring.shardserver.engine.Scans.Term;
+import org.tallyring.shardserver.engine.Scans.Top;
+import org.tallyring.shardserver.engine.Scans.View;
+import org.tallyring.shardserver.engine.Scans.Where;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
 import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.query.Criterion;
-import org.tallyring.shardserver.engine.query.CriterionRanking;
-import org.tallyring.shardserver.engine.query.Growth;
-import org.tallyring.shardserver.engine.query.RankedView;
-import org.tallyring.shardserver.engine.query.RankedViewBuilder;
-import org.tallyring.shardserver.engine.query.RankingReads;
 import org.tallyring.shardserver.engine.state.CountsVersion;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -153,14 +155,13 @@ final class RankingsByStrategyTest {
           continue;
         }
         List<Map.Entry<ByteString, Long>> sorted = sorted(world.counts(metric, interval));
-        RankedView view = view(world.engine, metric, interval);
+        View view = Scans.of(world.engine).view(UID, metric, interval);
+        assertThat(rows(view.all())).isEqualTo(sorted);
+        assertThat(view.all().quality()).isEqualTo(world.quality(metric, interval));
 
-        assertThat(rows(view.rows(0, Integer.MAX_VALUE))).isEqualTo(sorted);
-        assertThat(view.quality()).isEqualTo(world.quality(metric, interval));
-        assertThat(view.state()).isEqualTo(world.engine.rankings().state(UID, metric, interval));
         for (int place = 0; place < sorted.size(); place++) {
           byte[] key = sorted.get(place).getKey().toByteArray();
-          assertThat(view.place(key, sorted.get(place).getValue())).isEqualTo(place);
+          assertThat(view.before(key, sorted.get(place).getValue())).isEqualTo(place);
         }
         Ranking ranking = world.engine.ranking(UID, metric, interval, 7);
         assertThat(rows(ranking)).isEqualTo(sorted.subList(0, Math.min(7, sorted.size())));
@@ -183,24 +184,21 @@ final class RankingsByStrategyTest {
       if (!all.stream().allMatch(metric -> world.keeps(metric, interval))) {
         continue;
       }
-      if (!judged.stream().allMatch(world::holdsEveryKey)) {
-        assertThatThrownBy(() -> world.engine.rankings().best(UID, ranked, interval, criterion, 9))
+      // Heavy hitters can be ranked by their own counts alone.
+      if (all.size() > 1 && !judged.stream().allMatch(world::holdsEveryKey)) {
+        assertThatThrownBy(() -> Scans.of(world.engine).best(UID, ranked, interval, criterion, 9))
             .isInstanceOf(KeysNotHeldException.class);
         continue;
       }
 
-      CriterionRanking found = world.engine.rankings().best(UID, ranked, interval, criterion, 9);
+      Top found = Scans.of(world.engine).best(UID, ranked, interval, criterion, 9);
 
       Map<String, Long> values = new HashMap<>();
       for (int i = 0; i < KEYS; i++) {
         String key = World.key(i);
         boolean admitted =
             criterion.where().stream()
-                .allMatch(
-                    filter ->
-                        filter
-                            .comparison()
-                            .holds(world.count(filter.metric(), interval, key), filter.value()));
+                .allMatch(filter -> filter.holds(world.count(filter.metric(), interval, key)));
         long value =
             criterion.score().isEmpty()
                 ? world.count(ranked, interval, key)
@@ -216,7 +214,7 @@ final class RankingsByStrategyTest {
       for (int i = 0; i < found.ranking().size(); i++) {
         String key = ByteString.copyFrom(found.ranking().key(i)).toStringUtf8();
         for (int j = 0; j < criterion.include().size(); j++) {
-          assertThat(found.beside()[i][others + j])
+          assertThat(found.beside().get(i).get(others + j))
               .isEqualTo(world.count(criterion.include().get(j), interval, key));
         }
       }
@@ -235,18 +233,17 @@ final class RankingsByStrategyTest {
 
   private static Criterion criterion(Random random) {
     List<String> include = new ArrayList<>();
-    List<Criterion.Filter> where = new ArrayList<>();
-    List<Criterion.Term> score = new ArrayList<>();
+    List<Where> where = new ArrayList<>();
+    List<Term> score = new ArrayList<>();
     for (String metric : METRICS) {
       if (random.nextInt(2) == 0) {
         include.add(metric);
       }
       if (random.nextInt(4) == 0) {
-        where.add(
-            new Criterion.Filter(metric, Criterion.Comparison.AT_LEAST, random.nextInt(6) - 1L));
+        where.add(new Where(metric, Filter.Operator.OPERATOR_AT_LEAST, random.nextInt(6) - 1L));
       }
       if (random.nextInt(4) == 0) {
-        score.add(new Criterion.Term(metric, random.nextInt(2_000_000) - 999_999L | 1));
+        score.add(new Term(metric, random.nextInt(2_000_000) - 999_999L | 1));
       }
     }
     return new Criterion(include, where, score);
@@ -268,18 +265,16 @@ final class RankingsByStrategyTest {
           || !world.keeps(metric, current)) {
         continue;
       }
-      Growth growth = new Growth(baseline, 10 * MINUTE, 1);
+      Growth growth = new Growth(baseline, definition.hasDistinct() ? HOUR : 10 * MINUTE, 1);
 
-      CriterionRanking found =
-          world.engine.rankings().growing(UID, metric, current, growth, Integer.MAX_VALUE);
+      Top found = Scans.of(world.engine).growing(UID, metric, current, growth, Integer.MAX_VALUE);
 
-      Growth scale = definition.hasDistinct() ? new Growth(baseline, HOUR, 1) : growth;
       Map<String, Long> scores = new HashMap<>();
       world
           .counts(metric, current)
           .forEach(
               (key, count) -> {
-                long score = scale.scoreMicros(count, before(world, definition, baseline, key));
+                long score = growth.scoreMicros(count, before(world, definition, baseline, key));
                 scores.put(key, count >= 1 ? Math.max(0, score) : 0);
               });
       assertThat(rows(found.ranking())).isEqualTo(sorted(scores));
@@ -302,34 +297,20 @@ final class RankingsByStrategyTest {
   }
 
   @Property(tries = 40)
-  void aViewThatIsCopiedInStepsHasWhatCameBeforeItAndSomeOfWhatCameMeanwhile(@ForAll long seed) {
+  void frozenHitsAndSketchesDoNotChangeWithLaterIncrements(@ForAll long seed) {
     Random random = new Random(seed);
     RangeEngine engine = new RangeEngine(0);
-    MetricDefinition metric = random.nextBoolean() ? distinct() : sliding(HOUR);
-    engine.apply(StrategiesTest.definition(1, metric));
+    engine.apply(StrategiesTest.definition(1, random.nextBoolean() ? distinct() : sliding(HOUR)));
     countUp(engine, random, 200);
     Interval interval = new Interval(WindowLevel.MINUTE, NOON, NOON + 10 * MINUTE);
-    RankedViewBuilder build = engine.rankings().view(UID, "a", interval);
-    final CountsVersion state = engine.rankings().state(UID, "a", interval);
-    final Map<String, Long> before = counted(engine, interval);
-    boolean rested = false;
-    while (!build.advance(1 + random.nextInt(200))) {
-      countUp(engine, random, 20);
-      rested = true;
-    }
-    assertThat(rested).isTrue();
+    RangeScan frozen =
+        Scans.of(engine)
+            .freeze(UID, interval, Scans.plan("a", interval, Map.of()).setRankKeys(true));
+    Map<String, Long> before = counted(engine, interval);
 
-    RankedView view = build.view();
+    countUp(engine, random, 200);
 
-    Map<String, Long> after = counted(engine, interval);
-    List<Map.Entry<ByteString, Long>> rows = rows(view.rows(0, Integer.MAX_VALUE));
-    assertThat(view.state()).isEqualTo(state);
-    assertThat(rows).isSortedAccordingTo(NaiveEngine.ORDER);
-    Map<String, Long> seen = new HashMap<>();
-    rows.forEach(row -> seen.put(row.getKey().toStringUtf8(), row.getValue()));
-    assertThat(seen).hasSameSizeAs(rows).containsKeys(before.keySet().toArray(String[]::new));
-    seen.forEach(
-        (key, count) -> assertThat(count).isBetween(before.getOrDefault(key, 0L), after.get(key)));
+    assertThat(rows(new View(frozen.view()).all())).isEqualTo(sorted(before));
   }
 
   private static void countUp(RangeEngine engine, Random random, int rows) {
@@ -390,9 +371,9 @@ final class RankingsByStrategyTest {
         }
       }
 
-      RankedView view = view(engine, "a", interval);
+      Ranking view = view(engine, "a", interval);
 
-      assertThat(rows(view.rows(0, Integer.MAX_VALUE))).isEqualTo(sorted(sums));
+      assertThat(rows(view)).isEqualTo(sorted(sums));
       assertThat(rows(engine.ranking(UID, "a", interval, 100))).isEqualTo(sorted(sums));
       assertThat(view.quality()).isEqualTo(CountQuality.EXACT);
     }
@@ -409,7 +390,7 @@ final class RankingsByStrategyTest {
     hit(engine, "a", "k", 1, NOON + HOUR);
     hit(engine, "b", "k", 1, NOON + HOUR);
     Interval next = Interval.window(WindowLevel.HOUR, NOON + HOUR);
-    RankingReads rankings = engine.rankings();
+    Scans rankings = Scans.of(engine);
     Growth growth = new Growth(NOON_HOUR, HOUR, 1);
 
     double error = engine.quality(UID, "a", NOON_HOUR).standardError();
@@ -422,10 +403,8 @@ final class RankingsByStrategyTest {
         List.of(
             new Criterion(List.of("a"), List.of(), List.of()),
             new Criterion(
-                List.of(),
-                List.of(new Criterion.Filter("a", Criterion.Comparison.ABOVE, 1)),
-                List.of()),
-            new Criterion(List.of(), List.of(), List.of(new Criterion.Term("a", 1_000_000))))) {
+                List.of(), List.of(new Where("a", Filter.Operator.OPERATOR_ABOVE, 1)), List.of()),
+            new Criterion(List.of(), List.of(), List.of(new Term("a", 1_000_000))))) {
       assertThat(
               rankings.best(UID, "b", NOON_HOUR, criterion, 5).ranking().quality().standardError())
           .isEqualTo(error);
@@ -447,7 +426,7 @@ final class RankingsByStrategyTest {
     hit(engine, "b", "k", 3, NOON);
     engine.apply(StrategiesTest.definition(2, distinct(), fixed("b")));
     hit(engine, "a", "k", 1, NOON + 1);
-    RankingReads rankings = engine.rankings();
+    Scans rankings = Scans.of(engine);
 
     assertThat(view(engine, "a", ALL).quality().sinceMillis()).isEqualTo(NOON + 1);
     assertThat(view(engine, "a", NOON_HOUR).quality().sinceMillis()).isEqualTo(NOON + 1);
@@ -472,12 +451,12 @@ final class RankingsByStrategyTest {
     hit(engine, "a", "k", 3, NOON);
     // Restored, so that no batch has added anything in this process.
     engine = RangeEngine.restore(0, engine.snapshot(1 << 20));
-    CountsVersion before = engine.rankings().state(UID, "a", NOON_HOUR);
-    assertThat(engine.rankings().state(UID, "a", NOON_HOUR)).isEqualTo(before);
+    List<CountsVersion> before = Scans.of(engine).state(UID, "a", NOON_HOUR);
+    assertThat(Scans.of(engine).state(UID, "a", NOON_HOUR)).isEqualTo(before);
 
     engine.apply(StrategiesTest.definition(2, sliding(20 * MINUTE)));
 
-    assertThat(engine.rankings().state(UID, "a", NOON_HOUR)).isNotEqualTo(before);
+    assertThat(Scans.of(engine).state(UID, "a", NOON_HOUR)).isNotEqualTo(before);
   }
 
   @Test
@@ -485,13 +464,13 @@ final class RankingsByStrategyTest {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, sliding(20 * MINUTE)));
     hit(engine, "a", "k", 3, NOON);
-    CountsVersion before = engine.rankings().state(UID, "a", NOON_HOUR);
+    List<CountsVersion> before = Scans.of(engine).state(UID, "a", NOON_HOUR);
     hit(engine, "b", "k", 3, NOON);
-    assertThat(engine.rankings().state(UID, "a", NOON_HOUR)).isEqualTo(before);
+    assertThat(Scans.of(engine).state(UID, "a", NOON_HOUR)).isEqualTo(before);
 
     hit(engine, "a", "k", 1, NOON);
 
-    assertThat(engine.rankings().state(UID, "a", NOON_HOUR)).isNotEqualTo(before);
+    assertThat(Scans.of(engine).state(UID, "a", NOON_HOUR)).isNotEqualTo(before);
   }
 
   @Test
@@ -503,21 +482,22 @@ final class RankingsByStrategyTest {
     }
     hit(engine, "b", "hot", 1, NOON);
     hit(engine, "b", "unheld", 1, NOON);
-    RankingReads rankings = engine.rankings();
+    Scans rankings = Scans.of(engine);
     Criterion include = new Criterion(List.of("a"), List.of(), List.of());
 
-    CriterionRanking found = rankings.best(UID, "b", NOON_HOUR, include, 5);
+    Top found = rankings.best(UID, "b", NOON_HOUR, include, 5);
 
     assertThat(found.beside())
-        .isDeepEqualTo(new long[][] {{engine.count(UID, "a", NOON_HOUR, bytes("hot"))}, {0}});
-    assertThat(found.beside()[0][0]).isGreaterThanOrEqualTo(200);
+        .containsExactly(List.of(engine.count(UID, "a", NOON_HOUR, bytes("hot"))), List.of(0L));
+    assertThat(found.beside().get(0).get(0)).isGreaterThanOrEqualTo(200);
     assertThat(found.ranking().quality().maxError())
         .isPositive()
         .isEqualTo(engine.quality(UID, "a", NOON_HOUR).maxError());
     for (ThrowingCallable question :
         List.<ThrowingCallable>of(
-            () -> rankings.view(UID, "a", NOON_HOUR),
-            () -> rankings.best(UID, "a", NOON_HOUR, Criterion.NONE, 5),
+            () ->
+                rankings.best(
+                    UID, "a", NOON_HOUR, new Criterion(List.of("b"), List.of(), List.of()), 5),
             () ->
                 rankings.best(
                     UID,
@@ -525,7 +505,7 @@ final class RankingsByStrategyTest {
                     NOON_HOUR,
                     new Criterion(
                         List.of(),
-                        List.of(new Criterion.Filter("a", Criterion.Comparison.BELOW, 1)),
+                        List.of(new Where("a", Filter.Operator.OPERATOR_BELOW, 1)),
                         List.of()),
                     5),
             () ->
@@ -533,7 +513,7 @@ final class RankingsByStrategyTest {
                     UID,
                     "b",
                     NOON_HOUR,
-                    new Criterion(List.of(), List.of(), List.of(new Criterion.Term("a", 1))),
+                    new Criterion(List.of(), List.of(), List.of(new Term("a", 1))),
                     5),
             () -> rankings.growing(UID, "a", NOON_HOUR, new Growth(NOON_HOUR, 1, 1), 5))) {
       assertThatThrownBy(question)
@@ -557,16 +537,13 @@ final class RankingsByStrategyTest {
 
     assertThat(scoreError(engine, -2_500_000)).isEqualTo((25 * error + 9) / 10);
     assertThat(scoreError(engine, 1)).as("the count stands beside").isEqualTo(error);
-    assertThat(scoreError(engine, Criterion.MAX_WEIGHT_MICROS)).isEqualTo(error * 1_000_000_000);
+    assertThat(scoreError(engine, 1_000_000_000_000_000L)).isEqualTo(error * 1_000_000_000);
   }
 
   private static long scoreError(RangeEngine engine, long weightMicros) {
     Criterion score =
-        new Criterion(
-            List.of(),
-            List.of(),
-            List.of(new Criterion.Term("a", weightMicros), new Criterion.Term("b", 7)));
-    return engine.rankings().best(UID, "a", ALL, score, 5).ranking().quality().maxError();
+        new Criterion(List.of(), List.of(), List.of(new Term("a", weightMicros), new Term("b", 7)));
+    return Scans.of(engine).best(UID, "a", ALL, score, 5).ranking().quality().maxError();
   }
 
   private static void hit(RangeEngine engine, String metric, String key, long delta, long time) {
@@ -608,14 +585,8 @@ final class RankingsByStrategyTest {
         .build();
   }
 
-  private static RankedView view(RangeEngine engine, String metric, Interval interval) {
-    RankedViewBuilder build = engine.rankings().view(UID, metric, interval);
-    int steps = 0;
-    while (!build.advance(100)) {
-      steps++;
-    }
-    assertThat(steps).as("it comes to an end").isLessThan(1_000_000);
-    return build.view();
+  private static Ranking view(RangeEngine engine, String metric, Interval interval) {
+    return Scans.of(engine).view(UID, metric, interval).all();
   }
 
   private static List<Map.Entry<ByteString, Long>> sorted(Map<String, Long> values) {

@@ -216,7 +216,7 @@ final class StrategiesTest {
     double error = new MorrisScale(MorrisScale.DEFAULT_BASE).standardError();
     for (Interval interval :
         List.of(ALL, HOUR, new Interval(WindowLevel.MINUTE, NOON, NOON + 3 * MINUTE))) {
-      assertThat(engine.rankings().total(UID, "m", interval))
+      assertThat(Scans.of(engine).total(UID, "m", interval))
           .hasValue(count(interval, "a") + count(interval, "b"));
       assertThat((double) count(interval, "a")).isCloseTo(400, within(400 * 4 * error));
       assertThat((double) count(interval, "b")).isCloseTo(2800, within(2800 * 4 * error));
@@ -260,10 +260,9 @@ final class StrategiesTest {
     }
     long now = NOON + 60 * MINUTE;
     assertThat(count(ALL, "a")).isEqualTo(120);
-    assertThat(engine.rankings().total(UID, "m", ALL)).hasValue(120);
+    assertThat(Scans.of(engine).total(UID, "m", ALL)).hasValue(120);
     assertThat(
-            engine
-                .rankings()
+            Scans.of(engine)
                 .total(UID, "m", new Interval(WindowLevel.MINUTE, now - 10 * MINUTE, now)))
         .hasValue(20);
     assertThat(count(new Interval(WindowLevel.MINUTE, now - 10 * MINUTE, now), "a")).isEqualTo(20);
@@ -330,7 +329,8 @@ final class StrategiesTest {
     assertThat((double) count(span, "a")).isCloseTo(84, within(2.0));
     assertThat(count(span, "b")).isEqualTo(1);
     // Who comes for both is one user, whom a sum would count twice.
-    assertThat(engine.rankings().total(UID, "m", span)).isEmpty();
+    assertThat(Scans.of(engine).total(UID, "m", span).orElseThrow())
+        .isCloseTo(count(span, "a"), within(count(span, "a") / 50));
     Ranking ranking = engine.ranking(UID, "m", span, 5);
     assertThat(ranking.count(0)).isEqualTo(count(span, "a"));
     assertThat(ranking.count(1)).isEqualTo(1);

@@ -24,12 +24,13 @@ import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.Scans;
+import org.tallyring.shardserver.engine.Scans.Breakdown;
+import org.tallyring.shardserver.engine.Scans.Criterion;
+import org.tallyring.shardserver.engine.Scans.Growth;
+import org.tallyring.shardserver.engine.Scans.Term;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.event.EventQuery;
-import org.tallyring.shardserver.engine.query.Criterion;
-import org.tallyring.shardserver.engine.query.Growth;
-import org.tallyring.shardserver.engine.query.RankedViewBuilder;
-import org.tallyring.shardserver.engine.state.Breakdown;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
@@ -251,7 +252,7 @@ public class NamespaceSplitTest {
     Map<String, Long> counts = new HashMap<>();
     if (metric.equals("exact")) {
       Breakdown breakdown =
-          engine.rankings().breakdown(uid, metric, window, "country", Map.of("device", "d1"), key);
+          Scans.of(engine).breakdown(uid, metric, window, "country", Map.of("device", "d1"), key);
       counts.putAll(breakdown.counts());
       counts.put("unknown", breakdown.unknown());
     }
@@ -345,25 +346,21 @@ public class NamespaceSplitTest {
 
   /** How many keys each kind of ranking has, and the best count by each. */
   private static List<Long> rankings(RangeEngine engine, long uid, Interval interval) {
-    RankedViewBuilder build = engine.rankings().view(uid, "exact", interval);
-    while (!build.advance(Integer.MAX_VALUE)) {
-      // Goes on.
-    }
+    Ranking all = Scans.of(engine).view(uid, "exact", interval).all();
     Ranking scored =
-        engine
-            .rankings()
+        Scans.of(engine)
             .best(
                 uid,
                 "exact",
                 interval,
-                new Criterion(List.of(), List.of(), List.of(new Criterion.Term("exact", 1))),
+                new Criterion(List.of(), List.of(), List.of(new Term("exact", 1))),
                 10)
             .ranking();
     Growth growth = new Growth(Interval.window(WindowLevel.HOUR, Batches.NOON - 864_000_000), 1, 1);
-    Ranking growing = engine.rankings().growing(uid, "exact", interval, growth, 10).ranking();
+    Ranking growing = Scans.of(engine).growing(uid, "exact", interval, growth, 10).ranking();
     return List.of(
-        (long) build.view().size(),
-        build.view().count(0),
+        (long) all.size(),
+        all.count(0),
         (long) scored.size(),
         scored.count(0),
         (long) growing.size());

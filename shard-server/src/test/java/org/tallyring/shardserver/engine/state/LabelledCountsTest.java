@@ -17,9 +17,10 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.Scans;
+import org.tallyring.shardserver.engine.Scans.Breakdown;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.query.Criterion;
 import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -167,7 +168,7 @@ class LabelledCountsTest {
         .isEqualTo(expected(all, inTime, Counted::country));
     assertThat(countries.unknown()).isZero();
     assertThat(countries.counts().values().stream().mapToLong(Long::longValue).sum())
-        .isEqualTo(engine.rankings().total(Batches.UID, Batches.METRIC, time).orElseThrow());
+        .isEqualTo(Scans.of(engine).total(Batches.UID, Batches.METRIC, time).orElseThrow());
 
     assertThat(ask(engine, time, "device", Map.of("country", country), Batches.bytes(key)).counts())
         .as("%s %s", key, time)
@@ -187,21 +188,12 @@ class LabelledCountsTest {
 
   private static Breakdown ask(
       RangeEngine engine, Interval time, String by, Map<String, String> where, byte[] key) {
-    return engine.rankings().breakdown(Batches.UID, Batches.METRIC, time, by, where, key);
+    return Scans.of(engine).breakdown(Batches.UID, Batches.METRIC, time, by, where, key);
   }
 
   private static Map<String, Long> ranked(
       RangeEngine engine, Interval time, Map<String, String> labels) {
-    Ranking ranking =
-        engine
-            .rankings()
-            .best(
-                Batches.UID,
-                Batches.METRIC,
-                time,
-                new Criterion(List.of(), List.of(), List.of(), labels),
-                100)
-            .ranking();
+    Ranking ranking = Scans.of(engine).best(Batches.UID, Batches.METRIC, time, labels, 100);
     Map<String, Long> rows = new TreeMap<>();
     for (int place = 0; place < ranking.size(); place++) {
       rows.put(new String(ranking.key(place), StandardCharsets.UTF_8), ranking.count(place));

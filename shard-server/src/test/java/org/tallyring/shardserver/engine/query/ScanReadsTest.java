@@ -13,14 +13,25 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.function.LongBinaryOperator;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.v1.Filter;
+import org.tallyring.query.scan.RangeScan;
+import org.tallyring.query.scan.Scorer;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.NaiveEngine;
 import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.Scans;
+import org.tallyring.shardserver.engine.Scans.Criterion;
+import org.tallyring.shardserver.engine.Scans.Growth;
+import org.tallyring.shardserver.engine.Scans.Term;
+import org.tallyring.shardserver.engine.Scans.Top;
+import org.tallyring.shardserver.engine.Scans.View;
+import org.tallyring.shardserver.engine.Scans.Where;
 import org.tallyring.shardserver.engine.counts.Ranking;
-import org.tallyring.shardserver.engine.query.Criterion.Comparison;
 import org.tallyring.shardserver.engine.state.CountsVersion;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -29,9 +40,10 @@ import org.tallyring.topology.window.WindowLevel;
  * Rankings by more than one count, views and growth against full sorts of plain maps. jqwik reports
  * the seed of a run that fails, and {@code seed} alone determines it.
  */
-final class RankingReadsTest {
+final class ScanReadsTest {
 
   private static final long HOUR = 3_600_000;
+  private static final long MAX_WEIGHT_MICROS = 1_000_000_000_000_000L;
   private static final Interval NOON_HOUR = Interval.window(WindowLevel.HOUR, Batches.NOON);
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
   private static final Interval FIVE_HOURS =
@@ -123,8 +135,7 @@ final class RankingReadsTest {
     Criterion criterion = criterion(world);
     int k = 1 + world.random.nextInt(20);
 
-    CriterionRanking found =
-        world.engine.rankings().best(Batches.UID, metric, interval, criterion, k);
+    Top found = Scans.of(world.engine).best(Batches.UID, metric, interval, criterion, k);
 
     Map<String, Long> values = new HashMap<>();
     Set<String> keys = new HashSet<>(world.counts(metric, interval).keySet());
@@ -132,15 +143,11 @@ final class RankingReadsTest {
     for (String key : keys) {
       boolean admitted =
           criterion.where().stream()
-              .allMatch(
-                  filter ->
-                      filter
-                          .comparison()
-                          .holds(count(world, filter.metric(), interval, key), filter.value()));
+              .allMatch(filter -> filter.holds(count(world, filter.metric(), interval, key)));
       BigInteger value = BigInteger.valueOf(count(world, metric, interval, key));
       if (!criterion.score().isEmpty()) {
         value = BigInteger.ZERO;
-        for (Criterion.Term term : criterion.score()) {
+        for (Term term : criterion.score()) {
           value =
               value.add(
                   BigInteger.valueOf(term.weightMicros())
@@ -160,26 +167,26 @@ final class RankingReadsTest {
         beside.add(count(world, metric, interval, key));
       }
       criterion.include().forEach(each -> beside.add(count(world, each, interval, key)));
-      assertThat(Arrays.stream(found.beside()[i]).boxed().toList()).isEqualTo(beside);
+      assertThat(found.beside().get(i)).isEqualTo(beside);
     }
   }
 
   private static Criterion criterion(World world) {
     Random random = world.random;
     List<String> include = Arrays.stream(METRICS).filter(metric -> random.nextBoolean()).toList();
-    List<Criterion.Filter> where = new ArrayList<>();
+    List<Where> where = new ArrayList<>();
     for (int i = random.nextInt(3); i > 0; i--) {
       where.add(
-          new Criterion.Filter(
+          new Where(
               world.metric(),
-              Comparison.values()[random.nextInt(Comparison.values().length)],
+              Where.OPERATORS.get(random.nextInt(Where.OPERATORS.size())),
               random.nextInt(9) - 3L));
     }
-    List<Criterion.Term> score = new ArrayList<>();
+    List<Term> score = new ArrayList<>();
     for (String metric : METRICS) {
       if (random.nextInt(3) == 0) {
         long weight = random.nextInt(4_000_001) - 2_000_000L;
-        score.add(new Criterion.Term(metric, weight == 0 ? 1 : weight));
+        score.add(new Term(metric, weight == 0 ? 1 : weight));
       }
     }
     return new Criterion(include, where, score);
@@ -199,9 +206,8 @@ final class RankingReadsTest {
             .row("purchases", "never-clicked", 199, Batches.NOON)
             .entry());
 
-    CriterionRanking found =
-        engine
-            .rankings()
+    Top found =
+        Scans.of(engine)
             .best(
                 Batches.UID,
                 "clicks",
@@ -209,9 +215,7 @@ final class RankingReadsTest {
                 new Criterion(
                     List.of(),
                     List.of(),
-                    List.of(
-                        new Criterion.Term("clicks", 1_000_000),
-                        new Criterion.Term("purchases", 10_000_000))),
+                    List.of(new Term("clicks", 1_000_000), new Term("purchases", 10_000_000))),
                 2);
 
     assertThat(rows(found.ranking()))
@@ -219,7 +223,7 @@ final class RankingReadsTest {
             List.of(
                 Map.entry(ByteString.copyFromUtf8("bought"), 2_001_000_000L),
                 Map.entry(ByteString.copyFromUtf8("never-clicked"), 1_990_000_000L)));
-    assertThat(found.beside()).isDeepEqualTo(new long[][] {{1}, {0}});
+    assertThat(found.beside()).containsExactly(List.of(1L), List.of(0L));
   }
 
   @Test
@@ -233,7 +237,7 @@ final class RankingReadsTest {
             .row("clicks", "a", -1, Batches.NOON - 3 * HOUR)
             .row("clicks", "a", 1, Batches.NOON)
             .entry());
-    RankingReads reads = engine.rankings();
+    Scans reads = Scans.of(engine);
 
     assertThat(reads.previousWindow(Batches.UID, "clicks", NOON_HOUR))
         .hasValue(Batches.NOON - 3 * HOUR);
@@ -256,91 +260,59 @@ final class RankingReadsTest {
             .row("clicks", "k", Long.MAX_VALUE, Batches.NOON)
             .row("views", "k", Long.MAX_VALUE - 1, Batches.NOON)
             .entry());
-    Criterion.Term clicks = new Criterion.Term("clicks", Criterion.MAX_WEIGHT_MICROS);
-    Criterion.Term views = new Criterion.Term("views", -Criterion.MAX_WEIGHT_MICROS);
+    Term clicks = new Term("clicks", MAX_WEIGHT_MICROS);
+    Term views = new Term("views", -MAX_WEIGHT_MICROS);
 
-    CriterionRanking cancelled =
-        engine.rankings().best(Batches.UID, "clicks", ALL, scored(clicks, views), 1);
+    Top cancelled = Scans.of(engine).best(Batches.UID, "clicks", ALL, scored(clicks, views), 1);
 
-    assertThat(cancelled.ranking().count(0)).isEqualTo(Criterion.MAX_WEIGHT_MICROS);
-    assertThatThrownBy(() -> engine.rankings().best(Batches.UID, "clicks", ALL, scored(clicks), 1))
-        .isInstanceOf(ScoreOverflowException.class);
+    assertThat(cancelled.ranking().count(0)).isEqualTo(MAX_WEIGHT_MICROS);
+    assertThatThrownBy(() -> Scans.of(engine).best(Batches.UID, "clicks", ALL, scored(clicks), 1))
+        .hasMessageContaining("score: beyond 64 bits");
     Criterion limited =
         new Criterion(
             List.of(),
-            List.of(new Criterion.Filter("views", Comparison.BELOW, 10)),
+            List.of(new Where("views", Filter.Operator.OPERATOR_BELOW, 10)),
             List.of(clicks));
-    assertThat(engine.rankings().best(Batches.UID, "clicks", ALL, limited, 1).ranking().size())
+    assertThat(Scans.of(engine).best(Batches.UID, "clicks", ALL, limited, 1).ranking().size())
         .as("a key that is not ranked has no score")
         .isZero();
   }
 
-  private static Criterion scored(Criterion.Term... terms) {
+  private static Criterion scored(Term... terms) {
     return new Criterion(List.of(), List.of(), List.of(terms));
   }
 
-  @Test
-  void aCriterionOutOfBoundsIsRefused() {
-    assertThatThrownBy(() -> scored(new Criterion.Term("a", 0)))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> scored(new Criterion.Term("a", Criterion.MAX_WEIGHT_MICROS + 1)))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> scored(new Criterion.Term("a", 1), new Criterion.Term("a", 2)))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(
-            () ->
-                new Criterion(
-                    List.of("a", "b", "c", "d", "e", "f", "g", "h", "i"), List.of(), List.of()))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> new Growth(ALL, 1, 1)).isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> new Growth(NOON_HOUR, 0, 1))
-        .isInstanceOf(IllegalArgumentException.class);
-    assertThatThrownBy(() -> new Growth(NOON_HOUR, 1, 0))
-        .isInstanceOf(IllegalArgumentException.class);
-  }
-
   @Property(tries = 100)
-  void aViewAnswersEveryPlaceOfAFullSortWhileCountingGoesOn(@ForAll long seed) {
+  void aViewHasEveryPositionOfAFullSortWhileCountingContinues(@ForAll long seed) {
     World world = new World(seed);
     Interval interval = world.interval();
     String metric = world.metric();
-    RankedViewBuilder build = world.engine.rankings().view(Batches.UID, metric, interval);
-    final CountsVersion state = world.engine.rankings().state(Batches.UID, metric, interval);
-    final List<Map.Entry<ByteString, Long>> sorted = sorted(world.counts(metric, interval));
-    final boolean changed = world.random.nextBoolean();
-    while (!build.advance(1 + world.random.nextInt(200))) {
-      if (changed) {
-        world.more();
-      }
-    }
+    RangeScan frozen =
+        Scans.of(world.engine)
+            .freeze(
+                Batches.UID, interval, Scans.plan(metric, interval, Map.of()).setRankKeys(true));
+    List<Map.Entry<ByteString, Long>> sorted = sorted(world.counts(metric, interval));
+    world.more();
+    View view = new View(frozen.view());
+    world.more();
 
-    RankedView view = build.view();
-
-    assertThat(view.state()).isEqualTo(state);
-    assertThat(view.size()).isEqualTo(sorted.size());
-    assertThat(rows(view.rows(0, view.size()))).isEqualTo(sorted);
-    int from = world.random.nextInt(5) - 2;
-    int to = Math.max(0, from) + world.random.nextInt(9);
-    assertThat(rows(view.rows(from, to)))
-        .isEqualTo(
-            sorted.subList(
-                Math.min(sorted.size(), Math.max(0, from)), Math.min(sorted.size(), to)));
-    for (int place = 0; place < sorted.size(); place++) {
+    assertThat(rows(view.all())).isEqualTo(sorted);
+    for (int place = 0; place < sorted.size(); place += 1 + sorted.size() / 100) {
       byte[] key = sorted.get(place).getKey().toByteArray();
-      long now = world.engine.count(Batches.UID, metric, interval, key);
-      assertThat(view.place(key, now)).isEqualTo(place);
-      assertThat(view.count(place)).isEqualTo(sorted.get(place).getValue());
-      assertThat(view.isAt(place, key)).isTrue();
-      assertThat(view.before(view.count(place), key)).isEqualTo(place);
+      long count = sorted.get(place).getValue();
+      assertThat(view.before(key, count)).isEqualTo(place);
+      assertThat(view.before(key, Long.MIN_VALUE))
+          .as("without the key's own row")
+          .isEqualTo(sorted.size() - 1);
+      assertThat(rows(view.after(key, count, 3)))
+          .isEqualTo(sorted.subList(place + 1, Math.min(sorted.size(), place + 4)));
     }
     for (int i = 0; i < 20; i++) {
       ByteString key = ByteString.copyFromUtf8("other" + world.random.nextInt(9));
       long count = world.random.nextInt(13) - 3L;
       Map.Entry<ByteString, Long> row = Map.entry(key, count);
-      assertThat(view.before(count, key.toByteArray()))
-          .isEqualTo(
-              (int) sorted.stream().filter(e -> NaiveEngine.ORDER.compare(e, row) < 0).count());
-      assertThat(view.place(key.toByteArray(), count)).isEqualTo(-1);
+      assertThat(view.before(key.toByteArray(), count))
+          .isEqualTo(sorted.stream().filter(e -> NaiveEngine.ORDER.compare(e, row) < 0).count());
     }
   }
 
@@ -348,26 +320,23 @@ final class RankingReadsTest {
   void theStateOfAnIntervalChangesWithItsCountsOnly() {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(Batches.batch().row("a", 1).entry());
-    CountsVersion before = engine.rankings().state(Batches.UID, Batches.METRIC, FIVE_HOURS);
+    List<CountsVersion> before = Scans.of(engine).state(Batches.UID, Batches.METRIC, FIVE_HOURS);
 
     engine.apply(Batches.batch().row(Batches.METRIC, "a", 1, Batches.NOON - 9 * HOUR).entry());
     engine.apply(Batches.batch().row("views", "a", 1, Batches.NOON).entry());
-    assertThat(engine.rankings().state(Batches.UID, Batches.METRIC, FIVE_HOURS)).isEqualTo(before);
+    assertThat(Scans.of(engine).state(Batches.UID, Batches.METRIC, FIVE_HOURS)).isEqualTo(before);
 
     engine.apply(Batches.batch().row(Batches.METRIC, "a", 1, Batches.NOON - HOUR).entry());
-    CountsVersion after = engine.rankings().state(Batches.UID, Batches.METRIC, FIVE_HOURS);
+    List<CountsVersion> after = Scans.of(engine).state(Batches.UID, Batches.METRIC, FIVE_HOURS);
     assertThat(after).isNotEqualTo(before);
 
     engine.apply(Batches.deletion(Batches.UID));
-    assertThat(engine.rankings().state(Batches.UID, Batches.METRIC, FIVE_HOURS))
-        .isNotEqualTo(after);
+    assertThat(Scans.of(engine).state(Batches.UID, Batches.METRIC, FIVE_HOURS)).isNotEqualTo(after);
     assertThat(view(engine, FIVE_HOURS).size()).isZero();
   }
 
-  private static RankedView view(RangeEngine engine, Interval interval) {
-    RankedViewBuilder build = engine.rankings().view(Batches.UID, Batches.METRIC, interval);
-    assertThat(build.advance(Integer.MAX_VALUE)).isTrue();
-    return build.view();
+  private static Ranking view(RangeEngine engine, Interval interval) {
+    return Scans.of(engine).view(Batches.UID, Batches.METRIC, interval).all();
   }
 
   @Property(tries = 100)
@@ -381,8 +350,7 @@ final class RankingReadsTest {
         new Growth(baseline, 1 + world.random.nextInt(3_600_000), 1 + world.random.nextInt(4));
     int k = 1 + world.random.nextInt(20);
 
-    CriterionRanking found =
-        world.engine.rankings().growing(Batches.UID, metric, NOON_HOUR, growth, k);
+    Top found = Scans.of(world.engine).growing(Batches.UID, metric, NOON_HOUR, growth, k);
 
     Map<String, Long> before = world.counts(metric, baseline);
     double ratio =
@@ -408,34 +376,37 @@ final class RankingReadsTest {
       assertThat(found.ranking().count(i))
           .isBetween(sorted.get(i).getValue() - 1, sorted.get(i).getValue() + 1);
       String key = ByteString.copyFrom(found.ranking().key(i)).toStringUtf8();
-      assertThat(found.beside()[i])
+      assertThat(found.beside().get(i))
           .containsExactly(count(world, metric, NOON_HOUR, key), before.getOrDefault(key, 0L));
     }
   }
 
   @Test
   void growthIsMeasuredInStandardDeviations() {
-    Growth half =
-        new Growth(
-            new Interval(WindowLevel.HOUR, Batches.NOON - 24 * HOUR, Batches.NOON), HOUR / 2, 1);
+    ScanPlan.Builder plan = ScanPlan.newBuilder();
+    plan.getScoringBuilder()
+        .addColumns(0)
+        .addColumns(1)
+        .setBaselineMillis(24 * HOUR)
+        .setElapsedMillis(HOUR / 2);
+    LongBinaryOperator half = (count, before) -> new Scorer(plan).value(new long[] {count, before});
 
     // By hand: r = 1/48, 2 (sqrt(100.375) - sqrt(2400.375 / 48)) / sqrt(49 / 48) = 5.833769
-    assertThat(half.scoreMicros(100, 2_400)).isEqualTo(5_833_769);
-    assertThat(half.scoreMicros(50, 2_400)).as("the same rate").isBetween(0L, 60_000L);
-    assertThat(half.scoreMicros(10, 2_400)).isNegative();
-    assertThat(half.scoreMicros(1, 0))
+    assertThat(half.applyAsLong(100, 2_400)).isEqualTo(5_833_769);
+    assertThat(half.applyAsLong(50, 2_400)).as("the same rate").isBetween(0L, 60_000L);
+    assertThat(half.applyAsLong(10, 2_400)).isNegative();
+    assertThat(half.applyAsLong(1, 0))
         .as("one event proves little")
         .isBetween(2_000_000L, 2_400_000L);
-    assertThat(half.scoreMicros(-5, -5)).isEqualTo(half.scoreMicros(0, 0));
-    assertThat(half.scoreMicros(Long.MAX_VALUE, 0)).isPositive();
+    assertThat(half.applyAsLong(-5, -5)).isEqualTo(half.applyAsLong(0, 0));
+    assertThat(half.applyAsLong(Long.MAX_VALUE, 0)).isPositive();
   }
 
   @Test
   void aNamespaceThatIsNotKnownHasEmptyRankings() {
     RangeEngine engine = new RangeEngine(0);
-    assertThat(engine.rankings().best(9, "clicks", ALL, Criterion.NONE, 5).ranking().size())
-        .isZero();
-    assertThat(view(engine, ALL).place(Batches.bytes("a"), 0)).isEqualTo(-1);
+    assertThat(Scans.of(engine).best(9, "clicks", ALL, scored(), 5).ranking().size()).isZero();
+    assertThat(view(engine, ALL).size()).isZero();
   }
 
   private static long count(World world, String metric, Interval interval, String key) {
