@@ -253,6 +253,23 @@ final class ReplayTest {
   }
 
   @Test
+  void aUserColumnThatNoMetricCountsIsReported() throws IOException {
+    Path file = Files.writeString(directory.resolve("f.csv"), "k,m,u\na,clicks,x\n");
+
+    Shell.Outcome outcome = replay(file, "--key k --user u");
+    assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
+    assertThat(outcome.err())
+        .contains("--user has no effect", "metric clicks", "--strategy distinct");
+    assertThat(replay(file, "--key k --user u --metric-column m").err())
+        .contains("all metrics of default");
+    assertThat(replay(file, "--key k").err()).doesNotContain("--user");
+
+    shell.run(
+        "metric", "create", "people", "--strategy", "distinct", "--server", cluster.address());
+    assertThat(replay(file, "--key k --user u --metric people").err()).isEmpty();
+  }
+
+  @Test
   void aColumnThatIsMissingInOneFileIsWrongUsageBeforeAnythingIsSent() throws IOException {
     Path good = Files.writeString(directory.resolve("good.csv"), "k\na\n");
     Path bad = Files.writeString(directory.resolve("bad.csv"), "x\na\n");

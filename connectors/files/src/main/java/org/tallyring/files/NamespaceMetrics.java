@@ -3,6 +3,7 @@ package org.tallyring.files;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -37,6 +38,7 @@ final class NamespaceMetrics implements Metrics {
   private static final String USABLE = "";
 
   private final Set<String> existing = new LinkedHashSet<>();
+  private final Set<String> distinct = new HashSet<>();
   private final @Nullable Creator creator;
 
   /** For each name asked for, {@link #USABLE} or why it is not. */
@@ -67,6 +69,9 @@ final class NamespaceMetrics implements Metrics {
                   + String.join(",", labels)
                   + "`)");
       existing.add(metric.getName());
+      if (metric.hasDistinct()) {
+        distinct.add(metric.getName());
+      }
     }
     this.creator = creator;
   }
@@ -86,6 +91,11 @@ final class NamespaceMetrics implements Metrics {
   @Override
   public boolean existed(String name) {
     return existing.contains(name);
+  }
+
+  /** The metrics that count distinct users. Those that are created here do not. */
+  Set<String> distinct() {
+    return distinct;
   }
 
   private String answer(String name) {

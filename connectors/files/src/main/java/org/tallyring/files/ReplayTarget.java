@@ -70,13 +70,14 @@ public record ReplayTarget(
    */
   public Replay.Totals replay(Replay replay, Runnable givenUp) {
     try (ServerConnection connection = ServerConnection.to(server, patience, login)) {
-      Metrics metrics = metrics(connection);
+      NamespaceMetrics metrics = metrics(connection);
       if (replay.hasOneMetric()) {
         String violation = metrics.require(replay.plan().defaultMetric());
         if (violation != null) {
           throw CliException.failed(violation);
         }
       }
+      noteUncountedUsers(replay, metrics.distinct());
       try (IncrementSink sink =
           new ClientSink(
               server,
@@ -90,6 +91,21 @@ public record ReplayTarget(
               givenUp)) {
         return replay.run(metrics, sink);
       }
+    }
+  }
+
+  private void noteUncountedUsers(Replay replay, Set<String> distinct) {
+    String metric = replay.plan().defaultMetric();
+    boolean counted = replay.hasOneMetric() ? distinct.contains(metric) : !distinct.isEmpty();
+    if (replay.plan().columns().user() != null && !counted) {
+      notes.accept(
+          "--user has no effect on counts: "
+              + (replay.hasOneMetric()
+                  ? "metric " + metric + " counts"
+                  : "all metrics of " + namespace + " count")
+              + " events, not users. To count users, run `tally metric create NAME --namespace "
+              + namespace
+              + " --strategy distinct` and replay with --metric NAME");
     }
   }
 
@@ -134,7 +150,7 @@ public record ReplayTarget(
   }
 
   /** The metrics of the namespace, made as they are asked for if that is wanted. */
-  Metrics metrics(ServerConnection connection) {
+  NamespaceMetrics metrics(ServerConnection connection) {
     ListNamespacesRequest all = ListNamespacesRequest.getDefaultInstance();
     Optional<NamespaceDefinition> existing =
         patiently(connection, stub -> stub.listNamespaces(all)).getNamespacesList().stream()
