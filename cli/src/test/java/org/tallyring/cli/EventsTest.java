@@ -171,6 +171,31 @@ final class EventsTest {
   }
 
   @Test
+  void labelFiltersOfAThresholdAddAColumn() {
+    Shell.Outcome set =
+        run(
+            "threshold",
+            "set",
+            "de",
+            "--window",
+            "day",
+            "--limit",
+            "3",
+            "--where",
+            "country in (DE,AT)",
+            "--where",
+            "device!=phone",
+            "--output",
+            "tsv");
+
+    assertThat(set.out()).isEqualTo("de\tclicks\tday\t3\t3\t\tcountry in (DE,AT),device!=phone\n");
+    assertThat(
+            run("threshold", "set", "de", "--window", "day", "--limit", "3", "--where", "country")
+                .err())
+        .contains("--where: country (expected: label filters");
+  }
+
+  @Test
   void aThresholdIsAboutASpanInsteadOfAWindow() {
     assertThat(
             run("threshold", "set", "burst", "--last", "1500ms", "--limit", "3", "--output", "tsv")

@@ -17,10 +17,13 @@ import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
 import org.tallyring.proto.v1.DeleteThresholdResponse;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
@@ -31,7 +34,16 @@ import org.tallyring.proto.v1.ThresholdRule;
 final class ThresholdsResource {
 
   private static final List<String> FIELDS =
-      List.of("metric", "window", "last", "limit", "key", "rearm_below", "above_usual", "weeks");
+      List.of(
+          "metric",
+          "window",
+          "last",
+          "limit",
+          "key",
+          "rearm_below",
+          "above_usual",
+          "weeks",
+          "where");
 
   private final ShardCalls calls;
   private final NamespaceDirectory namespaces;
@@ -142,6 +154,10 @@ final class ThresholdsResource {
     if (weeks != null) {
       rule.setWeeks(weeks);
     }
+    String where = body.text("where");
+    if (where != null) {
+      rule.addAllWhere(filters(where));
+    }
     String key = body.text("key");
     if (key != null) {
       byte[] bytes = PercentDecoder.utf8(key);
@@ -151,6 +167,15 @@ final class ThresholdsResource {
       rule.setKey(ByteString.copyFrom(bytes));
     }
     return rule;
+  }
+
+  private static List<Filter> filters(String where) {
+    try {
+      return FilterText.parse(where);
+    } catch (IllegalArgumentException malformed) {
+      throw RequestBody.bad(
+          "where", where + " (expected: label filters, for example country=DE,device!=phone)");
+    }
   }
 
   private static HttpResponse rules(Parameters parameters, NamespaceDefinition namespace) {
@@ -175,6 +200,9 @@ final class ThresholdsResource {
       }
       if (rule.hasWeeks()) {
         row.put("weeks", rule.getWeeks());
+      }
+      if (rule.getWhereCount() > 0) {
+        row.put("where", EventText.where(rule.getWhereList()));
       }
       if (!rule.getKey().isEmpty()) {
         row.put("key", rule.getKey().toStringUtf8());

@@ -2,6 +2,8 @@ package org.tallyring.cli.alert;
 
 import com.google.protobuf.ByteString;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -17,7 +19,10 @@ import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
@@ -50,16 +55,25 @@ public final class ThresholdCommand {
   }
 
   private static void print(Console console, OutputOption output, List<ThresholdRule> rules) {
-    Listing listing =
-        new Listing("rules", "name", "metric", "window", "limit", "rearm_below", "key");
+    // The released columns stay as they are unless a rule has filters.
+    boolean filtered = rules.stream().anyMatch(rule -> rule.getWhereCount() > 0);
+    List<String> columns =
+        new ArrayList<>(List.of("name", "metric", "window", "limit", "rearm_below", "key"));
+    if (filtered) {
+      columns.add("where");
+    }
+    Listing listing = new Listing("rules", columns.toArray(String[]::new));
     for (ThresholdRule rule : rules) {
-      listing.add(
-          rule.getName(),
-          rule.getMetric(),
-          time(rule),
-          rule.getLimit(),
-          rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit(),
-          rule.getKey().toStringUtf8());
+      Object[] cells = {
+        rule.getName(),
+        rule.getMetric(),
+        time(rule),
+        rule.getLimit(),
+        rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit(),
+        rule.getKey().toStringUtf8(),
+        EventText.where(rule.getWhereList())
+      };
+      listing.add(Arrays.copyOf(cells, columns.size()));
     }
     listing.print(output.format(), console.out());
   }
@@ -79,6 +93,7 @@ public final class ThresholdCommand {
         "Examples:",
         "  tally threshold set busy --metric clicks --window day --limit 1000",
         "  tally threshold set sold --metric purchases --window all --limit 100 --key sku-17",
+        "  tally threshold set busy-de --window day --limit 1000 --where country=DE",
         "  tally threshold set burst --metric clicks --last 5m --limit 100 --rearm-below 50",
         "  tally threshold set surge --metric clicks --window hour --limit 100 --above-usual 5"
       })
@@ -115,6 +130,14 @@ public final class ThresholdCommand {
 
     @Option(names = "--key", paramLabel = "KEY", description = "Only this key. Default: any.")
     private @Nullable String key;
+
+    @Option(
+        names = "--where",
+        paramLabel = "FILTER",
+        description =
+            "Count only increments with these label values: country=DE, country!=DE or"
+                + " 'country in (DE,FR)'. May be repeated; all must hold.")
+    private List<String> where = new ArrayList<>();
 
     @Option(
         names = "--rearm-below",
@@ -164,6 +187,7 @@ public final class ThresholdCommand {
       if (key != null) {
         rule.setKey(ByteString.copyFrom(NameChecks.key(key)));
       }
+      where.forEach(text -> rule.addAllWhere(filters(text)));
       String namespaceName = namespace.name();
       try (ServerConnection connection = server.connection()) {
         SetThresholdRequest request =
@@ -191,6 +215,15 @@ public final class ThresholdCommand {
             "--window",
             window == null ? "missing" : window,
             "hour, day, month or all, or a span with --last");
+      }
+    }
+
+    private static List<Filter> filters(String text) {
+      try {
+        return FilterText.parse(text);
+      } catch (IllegalArgumentException malformed) {
+        throw CliException.usage(
+            "--where", text, "label filters, for example country=DE,device!=phone");
       }
     }
   }

@@ -2,12 +2,16 @@ package org.tallyring.proto.event;
 
 import java.time.Instant;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.Collectors;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventGap;
 import org.tallyring.proto.v1.EventKind;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.Window;
 
@@ -107,6 +111,9 @@ public final class EventText {
   private static void putThreshold(Map<String, Object> details, ThresholdExceeded exceeded) {
     boolean isSpan = exceeded.getWindow() == Window.WINDOW_UNSPECIFIED;
     details.put("rule", exceeded.getRule());
+    if (exceeded.getWhereCount() > 0) {
+      details.put("where", where(exceeded.getWhereList()));
+    }
     details.put("window", isSpan ? "span" : name(exceeded.getWindow()));
     if (exceeded.getWindow() != Window.WINDOW_ALL) {
       details.put("start", time(exceeded.getStartMillis()));
@@ -120,6 +127,11 @@ public final class EventText {
       details.put("usual", exceeded.getUsualCount());
     }
     details.put("event_time", time(exceeded.getEventTimeMillis()));
+  }
+
+  /** The label filters of a threshold rule, as {@link FilterText#parse} reads them. */
+  public static String where(List<Filter> filters) {
+    return filters.stream().map(FilterText::format).collect(Collectors.joining(","));
   }
 
   private static String name(Window window) {

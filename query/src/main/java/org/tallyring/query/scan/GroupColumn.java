@@ -136,7 +136,8 @@ final class GroupColumn {
     }
     Union union = new Union(parts.get(0).sketch().getLgConfigK());
     parts.forEach(part -> union.update(part.sketch()));
-    return Math.round(union.getEstimate());
+    // The default estimator depends on the order of the parts, which a restore changes.
+    return Math.round(union.getCompositeEstimate());
   }
 
   /**

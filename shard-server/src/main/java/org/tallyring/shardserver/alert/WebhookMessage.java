@@ -51,11 +51,14 @@ record WebhookMessage(String id, byte[] body) {
     String text =
         String.format(
             Locale.ROOT,
-            "%s: %s reached %d %s in %s (limit %d)",
+            "%s: %s reached %d %s%s in %s (limit %d)",
             crossing.getRule(),
             event.getKey().toStringUtf8(),
             crossing.getCount(),
             event.getMetric(),
+            crossing.getWhereCount() == 0
+                ? ""
+                : " with " + EventText.where(crossing.getWhereList()),
             event.getNamespace(),
             crossing.getLimit());
     // A key must not become a mention, a link or formatting.

@@ -88,4 +88,10 @@ public record ClusterView(
     }
     return serves;
   }
+
+  /** Whether every live shard reads storage format 3. */
+  public boolean allReadHistoryFiles() {
+    // A view without members says nothing about those that are about to register again.
+    return !members.isEmpty() && members.values().stream().allMatch(Member::getReadsHistoryFiles);
+  }
 }

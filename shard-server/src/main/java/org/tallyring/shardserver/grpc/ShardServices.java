@@ -27,6 +27,7 @@ import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.event.EventWatches;
+import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.grpc.namespace.QuotaPoller;
@@ -142,7 +143,8 @@ final class ShardServices implements AutoCloseable {
                 name -> Optional.ofNullable(coordination.watch().view().namespaces().get(name)),
                 clock,
                 security.audit());
-    NamespaceEditor editor = new NamespaceEditor(coordination.namespaces());
+    FormatGate formats = new FormatGate(() -> coordination.watch().view().allReadHistoryFiles());
+    NamespaceEditor editor = new NamespaceEditor(coordination.namespaces(), formats);
     services =
         List.of(
             new CounterBinding(
@@ -172,7 +174,7 @@ final class ShardServices implements AutoCloseable {
                     snapshots,
                     new SnapshotCreation(table, snapshots, namespaces, ownerCalls, clock),
                     new SnapshotRestoration(
-                        table, snapshots, coordination.namespaces(), ownerCalls, clock),
+                        table, snapshots, coordination.namespaces(), formats, ownerCalls, clock),
                     snapshotCalls),
                 bookies,
                 guard,

@@ -335,10 +335,7 @@ public final class ShardServer implements AutoCloseable {
 
   private void changed(ClusterView view) {
     journals.shareLedgers(view.members().values().stream().allMatch(Member::getReadsSharedLedgers));
-    // A view without members says nothing about those that are about to register again.
-    journals.allowHistory(
-        !view.members().isEmpty()
-            && view.members().values().stream().allMatch(Member::getReadsHistoryFiles));
+    journals.allowHistory(view.allReadHistoryFiles());
     ranges.reconcile(view);
     endpoint.healthy(servesItsShare(view));
     alerts.follow(view);

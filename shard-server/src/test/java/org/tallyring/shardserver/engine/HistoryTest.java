@@ -13,7 +13,6 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.OptionalLong;
 import java.util.Random;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
@@ -161,25 +160,16 @@ class HistoryTest {
 
     assertThat(flushing.<Long>deferred(engine -> engine.count(UID, "sales", interval, bytes(key))))
         .isEqualTo(sum(ofKey));
-    assertThat(
-            flushing.<OptionalLong>deferred(
-                engine -> Scans.of(engine).total(UID, "sales", interval)))
-        .hasValue(sum(rows));
-    assertThat(
-            flushing.<OptionalLong>deferred(
-                engine -> Scans.of(engine).total(UID, "sales", interval, device)))
+    assertThat(Scans.of(flushing.engine).total(UID, "sales", interval)).hasValue(sum(rows));
+    assertThat(Scans.of(flushing.engine).total(UID, "sales", interval, device))
         .hasValue(sum(ofDevice));
     assertThat(
-            flushing.<Breakdown>deferred(
-                engine ->
-                    Scans.of(engine)
-                        .breakdown(UID, "sales", interval, "country", device, new byte[0])))
+            Scans.of(flushing.engine)
+                .breakdown(UID, "sales", interval, "country", device, new byte[0]))
         .isEqualTo(new Breakdown(sums(ofDevice, row -> row.labels().get("country")), 0));
     assertThat(
-            flushing.<Breakdown>deferred(
-                engine ->
-                    Scans.of(engine)
-                        .breakdown(UID, "sales", interval, "country", Map.of(), bytes(key))))
+            Scans.of(flushing.engine)
+                .breakdown(UID, "sales", interval, "country", Map.of(), bytes(key)))
         .isEqualTo(new Breakdown(sums(ofKey, row -> row.labels().get("country")), 0));
     Ranking ranking = flushing.deferred(engine -> engine.ranking(UID, "sales", interval, 100));
     Map<String, Long> ranked = new HashMap<>();
@@ -340,7 +330,10 @@ class HistoryTest {
               .setRankKeys(true)
               .setBy(random.nextBoolean() ? "country" : "");
       ScanResponse atOnce = Scans.of(engine).freeze(UID, time, plan).run(top, key -> true);
+      // The writer freezes without reading a file.
+      files.setUnavailable(true);
       RangeScan frozen = Scans.of(engine).freeze(UID, time, plan);
+      files.setUnavailable(false);
       assertThat(atOnce.getGroupsList()).isNotEmpty();
       checks.add(() -> assertThat(frozen.run(top, key -> true)).isEqualTo(atOnce));
     }

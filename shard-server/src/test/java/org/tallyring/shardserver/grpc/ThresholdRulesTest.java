@@ -15,19 +15,22 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.MapStore;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 
 class ThresholdRulesTest {
 
   private final MapStore store = new MapStore();
-  private final NamespaceEditor editor = new NamespaceEditor(store);
+  private boolean upgraded = true;
+  private final NamespaceEditor editor = new NamespaceEditor(store, new FormatGate(() -> upgraded));
 
   private static ThresholdRule.Builder rule(String name) {
     return ThresholdRule.newBuilder()
@@ -70,6 +73,38 @@ class ThresholdRulesTest {
     NamespaceDefinition removed = editor.deleteRule("shop", "a").join();
     assertThat(removed.getRulesList()).containsExactly(rule("b").build());
     assertThat(removed.getRevision()).isEqualTo(5);
+  }
+
+  @Test
+  void labelFiltersAreValidatedAndWaitUntilEveryShardIsUpgraded() {
+    MetricDefinition.Builder sales =
+        MetricDefinition.newBuilder().setName("sales").addLabels("country");
+    editor.addMetric("shop", sales.build()).join();
+    sales.setName("buyers").getDistinctBuilder();
+    editor.addMetric("shop", sales.build()).join();
+
+    assertThat(failureOf(() -> setFiltered("clicks", "country=DE")))
+        .hasMessageContaining("only a fixed_window metric with labels");
+    assertThat(failureOf(() -> setFiltered("buyers", "country=DE")))
+        .hasMessageContaining("only a fixed_window metric with labels");
+    assertThat(failureOf(() -> setFiltered("sales", "clicks=1")))
+        .hasMessageContaining("a label of sales: country");
+    assertThat(failureOf(() -> setFiltered("sales", "country>1")))
+        .hasMessageContaining("in or not in");
+    assertThat(failureOf(() -> setFiltered("sales", "country=" + "x".repeat(129))))
+        .hasMessageContaining("at most 128");
+    assertThat(failureOf(() -> setFiltered("sales", "country!=DE,".repeat(99) + "country=FR")))
+        .hasMessageContaining("at most 1024");
+    upgraded = false;
+    assertThat(failureOf(() -> setFiltered("sales", "country=DE")))
+        .hasMessageContaining("need storage format 3");
+    upgraded = true;
+    assertThat(setFiltered("sales", "country=DE").join().getRules(0).getWhereList()).hasSize(1);
+  }
+
+  private CompletableFuture<NamespaceDefinition> setFiltered(String metric, String where) {
+    return editor.setRule(
+        "shop", rule("a").setMetric(metric).addAllWhere(FilterText.parse(where)).build());
   }
 
   @Test

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.batch;
 
 import com.google.protobuf.ByteString;
 import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
 /**
@@ -50,7 +51,10 @@ public final class RowBlock {
 
   private final int[] userStarts = new int[CAPACITY + 1];
 
-  /** Where each row was before rows were moved. */
+  /** The block that holds the users of appended rows; null if this one does. */
+  private @Nullable RowBlock source;
+
+  /** Where each row was before rows were moved or appended. */
   private final int[] origins = new int[CAPACITY];
 
   /** What each row adds: its delta, as often as it occurs. */
@@ -121,8 +125,10 @@ public final class RowBlock {
     size = 0;
   }
 
-  /** Takes what a row of another block adds, for another slot. */
+  /** Takes what a row of another block adds, for another slot. All rows must be of one block. */
   public void append(RowBlock from, int row, int slot) {
+    source = from;
+    origins[size] = from.origins[row];
     slots[size] = slot;
     deltas[size] = from.deltas[row];
     timesMillis[size] = from.timesMillis[row];
@@ -167,8 +173,15 @@ public final class RowBlock {
 
   /** A copy of a row's user; empty if it has none. */
   public byte[] user(int row) {
+    RowBlock holder = source == null ? this : source;
     int at = origins[row];
-    return Arrays.copyOfRange(users, userStarts[at], userStarts[at + 1]);
+    return Arrays.copyOfRange(holder.users, holder.userStarts[at], holder.userStarts[at + 1]);
+  }
+
+  /** Whether a distinct metric counts a row: it has a user and a positive delta. */
+  public boolean addsUser(int row) {
+    RowBlock holder = source == null ? this : source;
+    return deltas[row] > 0 && holder.userStarts[origins[row] + 1] > holder.userStarts[origins[row]];
   }
 
   /**

@@ -39,12 +39,11 @@ public final class DistinctCounts implements SlotCounts {
   /** Notes the users of rows; a row without one, or that takes something back, notes nobody. */
   void add(RowBlock rows, int from, int to) {
     for (int i = from; i < to; i++) {
-      byte[] user = rows.user(i);
-      if (user.length > 0 && rows.deltas[i] > 0) {
+      if (rows.addsUser(i)) {
         UserSketch sketch = sketches.get(rows.slots[i]);
         sketchBytes -= sketch == null ? 0 : sketch.bytes();
         sketch = sketches.forWriting(rows.slots[i], () -> new UserSketch(log2Registers));
-        sketch.add(user);
+        sketch.add(rows.user(i));
         sketchBytes += sketch.bytes();
       }
     }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
@@ -53,16 +54,15 @@ public final class FrozenLayer implements Layer {
 
   @Override
   public void forEachOf(int slot, CellConsumer consumer) {
-    if (sets != null) {
-      forEach(
-          (other, combination, count) -> {
-            if (other == slot) {
-              consumer.accept(slot, combination, count);
-            }
-          });
-    } else if (counts.get(slot) != 0) {
-      consumer.accept(slot, 0, counts.get(slot));
-    }
+    LabelSetStore store = sets;
+    IntStream cellsOfKey = store == null ? IntStream.of(slot) : store.setsOf(slot);
+    cellsOfKey.forEach(
+        cell -> {
+          long count = counts.get(cell);
+          if (count != 0) {
+            consumer.accept(slot, store == null ? 0 : store.combination(cell), count);
+          }
+        });
   }
 
   @Override

@@ -1,6 +1,10 @@
 package org.tallyring.shardserver.engine.counts;
 
 import java.util.Arrays;
+import java.util.Objects;
+import java.util.function.IntUnaryOperator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.state.LabelSets;
@@ -25,6 +29,9 @@ public final class LabelSetStore {
   private int[][] pages;
   private int[][] combinations;
 
+  /** The set that each key got last; null while sets are added. */
+  private final @Nullable IntUnaryOperator latestOf;
+
   /** Keeps the compiler from leaving out reads whose values nobody needs. */
   @SuppressWarnings("UnusedVariable")
   private int touched;
@@ -32,17 +39,33 @@ public final class LabelSetStore {
   /** No sets. */
   public LabelSetStore() {
     this(
-        new int[][] {new int[FIRST_PAGE_SLOTS * COLUMNS]}, new int[][] {new int[FIRST_PAGE_SLOTS]});
+        new int[][] {new int[FIRST_PAGE_SLOTS * COLUMNS]},
+        new int[][] {new int[FIRST_PAGE_SLOTS]},
+        null);
   }
 
-  private LabelSetStore(int[][] pages, int[][] combinations) {
+  private LabelSetStore(int[][] pages, int[][] combinations, @Nullable IntUnaryOperator latestOf) {
+    this.latestOf = latestOf;
     this.pages = pages;
     this.combinations = combinations;
   }
 
   /** A view of the sets that are here now, to be read while others are added, on any thread. */
   public LabelSetStore frozen() {
-    return new LabelSetStore(pages.clone(), combinations.clone());
+    return new LabelSetStore(pages.clone(), combinations.clone(), latestOf);
+  }
+
+  /** The same sets, to which none is added any more, with the set that each key got last. */
+  public LabelSetStore closed(IntUnaryOperator latest) {
+    return new LabelSetStore(pages, combinations, latest);
+  }
+
+  /** The sets of a key, in a store that is {@linkplain #closed closed}. */
+  IntStream setsOf(int keySlot) {
+    return IntStream.iterate(
+        Objects.requireNonNull(latestOf).applyAsInt(keySlot),
+        set -> set != KeyTable.NO_SLOT,
+        this::before);
   }
 
   /** The slot of the key. */

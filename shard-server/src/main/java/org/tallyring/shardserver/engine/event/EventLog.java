@@ -171,6 +171,7 @@ public final class EventLog {
                     .setStartMillis(time.startMillis())
                     .setEndMillis(rule.getSpanMillis() == 0 ? 0 : time.endMillis())
                     .setLimit(rule.getLimit())
+                    .addAllWhere(rule.getWhereList())
                     .setCount(count)
                     .setEventTimeMillis(eventTimeMillis))
             .build(),

@@ -19,12 +19,15 @@ import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.DistinctCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.state.DailyLabelLimits;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.engine.strategy.UserSketch;
 import org.tallyring.topology.window.WindowLevel;
 
 /** The counts by labels of one metric as pieces of a snapshot. */
@@ -111,14 +114,19 @@ final class LabelPieces {
   }
 
   /**
-   * Adds counts by key and combination.
+   * Adds counts or sketches by key and combination.
    *
    * @return the sum of their absolute values, or the largest number
    */
   static long readCells(NamespaceCounts namespace, SnapshotLabelledCells piece) {
     checkCells(piece);
-    require(namespace.history().isEnabled(), "the snapshot needs storage format 3");
-    LabelSets sets = labelled(namespace, piece.getMetricIndex()).sets();
+    LabelledCounts labelled = labelled(namespace, piece.getMetricIndex());
+    boolean ofUsers = labelled.counts().countsUsers();
+    require(ofUsers || namespace.history().isEnabled(), "the snapshot needs storage format 3");
+    require(
+        (ofUsers ? piece.getCountsCount() : piece.getSketchesCount()) == 0,
+        "the snapshot has counts by label of another strategy");
+    LabelSets sets = labelled.sets();
     int[] combinations =
         piece.getCombinationsList().stream()
             .mapToInt(values -> sets.restoreCombination(values.toByteArray()))
@@ -129,14 +137,23 @@ final class LabelPieces {
       return 0;
     }
     int[] slots = new int[piece.getSlotsCount()];
-    long[] counts = new long[slots.length];
-    long absoluteSum = 0;
     for (int i = 0; i < slots.length; i++) {
       int keySlot = piece.getSlots(i);
       require(
           keySlot >= 0 && keySlot < namespace.keys().size(),
           "the snapshot has counts of an unknown key");
       slots[i] = sets.add(keySlot, combinations[piece.getCombinationIndexes(i)]);
+    }
+    if (labelled.counts().strategy() instanceof Strategy.Distinct distinct) {
+      DistinctCounts sketches = bucket.distinct(distinct.log2Registers());
+      for (int i = 0; i < slots.length; i++) {
+        sketches.restore(slots[i], UserSketch.fromBytes(piece.getSketches(i)));
+      }
+      return 0;
+    }
+    long[] counts = new long[slots.length];
+    long absoluteSum = 0;
+    for (int i = 0; i < slots.length; i++) {
       counts[i] = piece.getCounts(i);
       absoluteSum = AbsoluteSum.add(absoluteSum, AbsoluteSum.of(counts[i]));
     }
@@ -148,7 +165,9 @@ final class LabelPieces {
   static void checkCells(SnapshotLabelledCells piece) {
     int count = piece.getSlotsCount();
     require(
-        piece.getCountsCount() == count && piece.getCombinationIndexesCount() == count,
+        piece.getCountsCount() + piece.getSketchesCount() == count
+            && (piece.getCountsCount() == 0 || piece.getSketchesCount() == 0)
+            && piece.getCombinationIndexesCount() == count,
         "the snapshot's counts are incomplete");
     for (int i = 0; i < count; i++) {
       int index = piece.getCombinationIndexes(i);

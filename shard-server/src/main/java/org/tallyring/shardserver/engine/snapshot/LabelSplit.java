@@ -64,7 +64,8 @@ final class LabelSplit {
   /** Deals out counts by key and combination. */
   void addCells(SnapshotLabelledCells piece, int metric) {
     LabelPieces.checkCells(piece);
-    sawCells = true;
+    // Ranges write sketches as cells in every format, and never as sets.
+    sawCells |= piece.getSketchesCount() == 0;
     SnapshotBucket bucket =
         SnapshotBucket.newBuilder()
             .setMetricIndex(metric)
@@ -74,16 +75,20 @@ final class LabelSplit {
     Map<Integer, LabelledCellsWriter> writers = new TreeMap<>();
     for (int i = 0; i < piece.getSlotsCount(); i++) {
       int slot = piece.getSlots(i);
-      writers
-          .computeIfAbsent(
+      LabelledCellsWriter writer =
+          writers.computeIfAbsent(
               keyTargets.range(slot),
               range ->
                   new LabelledCellsWriter(
                       bucket,
                       index -> piece.getCombinations(index).toByteArray(),
                       SnapshotWriter.MAX_PIECE_BYTES,
-                      cells -> sink.accept(range, cells)))
-          .add(keyTargets.slot(slot), piece.getCombinationIndexes(i), piece.getCounts(i));
+                      cells -> sink.accept(range, cells)));
+      if (piece.getSketchesCount() == 0) {
+        writer.add(keyTargets.slot(slot), piece.getCombinationIndexes(i), piece.getCounts(i));
+      } else {
+        writer.add(keyTargets.slot(slot), piece.getCombinationIndexes(i), piece.getSketches(i));
+      }
     }
     writers.values().forEach(LabelledCellsWriter::end);
   }

@@ -12,7 +12,9 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
 /** Puts the counts by label of one bucket into pieces that each carry their own combinations. */
 final class LabelledCellsWriter {
 
-  private static final int CELL_BYTES = 5 + 3 + 10;
+  private static final int CELL_BYTES = 5 + 3;
+  private static final int COUNT_BYTES = 10;
+  private static final int SKETCH_OVERHEAD_BYTES = 5;
   private static final int COMBINATION_OVERHEAD_BYTES = 3;
 
   private final SnapshotLabelledCells.Builder piece;
@@ -44,12 +46,23 @@ final class LabelledCellsWriter {
   }
 
   void add(int slot, int combination, long count) {
+    addCell(slot, combination, COUNT_BYTES);
+    piece.addCounts(count);
+  }
+
+  void add(int slot, int combination, ByteString sketch) {
+    addCell(slot, combination, SKETCH_OVERHEAD_BYTES + sketch.size());
+    piece.addSketches(sketch);
+  }
+
+  private void addCell(int slot, int combination, int valueBytes) {
     Integer index = indexes.get(combination);
     byte[] values = index == null ? combinations.apply(combination) : null;
-    int needed = CELL_BYTES + (values == null ? 0 : values.length + COMBINATION_OVERHEAD_BYTES);
+    int needed =
+        CELL_BYTES + valueBytes + (values == null ? 0 : values.length + COMBINATION_OVERHEAD_BYTES);
     if (contentBytes > 0 && contentBytes + needed > maxContentBytes) {
       end();
-      add(slot, combination, count);
+      addCell(slot, combination, valueBytes);
       return;
     }
     contentBytes += needed;
@@ -59,14 +72,13 @@ final class LabelledCellsWriter {
     }
     piece
         .addSlots(slot)
-        .addCombinationIndexes(index == null ? piece.getCombinationsCount() - 1 : index)
-        .addCounts(count);
+        .addCombinationIndexes(index == null ? piece.getCombinationsCount() - 1 : index);
   }
 
   /** Ends the current piece, even if it is empty. */
   void end() {
     pieces.accept(SnapshotPiece.newBuilder().setLabelledCells(piece).build());
-    piece.clearCombinations().clearSlots().clearCombinationIndexes().clearCounts();
+    piece.clearCombinations().clearSlots().clearCombinationIndexes().clearCounts().clearSketches();
     indexes.clear();
     contentBytes = 0;
   }

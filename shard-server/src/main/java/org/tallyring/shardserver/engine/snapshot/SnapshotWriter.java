@@ -29,6 +29,7 @@ import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -220,8 +221,15 @@ public final class SnapshotWriter {
   private void writeLabelled(
       int metricIndex, LabelledCounts labelled, boolean withHistory, boolean restoring) {
     LabelSets.Frozen sets = labelled.sets().frozen();
-    if (withHistory && ofRange) {
+    if ((withHistory || labelled.counts().countsUsers()) && ofRange) {
       parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
+    }
+    if (labelled.counts().strategy() instanceof Strategy.Distinct distinct) {
+      for (BucketCounts bucket : labelled.counts().buckets().sorted()) {
+        LabelledSketches sketches = new LabelledSketches(metricIndex, bucket, distinct, sets);
+        parts.later(pieces -> sketches.write(maxContentBytes, pieces));
+      }
+      return;
     }
     boolean bySet = !withHistory || (restoring && labelled.sets().isPositional());
     if (bySet) {

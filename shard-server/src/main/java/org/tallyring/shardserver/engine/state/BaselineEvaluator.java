@@ -28,8 +28,8 @@ final class BaselineEvaluator extends WindowEvaluator {
   /** Makes a standard deviation of a median one. */
   private static final double OF_MEDIAN_DEVIATION = 1.4826;
 
-  BaselineEvaluator(ThresholdRule rule) {
-    super(rule);
+  BaselineEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
+    super(rule, namespace);
   }
 
   @Override
@@ -60,7 +60,7 @@ final class BaselineEvaluator extends WindowEvaluator {
     int size = 0;
     for (int week = 1; week <= weeks; week++) {
       Interval hour = time.weeksBefore(week);
-      long count = metric.keeps(hour) ? metric.count(hour, ofSlot) : 0;
+      long count = metric.keeps(hour) ? count(metric, hour, ofSlot) : 0;
       if (count > 0) {
         found[size++] = count;
       }

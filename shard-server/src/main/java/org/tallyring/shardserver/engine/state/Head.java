@@ -62,7 +62,10 @@ public final class Head {
 
   private @Nullable LabelledCounts freezableLabels(NamespaceCounts namespace, MetricCounts metric) {
     LabelledCounts labelled = namespace.labelled(metric.name());
-    return labelled != null && isRestoring(namespace) && labelled.sets().isPositional()
+    // Sketches stay on the heap, and so do the sets whose slots they go by.
+    return labelled == null
+            || metric.countsUsers()
+            || (isRestoring(namespace) && labelled.sets().isPositional())
         ? null
         : labelled;
   }
@@ -84,7 +87,7 @@ public final class Head {
     long closed = now - UncompressedBuckets.SEAL_AFTER_MILLIS;
     long span =
         namespace.definition().getRulesList().stream()
-            .filter(rule -> rule.getMetric().equals(metric.name()))
+            .filter(rule -> rule.getMetric().equals(metric.name()) && rule.getWhereCount() == 0)
             .mapToLong(ThresholdRule::getSpanMillis)
             .max()
             .orElse(0);

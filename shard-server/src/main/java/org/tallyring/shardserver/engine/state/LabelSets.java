@@ -88,6 +88,10 @@ public final class LabelSets {
 
   /** The set that a key got last, or {@link KeyTable#NO_SLOT}. */
   int latestOf(int keySlot) {
+    return latestOf(ofKeys, keySlot);
+  }
+
+  private static int latestOf(int[] ofKeys, int keySlot) {
     return 2 * keySlot < ofKeys.length ? ofKeys[2 * keySlot] - 1 : KeyTable.NO_SLOT;
   }
 
@@ -240,11 +244,12 @@ public final class LabelSets {
 
   /** Forgets all sets, and returns what their slots stood for. */
   LabelSetStore clear() {
-    LabelSetStore cleared = store;
+    int[] byKey = ofKeys;
+    LabelSetStore cleared = store.closed(keySlot -> latestOf(byKey, keySlot));
     store = new LabelSetStore();
     index = new LabelSetIndex(store);
     size = 0;
-    Arrays.fill(ofKeys, 0);
+    ofKeys = new int[byKey.length];
     return cleared;
   }
 
@@ -346,15 +351,24 @@ public final class LabelSets {
 
     /** The value of a label, by its index, in a combination. */
     public String value(int combination, int label) {
-      byte[] values = combinations.get(combination);
-      int start = 1;
-      for (int skipped = 0; skipped < label; skipped++) {
-        start = partEnd(values, start, values.length) + 1;
-      }
-      int end = partEnd(values, start, values.length);
-      return start == end
-          ? LabelRules.NONE
-          : new String(values, start, end - start, StandardCharsets.UTF_8);
+      return LabelSets.value(combinations.get(combination), label);
     }
+  }
+
+  /** What comes behind the key in the sets of a combination. */
+  byte[] values(int combination) {
+    return combinations.key(combination);
+  }
+
+  /** The value of a label, by its index, in what comes behind the key in a set. */
+  static String value(byte[] values, int label) {
+    int start = 1;
+    for (int skipped = 0; skipped < label; skipped++) {
+      start = partEnd(values, start, values.length) + 1;
+    }
+    int end = partEnd(values, start, values.length);
+    return start == end
+        ? LabelRules.NONE
+        : new String(values, start, end - start, StandardCharsets.UTF_8);
   }
 }

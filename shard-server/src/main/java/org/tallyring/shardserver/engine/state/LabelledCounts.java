@@ -167,6 +167,10 @@ public final class LabelledCounts {
             : null;
     for (int i = 0; i < count; i++) {
       int row = from + i;
+      if (counts.countsUsers() && !rows.addsUser(row)) {
+        // A set without a sketch would be in no snapshot.
+        continue;
+      }
       int set = scratch.slots[i];
       if (day != null) {
         set = setWithin(day, columns, rows.slots[row], rows.labels(row), set);
@@ -245,7 +249,7 @@ public final class LabelledCounts {
     return known;
   }
 
-  private byte[] valuesOf(BatchColumns columns, int number) {
+  byte[] valuesOf(BatchColumns columns, int number) {
     ReceivedLabels labelsOfBatch = columns.receivedLabels();
     Map<String, String> given =
         number == ReceivedLabels.NONE || labelsOfBatch == null
@@ -262,6 +266,12 @@ public final class LabelledCounts {
     return values.toByteArray();
   }
 
+  /** The combination of a batch's labels, by their number; NO_SLOT if no set has it yet. */
+  int knownCombination(BatchColumns columns, int number) {
+    receive(columns);
+    return combination(columns, number);
+  }
+
   /** The set of a row, as a snapshot has it. */
   public byte[] setOf(byte[] key, BatchColumns columns, int row) {
     byte[] ofRow = valuesOf(columns, columns.labels(row));
@@ -273,10 +283,13 @@ public final class LabelledCounts {
   /** Whether a row of a key that is here would need memory for a set. */
   public boolean wouldAddSet(int keySlot, BatchColumns columns, int row) {
     byte[] ofRow = valuesOf(columns, columns.labels(row));
-    // A flush frees sets, so only a new combination takes memory for good.
-    return history.isEnabled()
-        ? sets.combinationOf(ofRow) == KeyTable.NO_SLOT
-        : sets.wouldAdd(keySlot, ofRow);
+    if (!history.isEnabled()) {
+      return sets.wouldAdd(keySlot, ofRow);
+    }
+    // A flush frees the sets of exact counts, but neither combinations nor sketches.
+    int combination = sets.combinationOf(ofRow);
+    return combination == KeyTable.NO_SLOT
+        || (counts.countsUsers() && sets.find(keySlot, combination) == KeyTable.NO_SLOT);
   }
 
   /** The sums of the layers by combination, for one key. */

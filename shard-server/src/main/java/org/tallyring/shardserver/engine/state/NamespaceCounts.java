@@ -493,7 +493,7 @@ public final class NamespaceCounts {
               ? from + 1
               : rows.endOfRun(from, metric.finestStartMillis(), metric.finestEndMillis());
       if (watched) {
-        thresholds.readBefore(metric, rows, from, keys);
+        thresholds.readBefore(metric, columns, rows, from, keys);
       }
       metric.add(number, accepted.getAcceptedAtMillis(), latenessMillis, rows, from, to, events);
       if (labelled != null) {

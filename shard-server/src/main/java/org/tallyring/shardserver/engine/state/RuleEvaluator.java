@@ -3,6 +3,9 @@ package org.tallyring.shardserver.engine.state;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.counts.LayeredCounts;
+import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.topology.window.Interval;
 
@@ -13,24 +16,30 @@ public abstract class RuleEvaluator {
   private final byte @Nullable [] key;
   private final long rearmBelow;
 
+  /** Null if the rule has no label filters. */
+  private final @Nullable FilteredCounts filtered;
+
   /** The slot of the only key that the rule is about, once that has one. */
   private int slot = KeyTable.NO_SLOT;
 
   /** How many keys there were when that was looked for last. */
   private int keysSearched;
 
-  RuleEvaluator(ThresholdRule rule) {
+  RuleEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
     this.rule = rule;
+    filtered = rule.getWhereCount() == 0 ? null : new FilteredCounts(namespace, rule);
     key = rule.getKey().isEmpty() ? null : rule.getKey().toByteArray();
     rearmBelow = rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit();
   }
 
   /** The watch of a rule that was just made. */
-  static RuleEvaluator of(ThresholdRule rule) {
+  static RuleEvaluator of(ThresholdRule rule, NamespaceCounts namespace) {
     if (rule.getSpanMillis() > 0) {
-      return new SpanEvaluator(rule);
+      return new SpanEvaluator(rule, namespace);
     }
-    return rule.getAboveUsual() > 0 ? new BaselineEvaluator(rule) : new WindowEvaluator(rule);
+    return rule.getAboveUsual() > 0
+        ? new BaselineEvaluator(rule, namespace)
+        : new WindowEvaluator(rule, namespace);
   }
 
   public ThresholdRule rule() {
@@ -58,6 +67,11 @@ public abstract class RuleEvaluator {
     return slot == otherSlot;
   }
 
+  /** Whether the rule is about increments with the labels of a batch that have some number. */
+  boolean isAbout(BatchColumns columns, int labels) {
+    return filtered == null || filtered.passes(columns, labels);
+  }
+
   /**
    * The time whose count is looked at when an increment comes; null if nothing is kept of it.
    *
@@ -65,8 +79,20 @@ public abstract class RuleEvaluator {
    */
   abstract @Nullable Interval time(MetricCounts metric, long eventTimeMillis);
 
-  /** The count of a key there. */
-  abstract long count(MetricCounts metric, Interval time, int ofSlot);
+  /** The count of a key at the time of the increment that the metric's cursor is on. */
+  long currentCount(MetricCounts metric, Interval time, int ofSlot) {
+    return count(metric, time, ofSlot);
+  }
+
+  /** The count of a key, over the increments that pass the label filters. */
+  long count(MetricCounts metric, Interval time, int ofSlot) {
+    return filtered == null ? metric.count(time, ofSlot) : filtered.count(time, ofSlot);
+  }
+
+  /** The same of all keys. */
+  SlotCounts counts(MetricCounts metric, Interval time) {
+    return filtered == null ? LayeredCounts.of(metric.parts(time)) : filtered.byKey(time);
+  }
 
   /**
    * Takes in the change of a count by one increment.

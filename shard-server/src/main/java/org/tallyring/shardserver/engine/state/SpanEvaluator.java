@@ -5,7 +5,6 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
-import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.strategy.FreezableTree;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -41,8 +40,8 @@ public final class SpanEvaluator extends RuleEvaluator {
   /** The keys told of, with the latest end of a span in which they were or stayed so. */
   private final FreezableTree<Long> told = new FreezableTree<>(UnaryOperator.identity());
 
-  SpanEvaluator(ThresholdRule rule) {
-    super(rule);
+  SpanEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
+    super(rule, namespace);
     spanMillis = rule.getSpanMillis();
   }
 
@@ -73,11 +72,6 @@ public final class SpanEvaluator extends RuleEvaluator {
   }
 
   @Override
-  long count(MetricCounts metric, Interval time, int ofSlot) {
-    return metric.count(time, ofSlot);
-  }
-
-  @Override
   boolean crosses(MetricCounts metric, Interval time, int ofSlot, long before, long after) {
     long end = time.endMillis();
     Long toldAt = told.get(ofSlot);
@@ -104,7 +98,7 @@ public final class SpanEvaluator extends RuleEvaluator {
     }
     Interval span = spanOf(metric, namespace.watermarkMillis());
     if (metric.keeps(span)) {
-      LayeredCounts.of(metric.parts(span))
+      counts(metric, span)
           .forEach(
               Long.MIN_VALUE,
               (slot, count) -> {

@@ -7,6 +7,7 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
@@ -40,7 +41,7 @@ public final class Thresholds {
       RuleEvaluator kept =
           watches.stream().filter(watch -> watch.rule().equals(rule)).findFirst().orElse(null);
       if (kept == null) {
-        kept = RuleEvaluator.of(rule);
+        kept = RuleEvaluator.of(rule, namespace);
         kept.begin(namespace);
       }
       defined.add(kept);
@@ -62,14 +63,18 @@ public final class Thresholds {
    *
    * @param metric its cursor is on the row's buckets
    */
-  void readBefore(MetricCounts metric, RowBlock rows, int row, KeyTable keys) {
+  void readBefore(
+      MetricCounts metric, BatchColumns columns, RowBlock rows, int row, KeyTable keys) {
     int slot = rows.slots[row];
     for (int i = 0; i < times.length; i++) {
       RuleEvaluator watch = watches.get(i);
-      boolean isMeant = watch.rule().getMetric().equals(metric.name()) && watch.isAbout(slot, keys);
+      boolean isMeant =
+          watch.rule().getMetric().equals(metric.name())
+              && watch.isAbout(slot, keys)
+              && watch.isAbout(columns, rows.labels(row));
       Interval time = isMeant ? watch.time(metric, rows.timesMillis[row]) : null;
       times[i] = time;
-      before[i] = time == null ? 0 : watch.count(metric, time, slot);
+      before[i] = time == null ? 0 : watch.currentCount(metric, time, slot);
     }
   }
 
@@ -82,7 +87,7 @@ public final class Thresholds {
       if (time == null) {
         continue;
       }
-      long count = watch.count(metric, time, slot);
+      long count = watch.currentCount(metric, time, slot);
       if (watch.crosses(metric, time, slot, before[i], count)) {
         events.thresholdExceeded(
             of.name(),

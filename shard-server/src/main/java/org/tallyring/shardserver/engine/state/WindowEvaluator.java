@@ -33,8 +33,8 @@ public class WindowEvaluator extends RuleEvaluator {
   /** Slots told of and still at the lower mark or above, though below the limit, by window. */
   private final TreeMap<Long, TreeSet<Integer>> fired = new TreeMap<>();
 
-  WindowEvaluator(ThresholdRule rule) {
-    super(rule);
+  WindowEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
+    super(rule, namespace);
     level = SnapshotFormat.levelOf(rule.getWindowValue());
   }
 
@@ -55,9 +55,11 @@ public class WindowEvaluator extends RuleEvaluator {
   }
 
   @Override
-  long count(MetricCounts metric, Interval time, int ofSlot) {
+  long currentCount(MetricCounts metric, Interval time, int ofSlot) {
     BucketCounts bucket = metric.current(level);
-    return bucket == null ? metric.count(time, ofSlot) : bucket.get(ofSlot);
+    return bucket == null || rule().getWhereCount() > 0
+        ? count(metric, time, ofSlot)
+        : bucket.get(ofSlot);
   }
 
   @Override

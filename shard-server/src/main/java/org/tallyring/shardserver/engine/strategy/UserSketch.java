@@ -76,7 +76,8 @@ public final class UserSketch implements Users {
     }
     Union union = new Union(log2Registers);
     sketches.forEach(each -> union.update(each.sketch));
-    return Math.round(union.getEstimate());
+    // Unlike the default estimator, this one does not depend on the order of the sketches.
+    return Math.round(union.getCompositeEstimate());
   }
 
   /** What the structures take, about. */

@@ -31,11 +31,11 @@ final class LabelChecks {
     if (labels.size() > LabelRules.MAX_LABELS) {
       throw bad(labels.size() + " (expected: at most " + LabelRules.MAX_LABELS + ")");
     }
-    if (!(Strategy.of(metric) instanceof Strategy.FixedWindow)) {
+    if (!(Strategy.of(metric) instanceof Strategy.FixedWindow) && !metric.hasDistinct()) {
       throw bad(
           "given for a metric of "
               + Strategy.of(metric).name()
-              + " (expected: only with fixed_window, whose counts add up)");
+              + " (expected: only with fixed_window or distinct)");
     }
     Set<String> seen = new HashSet<>();
     for (String label : labels) {
@@ -66,6 +66,20 @@ final class LabelChecks {
                   ? "no labels"
                   : "the labels " + String.join(", ", stored.getLabelsList()))
               + " (expected: a new name; a metric keeps the labels that it was created with)");
+    }
+  }
+
+  /** Rejects a swap that would turn counts by label into sketches, or the reverse. */
+  static void checkSwap(MetricDefinition stored, MetricDefinition swapped) {
+    if (stored.getLabelsCount() > 0 && stored.hasDistinct() != swapped.hasDistinct()) {
+      throw bad(
+          "metric "
+              + stored.getName()
+              + " has labels and cannot be swapped from "
+              + Strategy.of(stored).name()
+              + " to "
+              + Strategy.of(swapped).name()
+              + " (expected: a new metric)");
     }
   }
 

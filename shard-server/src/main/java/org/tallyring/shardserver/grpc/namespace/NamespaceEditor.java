@@ -31,11 +31,13 @@ public final class NamespaceEditor {
   private static final String DEFAULT_METRIC = "clicks";
 
   private final NamespaceStore store;
+  private final FormatGate formats;
   private final Random random = new SecureRandom();
 
   /** Changes what the store has. */
-  public NamespaceEditor(NamespaceStore store) {
+  public NamespaceEditor(NamespaceStore store, FormatGate formats) {
     this.store = store;
+    this.formats = formats;
   }
 
   /** Stores a new namespace, or answers with the stored one if it was created the same before. */
@@ -56,6 +58,7 @@ public final class NamespaceEditor {
     }
     check(definition.build());
     LimitChecks.checkRoom(definition.build());
+    formats.check(NamespaceDefinition.getDefaultInstance(), definition.build());
     return Calls.reaching(store.compareAndSet(Versioned.ABSENT, definition.build()))
         .thenApply(Versioned::value)
         .exceptionallyCompose(
@@ -221,6 +224,7 @@ public final class NamespaceEditor {
                   .build();
           NamespaceDefinition changed = stored.toBuilder().setMetrics(place, swapped).build();
           LabelChecks.check(changed.getMetricsList());
+          LabelChecks.checkSwap(stored.getMetrics(place), swapped);
           RuleChecks.check(changed);
           return changed;
         });
@@ -323,6 +327,7 @@ public final class NamespaceEditor {
               if (changed.equals(stored.value())) {
                 return CompletableFuture.completedFuture(stored.value());
               }
+              formats.check(stored.value(), changed);
               NamespaceDefinition next =
                   changed.toBuilder().setRevision(stored.value().getRevision() + 1).build();
               return Calls.reaching(store.compareAndSet(stored.version(), next))

@@ -1,16 +1,21 @@
 package org.tallyring.shardserver.grpc.namespace;
 
 import io.grpc.Status.Code;
+import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Set;
+import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.topology.name.KeyRules;
+import org.tallyring.topology.name.LabelRules;
 
 /** Whether threshold rules make sense. All methods fail with a status that says what does not. */
 final class RuleChecks {
@@ -21,6 +26,9 @@ final class RuleChecks {
   private static final long MAX_SPAN_BUCKETS = 1_440;
   private static final long WEEK_MILLIS = 7 * 24 * HOUR_MILLIS;
   private static final long MAX_WEEKS = 12;
+
+  /** Every event of a rule repeats its filters. */
+  private static final int MAX_WHERE_BYTES = 1_024;
 
   private RuleChecks() {}
 
@@ -60,6 +68,7 @@ final class RuleChecks {
       checkSpan(rule, metric, Namespaces.minuteRetentionMillis(definition));
     }
     checkUsual(rule, metric, Namespaces.hourRetentionMillis(definition));
+    checkWhere(rule, metric);
     if (rule.getLimit() <= 0) {
       throw bad("limit", rule.getLimit(), "more than 0");
     }
@@ -71,6 +80,43 @@ final class RuleChecks {
       String badKey = KeyRules.violation(key, 0, key.length);
       if (badKey != null) {
         throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, "rule.key", badKey);
+      }
+    }
+  }
+
+  private static void checkWhere(ThresholdRule rule, MetricDefinition metric) {
+    int bytes = EventText.where(rule.getWhereList()).getBytes(StandardCharsets.UTF_8).length;
+    if (bytes > MAX_WHERE_BYTES) {
+      throw bad("where", bytes + " bytes", "at most " + MAX_WHERE_BYTES);
+    }
+    for (Filter filter : rule.getWhereList()) {
+      if (metric.hasDistinct() || metric.getLabelsCount() == 0) {
+        throw bad(
+            "where",
+            filter.getName(),
+            "none: only a fixed_window metric with labels takes filters");
+      }
+      if (!metric.getLabelsList().contains(filter.getName())) {
+        throw bad(
+            "where",
+            filter.getName(),
+            "a label of " + metric.getName() + ": " + String.join(", ", metric.getLabelsList()));
+      }
+      if (FilterText.isOrdering(filter.getOperator()) || filter.getValuesCount() == 0) {
+        throw bad(
+            "where", FilterText.format(filter), "=, !=, in or not in, with at least one value");
+      }
+      for (String value : filter.getValuesList()) {
+        if (value.isEmpty()) {
+          throw bad(
+              "where",
+              "an empty value of " + filter.getName(),
+              LabelRules.NONE + " for increments without one");
+        }
+        String violation = LabelRules.violation("rule.where", value);
+        if (violation != null) {
+          throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_RULE, "rule.where", violation);
+        }
       }
     }
   }

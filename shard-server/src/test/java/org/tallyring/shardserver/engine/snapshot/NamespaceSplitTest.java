@@ -82,7 +82,12 @@ public class NamespaceSplitTest {
         .getSlidingWindowBuilder()
         .setHorizonMillis(600_000);
     definition.addMetricsBuilder().setName("morris").getMorrisBuilder().setBase(1.1);
-    definition.addMetricsBuilder().setName("users").getDistinctBuilder();
+    definition
+        .addMetricsBuilder()
+        .setName("users")
+        .addLabels("country")
+        .addLabels("device")
+        .getDistinctBuilder();
     definition.addMetricsBuilder().setName("frequent").getHeavyHittersBuilder().setMaxMapSize(8);
     return definition;
   }
@@ -115,7 +120,7 @@ public class NamespaceSplitTest {
       if (metric.equals("exact") && random.nextBoolean()) {
         batch.eventId("event-" + i);
       }
-      if (metric.equals("exact") && random.nextInt(4) > 0) {
+      if (isLabelled(metric) && random.nextInt(4) > 0) {
         batch.labels("country", "c" + random.nextInt(5), "device", "d" + random.nextInt(2));
       }
       source.of(key).apply(batch.entry());
@@ -246,11 +251,15 @@ public class NamespaceSplitTest {
     }
   }
 
-  /** The count of a key by country; users have none, who do not add up. */
+  private static boolean isLabelled(String metric) {
+    return metric.equals("exact") || metric.equals("users");
+  }
+
+  /** The count of a key by country. */
   private static Map<String, Long> countries(
       RangeEngine engine, long uid, String metric, Interval window, byte[] key) {
     Map<String, Long> counts = new HashMap<>();
-    if (metric.equals("exact")) {
+    if (isLabelled(metric)) {
       Breakdown breakdown =
           Scans.of(engine).breakdown(uid, metric, window, "country", Map.of("device", "d1"), key);
       counts.putAll(breakdown.counts());

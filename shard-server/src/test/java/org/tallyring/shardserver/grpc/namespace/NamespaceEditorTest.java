@@ -26,7 +26,8 @@ class NamespaceEditorTest {
   private static final long HOUR = 3_600_000;
 
   private final MapStore store = new MapStore();
-  private final NamespaceEditor editor = new NamespaceEditor(store);
+  private boolean upgraded = true;
+  private final NamespaceEditor editor = new NamespaceEditor(store, new FormatGate(() -> upgraded));
 
   private static NamespaceDefinition.Builder shop() {
     return NamespaceDefinition.newBuilder().setName("shop");
@@ -149,9 +150,35 @@ class NamespaceEditorTest {
     MetricDefinition.Builder users = metric("views");
     users.getDistinctBuilder();
     assertThatThrownBy(() -> editor.swapMetric("shop", users.build()).join())
-        .hasMessageContaining("labels: given for a metric of distinct (expected: only with");
+        .hasMessageContaining(
+            "views has labels and cannot be swapped from fixed_window to distinct");
     assertThatThrownBy(() -> editor.addMetric("shop", metric("device").build()).join())
         .hasMessageContaining("labels: device is a metric (expected: a name that no metric");
+  }
+
+  @Test
+  void labelsOfADistinctMetricWaitUntilEveryShardIsUpgraded() {
+    editor.create(shop().build()).join();
+    MetricDefinition.Builder people = metric("people", "country");
+    people.getDistinctBuilder();
+    upgraded = false;
+
+    assertThatThrownBy(() -> editor.addMetric("shop", people.build()).join())
+        .hasMessageContaining("distinct metric people need storage format 3");
+    assertThatThrownBy(
+            () -> editor.create(shop().setName("other").addMetrics(people).build()).join())
+        .hasMessageContaining("need storage format 3");
+
+    upgraded = true;
+    editor.addMetric("shop", people.build()).join();
+    upgraded = false;
+    assertThat(editor.addMetric("shop", metric("views", "country").build()).join().getMetricsList())
+        .as("other changes do not wait")
+        .hasSize(3);
+    MetricDefinition.Builder events = metric("people");
+    events.getFixedWindowBuilder();
+    assertThatThrownBy(() -> editor.swapMetric("shop", events.build()).join())
+        .hasMessageContaining("cannot be swapped from distinct to fixed_window");
   }
 
   @ParameterizedTest

@@ -1,0 +1,53 @@
+package org.tallyring.shardserver.engine.snapshot;
+
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.tallyring.proto.internal.v1.SnapshotBucket;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.DistinctCounts;
+import org.tallyring.shardserver.engine.counts.LabelSetStore;
+import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.layer.CellCursor;
+import org.tallyring.shardserver.engine.state.LabelSets;
+import org.tallyring.shardserver.engine.strategy.Strategy;
+
+/** The sketches by label of one bucket of a distinct metric, frozen, as pieces of a snapshot. */
+final class LabelledSketches {
+
+  private final SnapshotBucket header;
+  private final DistinctCounts sketches;
+  private final LabelSets.Frozen sets;
+
+  LabelledSketches(
+      int metricIndex, BucketCounts bucket, Strategy.Distinct strategy, LabelSets.Frozen sets) {
+    this.header =
+        SnapshotBucket.newBuilder()
+            .setMetricIndex(metricIndex)
+            .setWindow(SnapshotFormat.numberOf(bucket.level()))
+            .setStartMillis(bucket.startMillis())
+            .build();
+    this.sketches = bucket.distinct(strategy.log2Registers()).frozen();
+    this.sets = sets;
+  }
+
+  /** Writes them by key and combination, because a restore gives the sets other slots. */
+  void write(int maxContentBytes, Consumer<SnapshotPiece> pieces) {
+    Map<Long, Integer> setsByCell = new TreeMap<>();
+    LabelSetStore store = sets.store();
+    sketches.forEachSketch(
+        (set, sketch) ->
+            setsByCell.put(CellCursor.cellOf(store.keySlot(set), store.combination(set)), set));
+    LabelledCellsWriter writer =
+        new LabelledCellsWriter(header, sets.combinations()::get, maxContentBytes, pieces);
+    for (int set : setsByCell.values()) {
+      writer.add(
+          store.keySlot(set),
+          store.combination(set),
+          Objects.requireNonNull(sketches.sketch(set)).toBytes());
+    }
+    writer.end();
+  }
+}

@@ -1,0 +1,57 @@
+package org.tallyring.shardserver.grpc.namespace;
+
+import io.grpc.Status.Code;
+import java.util.function.BooleanSupplier;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ThresholdRule;
+
+/**
+ * Rejects definitions that need storage format 3 while some live shard cannot read it. Such a shard
+ * would replay the journal to another state: without sketches by label, and with unfiltered rules.
+ */
+public final class FormatGate {
+
+  private final BooleanSupplier readableByAll;
+
+  /** A gate that opens when every live shard reads the format. */
+  public FormatGate(BooleanSupplier readableByAll) {
+    this.readableByAll = readableByAll;
+  }
+
+  /**
+   * Checks what a change adds.
+   *
+   * @param stored the default instance for a new namespace
+   */
+  public void check(NamespaceDefinition stored, NamespaceDefinition changed) {
+    if (readableByAll.getAsBoolean()) {
+      return;
+    }
+    for (MetricDefinition metric : changed.getMetricsList()) {
+      if (metric.hasDistinct()
+          && metric.getLabelsCount() > 0
+          && !stored.getMetricsList().contains(metric)) {
+        throw rejection(
+            ErrorReason.ERROR_REASON_BAD_LABEL,
+            "the labels of distinct metric " + metric.getName());
+      }
+    }
+    for (ThresholdRule rule : changed.getRulesList()) {
+      if (rule.getWhereCount() > 0 && !stored.getRulesList().contains(rule)) {
+        throw rejection(
+            ErrorReason.ERROR_REASON_BAD_RULE, "the label filters of rule " + rule.getName());
+      }
+    }
+  }
+
+  private static RuntimeException rejection(ErrorReason reason, String what) {
+    return Errors.of(
+        Code.FAILED_PRECONDITION,
+        reason,
+        what
+            + " need storage format 3, which some live shard cannot read. Upgrade every shard, then retry");
+  }
+}
