@@ -43,7 +43,7 @@ final class FilteredRulesTest {
         flushing.apply(defined(2, rules().stream().map(FilteredRulesTest::filtered).toList()));
         oracle.apply(defined(2, rules()));
       }
-      long now = NOON + i / 15 * WEEK + i % 15 * 3 * MINUTE;
+      long now = NOON + i / 15 * WEEK + MINUTE * 3 * (i % 15);
       Batches all = Batches.batch().acceptedAt(now);
       Batches split = Batches.batch().acceptedAt(now);
       for (int row = i < 45 ? 12 : 50; row > 0; row--) {

@@ -313,7 +313,7 @@ class HistoryTest {
     List<Runnable> checks = new ArrayList<>();
     RowSelection top = RowSelection.newBuilder().setK(100).build();
     for (int i = 0; i < 20; i++) {
-      long now = NOON + i * 40 * MINUTE;
+      long now = NOON + MINUTE * 40 * i;
       engine.apply(
           Rows.entry(now, Stream.generate(() -> row(random, "sales", now, 0)).limit(30).toList()));
       if (random.nextInt(3) == 0) {

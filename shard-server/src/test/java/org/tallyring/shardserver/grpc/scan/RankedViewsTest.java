@@ -9,7 +9,6 @@ import org.tallyring.query.scan.RankedView;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.Scans;
 import org.tallyring.shardserver.engine.state.CountsVersion;
-import org.tallyring.shardserver.grpc.scan.RankedViews.Key;
 import org.tallyring.shardserver.grpc.scan.RankedViews.View;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -39,7 +38,7 @@ final class RankedViewsTest {
     View view = views.add(key(0), OLD, RANKING, 100);
 
     assertThat(views.fresh(key(0), OLD, 30_000)).isEqualTo(new View(view.range(), RANKING, 30_000));
-    assertThat(views.fresh(new Key(UID, 0, 2, ByteString.EMPTY), OLD, 100))
+    assertThat(views.fresh(new RankedViews.Key(UID, 0, 2, ByteString.EMPTY), OLD, 100))
         .as("another epoch")
         .isNull();
   }
@@ -94,7 +93,7 @@ final class RankedViewsTest {
     assertThat(views.fresh(key(0), OLD, now + RankedViews.IDLE_MILLIS)).isNull();
   }
 
-  private static Key key(int range) {
-    return new Key(UID, range, 1, ByteString.EMPTY);
+  private static RankedViews.Key key(int range) {
+    return new RankedViews.Key(UID, range, 1, ByteString.EMPTY);
   }
 }
