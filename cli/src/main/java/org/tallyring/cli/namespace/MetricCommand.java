@@ -67,7 +67,7 @@ public final class MetricCommand {
         split = ",",
         description = {
           "What its counts can be broken down by, at most 4: country,device. Only with"
-              + " fixed_window.",
+              + " fixed_window and distinct.",
           "A metric keeps the labels that it was created with."
         })
     private List<String> labels = new ArrayList<>();
