@@ -48,7 +48,7 @@ function condition(rule) {
   const period = rule.last ? `the last ${rule.last}` : rule.window === "all" ? "all time" : `one ${rule.window}`;
   return [
     rule.key ? element("bdi", rule.key) : "any key",
-    ` has ${number(rule.limit)} ${rule.metric} in ${period}`,
+    ` has ${number(rule.limit)} ${rule.metric}${rule.where ? ` with ${rule.where}` : ""} in ${period}`,
     rule.above_usual ? `, and ${rule.above_usual} deviations more than is usual then` : "",
   ];
 }
