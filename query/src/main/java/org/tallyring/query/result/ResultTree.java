@@ -1,6 +1,5 @@
 package org.tallyring.query.result;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.ByteString;
 import java.util.Comparator;
 import java.util.List;
@@ -219,8 +218,8 @@ public final class ResultTree {
     return PageTokens.of(
         cursor.toBuilder()
             .setRows(rows)
-            .setLast(Iterables.getLast(ranked).toBuilder().clearCounts())
-            .setLastRank(Iterables.getLast(root.getRowsList()).getRank())
+            .setLast(ranked.get(ranked.size() - 1).toBuilder().clearCounts())
+            .setLastRank(root.getRows(root.getRowsCount() - 1).getRank())
             .build());
   }
 }

@@ -1,6 +1,5 @@
 package org.tallyring.query.text;
 
-import com.google.common.collect.Iterables;
 import com.google.protobuf.Timestamp;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
@@ -35,7 +34,7 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
     Dimension.Kind innermost =
         response.getDimensionsCount() == 0
             ? Dimension.Kind.KIND_UNSPECIFIED
-            : Iterables.getLast(response.getDimensionsList()).getKind();
+            : response.getDimensions(response.getDimensionsCount() - 1).getKind();
     if (request.getCohorts() || request.getFunnelCount() > 0) {
       columns.add(ofRow("users", QueryRow::getCount));
     } else {
@@ -58,7 +57,7 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
   private static Stream<List<QueryRow>> paths(List<QueryRow> path, int depth) {
     return depth == 0
         ? Stream.of(path)
-        : Iterables.getLast(path).getRowsList().stream()
+        : path.get(path.size() - 1).getRowsList().stream()
             .flatMap(
                 row -> paths(Stream.concat(path.stream(), Stream.of(row)).toList(), depth - 1));
   }
@@ -116,7 +115,7 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
   }
 
   private static Column ofRow(String name, Function<QueryRow, Object> cell) {
-    return new Column(name, path -> cell.apply(Iterables.getLast(path)));
+    return new Column(name, path -> cell.apply(path.get(path.size() - 1)));
   }
 
   private static Column compared(Column column) {
