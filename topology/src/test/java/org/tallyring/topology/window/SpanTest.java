@@ -134,7 +134,7 @@ final class SpanTest {
   void onlyASpanHasSomethingAroundIt() {
     assertThatThrownBy(() -> TimeSelection.window(WindowLevel.DAY, Moment.CURRENT).around())
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("align: around (expected: only together with last)");
+        .hasMessage("align: around (expected: only together with last or start)");
   }
 
   @Test
