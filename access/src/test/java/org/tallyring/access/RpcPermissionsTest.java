@@ -86,6 +86,8 @@ final class RpcPermissionsTest {
       CounterService/GetSourcePositions: write:shop admin:shop write:* admin:* peer
       CounterService/Record: write:shop admin:shop write:* admin:* peer
       CounterService/RecordStream: write:shop admin:shop write:* admin:* peer
+      QueryService/Query: read:shop admin:shop read:* admin:* peer
+      QueryService/WatchQuery: read:shop admin:shop read:* admin:* peer
       RangeService/CollectTopK: peer
       RangeService/CutNamespace: peer
       RangeService/HandOffRange: peer
@@ -101,6 +103,7 @@ final class RpcPermissionsTest {
       RangeService/TellTime: peer
       RangeService/TellUse: peer
       RangeService/WatchRangeEvents: peer
+      ScanService/Scan: peer
       TopKService/GetBreakdown: read:shop admin:shop read:* admin:* peer
       TopKService/GetRank: read:shop admin:shop read:* admin:* peer
       TopKService/GetTopK: read:shop admin:shop read:* admin:* peer

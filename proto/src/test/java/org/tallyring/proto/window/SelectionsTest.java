@@ -117,7 +117,7 @@ final class SelectionsTest {
   @Test
   void whatIsNoSelectionIsRefused() {
     assertBad(WindowSelector.newBuilder(), "window: WINDOW_UNSPECIFIED (expected: hour, day, ");
-    assertBad(WindowSelector.newBuilder().setWindowValue(9), "window: UNRECOGNIZED (expected: ");
+    assertBad(WindowSelector.newBuilder().setWindowValue(99), "window: UNRECOGNIZED (expected: ");
     assertBad(
         WindowSelector.newBuilder().setWindow(Window.WINDOW_MINUTE), "window: minute (expected: ");
     assertBad(
