@@ -203,23 +203,31 @@ final class RestTest {
   }
 
   @Test
+  void anOptionWithoutEffectIsNamedInTheNote() throws Exception {
+    assertThat(
+            JSON.readTree(
+                    running
+                        .get("/v1/namespaces/default/metrics/clicks/counts/a?k=1&at=2026-01-01")
+                        .body())
+                .path("note")
+                .asText())
+        .isEqualTo(
+            "at has no effect on all time; add window or last. k has no effect without a list of top keys or label values");
+  }
+
+  @Test
   void aSeriesHasAPointForEveryBucket() throws Exception {
     assertThat(
             running.get("/v1/namespaces/default/metrics/clicks/series/c?step=hour&last=3h").body())
         .isEqualTo(
-"""
+            """
             {"window":"hour",\
             "start":"2026-01-15T08:00:00Z","end":"2026-01-15T11:00:00Z","as_of":null,\
             "final":false,"revision":0,"exact":true,"ranges_total":1,"ranges_included":1,\
             "namespace":"default","metric":"clicks","id":"c",\
             "points":[{"start":"2026-01-15T08:00:00Z","count":0},\
             {"start":"2026-01-15T09:00:00Z","count":9},\
-            {"start":"2026-01-15T10:00:00Z","count":0}]}
-
-@Test void anOptionWithoutEffectIsNamedInTheNote() throws Exception {
- assertThat(JSON.readTree(running.get("/v1/namespaces/default/metrics/clicks/counts/a?k=1&at=2026-01-01").body()).path("note").asText())
-  .isEqualTo("at has no effect on all time; add window or last. k has no effect without a list of top keys or label values");
-}\
+            {"start":"2026-01-15T10:00:00Z","count":0}]}\
             """);
     assertThat(
             JSON.readTree(
