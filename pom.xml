@@ -76,7 +76,7 @@
     <commons-compress.version>1.28.0</commons-compress.version>
     <xz.version>1.12</xz.version>
     <zstd-jni.version>1.6.0-1</zstd-jni.version>
-    <!-- Writes Parquet files. Held at 0.5.0 until a newer one has been tried without Hadoop, see below. -->
+    <!-- Writes and decodes Parquet files. Held at 0.5.0 until a newer one has been tried without Hadoop, see below. -->
     <carpet.version>0.5.0</carpet.version>
     <commons-csv.version>1.14.1</commons-csv.version>
     <commons-io.version>2.22.0</commons-io.version>
@@ -116,6 +116,10 @@
     <uplot.version>1.6.30</uplot.version>
     <!-- What Armeria is built with. -->
     <brotli4j.version>1.20.0</brotli4j.version>
+    <!-- Recognizes crawlers by the rules of uap-core that it bundles. -->
+    <uap-java.version>1.6.1</uap-java.version>
+    <!-- Loads the rules of uap-java. Tests read the compose file with it, since Jackson knows no anchors. -->
+    <snakeyaml.version>2.5</snakeyaml.version>
 
     <!-- Tests and benchmarks -->
     <archunit.version>1.5.0</archunit.version>
@@ -132,8 +136,6 @@
     <axe-playwright.version>4.11.3</axe-playwright.version>
     <!-- The one that axe-playwright is written for. -->
     <playwright.version>1.58.0</playwright.version>
-    <!-- Jackson's own reader of YAML knows no anchors, and the compose file has some. -->
-    <snakeyaml.version>2.5</snakeyaml.version>
 
     <!-- Checks -->
     <!-- Held at 2.42.0: from 2.43.0 on Error Prone itself needs JDK 21. -->
@@ -750,6 +752,18 @@
           <exclusion>
             <groupId>com.maxmind.geoip2</groupId>
             <artifactId>geoip2</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.github.ua-parser</groupId>
+        <artifactId>uap-java</artifactId>
+        <version>${uap-java.version}</version>
+        <exclusions>
+          <!-- Only for its CachingParser, which is not used. -->
+          <exclusion>
+            <groupId>org.apache.commons</groupId>
+            <artifactId>commons-collections4</artifactId>
           </exclusion>
         </exclusions>
       </dependency>

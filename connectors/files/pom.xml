@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-files</artifactId>
   <name>Tallyring: file importer</name>
-  <description>Reads CSV, JSON, workbooks and access logs, and records their rows.</description>
+  <description>Reads CSV, JSON, workbooks, Parquet and access logs, and records their rows.</description>
 
   <dependencies>
     <dependency>
@@ -54,6 +54,18 @@
       <groupId>nl.basjes.parse.httpdlog</groupId>
       <artifactId>httpdlog-parser</artifactId>
     </dependency>
+    <dependency>
+      <groupId>com.github.ua-parser</groupId>
+      <artifactId>uap-java</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>com.jerolba</groupId>
+      <artifactId>carpet-record</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.xerial.snappy</groupId>
+      <artifactId>snappy-java</artifactId>
+    </dependency>
 
     <dependency>
       <groupId>org.junit.jupiter</groupId>
@@ -73,6 +85,11 @@
     <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.duckdb</groupId>
+      <artifactId>duckdb_jdbc</artifactId>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -185,6 +185,11 @@ final class FakeCluster implements AutoCloseable {
     return "127.0.0.1:" + server.getPort();
   }
 
+  /** Adds a namespace as the server would have stored it. */
+  void addNamespace(NamespaceDefinition namespace) {
+    namespaces.put(namespace.getName(), namespace);
+  }
+
   /** The count of a key; 0 if it was never seen. */
   synchronized long count(String namespace, String metric, String key) {
     return counts.getOrDefault(namespace + "/" + metric + "/" + key, 0L);

@@ -32,6 +32,9 @@ import org.tallyring.files.MessageReader;
 import org.tallyring.files.Rejections;
 import org.tallyring.files.ReplayPlan;
 import org.tallyring.files.ReplayTarget;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.TimeZone;
 
 /** Replays through the client library, against a cluster that counts in a map. */
 final class ReplayTest {
@@ -267,6 +270,30 @@ final class ReplayTest {
     shell.run(
         "metric", "create", "people", "--strategy", "distinct", "--server", cluster.address());
     assertThat(replay(file, "--key k --user u --metric people").err()).isEmpty();
+  }
+
+  @Test
+  void localTimesInANamespaceWithAZoneAreReported() throws IOException {
+    cluster.addNamespace(
+        NamespaceDefinition.newBuilder()
+            .setName("tokyo")
+            .setTimeZone(TimeZone.newBuilder().setName("Asia/Tokyo").addOffsetSeconds(32_400))
+            .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
+            .build());
+    Path file =
+        Files.writeString(
+            directory.resolve("f.csv"),
+            "k,local,utc\n" + "a,2024-03-01 08:00,2024-03-01T08:00:00Z\n".repeat(2));
+
+    assertThat(replay(file, "--key k --time local --namespace tokyo").errLines())
+        .singleElement()
+        .asString()
+        .endsWith(
+            "f.csv: times without an offset, such as 2024-03-01 08:00, are read as UTC, but the namespace uses Asia/Tokyo; add --time-zone Asia/Tokyo for local times, or --time-zone UTC to confirm");
+    assertThat(replay(file, "--key k --time local --namespace tokyo --time-zone UTC").err())
+        .isEmpty();
+    assertThat(replay(file, "--key k --time utc --namespace tokyo").err()).isEmpty();
+    assertThat(replay(file, "--key k --time local").err()).isEmpty();
   }
 
   @Test

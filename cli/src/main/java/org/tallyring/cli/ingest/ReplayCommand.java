@@ -3,6 +3,7 @@ package org.tallyring.cli.ingest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -33,8 +34,8 @@ import picocli.CommandLine.Parameters;
     name = "replay",
     description = {
       "Records the events in files, each once, however often it has to be sent.",
-      "A file can be CSV, JSON, an Excel workbook or an access log, packed or not; how it is"
-          + " written is found out. --preview shows what would be counted.",
+      "A file can be CSV, JSON, Excel, Parquet or an access log, compressed or not; its format"
+          + " is detected. --preview shows what would be counted.",
       "Lines that cannot be recorded are counted and the first of them shown; then the exit code is"
           + " 3. Empty lines are skipped. COL is a column's name or its number, from 1."
     },
@@ -47,6 +48,7 @@ import picocli.CommandLine.Parameters;
       "  tally replay --no-header --delimiter ' ' --key 2 --time 3 --time-format epoch_s"
           + " --metric-column 4 --create actions.txt",
       "  tally replay --create access.log",
+      "  tally replay --create --where status=200 --skip-bots --skip-static --drop-query access.log",
       "  tally replay --create --source web --follow /var/log/nginx/access.log",
       "  zcat sessions.gz | tally replay --format items -"
     })
@@ -138,7 +140,7 @@ public final class ReplayCommand implements Callable<Integer> {
       note(
           "--source recognizes a pipe only by its first lines. If it joins several logs, lines that an earlier import had are counted twice. Give the files one by one, as arguments");
     }
-    Preview shown = preview ? new Preview() : null;
+    Preview shown = preview ? new Preview(source, rejections, InstantSource.system()) : null;
     Replay.Totals totals;
     try (Progress progress = bar ? Progress.bar(inputs, System.err) : Progress.SILENT) {
       Replay replay = new Replay(plan, rejections, progress, Instant.now(), this::note);

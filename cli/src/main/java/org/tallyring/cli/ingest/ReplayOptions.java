@@ -8,6 +8,7 @@ import org.tallyring.cli.option.EncodingOption;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.ReplayFormat;
 import org.tallyring.files.ReplayPlan;
+import org.tallyring.files.RowOptions;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
@@ -15,6 +16,7 @@ import picocli.CommandLine.Option;
 final class ReplayOptions {
 
   @Mixin private ReplayColumns columns = new ReplayColumns();
+  @Mixin private ReplayRowOptions rows = new ReplayRowOptions();
   @Mixin private EncodingOption encoding = new EncodingOption();
 
   @Option(
@@ -26,8 +28,10 @@ final class ReplayOptions {
         "tsv: fields with tabs between them.",
         "jsonl, json: JSON objects; COL is a field's name, or a path like a.b.",
         "xlsx: an Excel workbook.",
-        "log, combined: an access log of Apache, nginx, IIS, CloudFront, Caddy or Traefik. COL is"
-            + " target, path, method, host, address, user, status, referrer or agent.",
+        "parquet: a Parquet file.",
+        "log, combined: an access log of Apache, nginx, IIS, CloudFront, Caddy, Traefik or an AWS"
+            + " load balancer. COL is target, path, method, host, address, user, status, referrer,"
+            + " agent, or a name in the log's #Fields line.",
         "items: a session of item ids a line, with spaces or -1 between them. This one has to be"
             + " given."
       })
@@ -86,8 +90,8 @@ final class ReplayOptions {
   @Option(
       names = "--exact-keys",
       description =
-          "Leave keys, users and names of metrics as they are. Otherwise blanks around them are"
-              + " taken off, and accents are written in one way.")
+          "Leave keys, users and names of metrics as they are. Otherwise surrounding whitespace"
+              + " and invisible characters are removed, and accents are normalized.")
   private boolean exactKeys;
 
   /**
@@ -99,7 +103,9 @@ final class ReplayOptions {
     if (metric != null && columns.hasMetric()) {
       throw CliException.usage("--metric and --metric-column: both (expected: one of them)");
     }
+    RowOptions rowOptions = rows.options();
     if (format == ReplayFormat.ITEMS) {
+      refuse(rowOptions.where().isEmpty() ? null : "--where");
       refuse(columns.firstGiven());
       refuse(timeFormat == null ? null : "--time-format");
     }
@@ -115,7 +121,7 @@ final class ReplayOptions {
     }
     return new ReplayPlan(
         format,
-        columns.columns(),
+        columns.columns().with(rowOptions),
         delimiter(),
         !noHeader,
         timeFormat,
@@ -134,9 +140,9 @@ final class ReplayOptions {
     }
   }
 
-  private ZoneId zone() {
+  private @Nullable ZoneId zone() {
     if (timeZone == null) {
-      return ZoneOffset.UTC;
+      return null;
     }
     try {
       ZoneId zone = ZoneId.of(timeZone);

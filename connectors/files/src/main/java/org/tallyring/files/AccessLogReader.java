@@ -1,13 +1,16 @@
 package org.tallyring.files;
 
 import java.io.IOException;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
+import org.tallyring.files.accesslog.BotDetector;
 import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogField;
 import org.tallyring.files.accesslog.LogForm;
+import org.tallyring.files.accesslog.StaticFiles;
 
 /**
  * Requests in an access log. The key is the target, behind the name of the site if the log has one;
@@ -15,10 +18,19 @@ import org.tallyring.files.accesslog.LogForm;
  */
 final class AccessLogReader implements RowReader {
 
+  /** Bounds the memory used to detect merged sites. */
+  private static final int MAX_PATHS = 100_000;
+
   private final LogForm form;
   private final LogColumns columns;
   private final boolean methodIsMetric;
   private final LogEntry entry = new LogEntry();
+  private final BotDetector bots = new BotDetector();
+
+  /** The first site of each path. */
+  private final Map<String, String> sites = new HashMap<>();
+
+  private boolean watchesSites;
 
   /**
    * Makes a reader for one file.
@@ -29,6 +41,7 @@ final class AccessLogReader implements RowReader {
     this.form = form;
     this.columns = columns;
     this.methodIsMetric = methodIsMetric;
+    this.watchesSites = !columns.separatesSites();
   }
 
   @Override
@@ -42,40 +55,97 @@ final class AccessLogReader implements RowReader {
     }
     entry.clear();
     String violation = form.read(line.text(), entry);
-    if (violation != null) {
-      if (!violation.equals(LogForm.NO_REQUEST)) {
-        handler.rejected(line.number(), violation);
-      } else if (!line.text().startsWith("#")) {
+
+    if (LogForm.NO_REQUEST.equals(violation)) {
+      if (!line.text().startsWith("#")) {
         handler.leftOut(line.number());
       }
       return true;
     }
-    LogField keyField = columns.key();
-    String key = keyField == null ? entry.page() : entry.get(keyField);
-    if (key == null) {
-      handler.rejected(line.number(), (keyField == null ? "target" : keyField.text()) + ": none");
-      return true;
+    // A line with a malformed request still has a status, by which a condition can skip it.
+    boolean parsed = violation == null || entry.get(LogField.STATUS) != null;
+    String filter = parsed ? excludingOption() : null;
+    if (filter != null) {
+      handler.skipped(line.number(), filter);
+    } else if (violation != null) {
+      handler.rejected(line.number(), violation);
+    } else {
+      hand(line.number(), handler);
     }
-    LogField metricField = columns.metric();
-    String metric =
-        metricField != null
-            ? orEmpty(entry.get(metricField))
-            : methodIsMetric ? orEmpty(entry.get(LogField.METHOD)) : null;
+    return true;
+  }
+
+  /** The first option that skips the current request; null if it counts. */
+  private @Nullable String excludingOption() {
+    RowOptions options = columns.rows();
+    for (int i = 0; i < options.where().size(); i++) {
+      RowCondition condition = options.where().get(i);
+      LogColumns.Field field = columns.compared().get(i);
+      String value = field.common() == LogField.HOST ? orEmpty(entry.site()) : field.in(entry);
+      if (!condition.accepts(value)) {
+        return condition.option();
+      }
+    }
+    if (options.skipBots() && bots.isBot(orEmpty(entry.get(LogField.AGENT)))) {
+      return RowOptions.SKIP_BOTS;
+    }
+    return options.skipStatic() && StaticFiles.isStatic(orEmpty(entry.get(LogField.PATH)))
+        ? RowOptions.SKIP_STATIC
+        : null;
+  }
+
+  private void hand(long line, RowHandler handler) {
+    LogColumns.Field keyField = columns.key();
+    String key = keyField == null ? orEmpty(entry.page()) : keyField.in(entry);
+    if (key.isEmpty()) {
+      handler.rejected(line, (keyField == null ? "target" : keyField.name()) + ": none");
+      return;
+    }
+    if (keyField != null && watchesSites) {
+      noteMergedSites(keyField, key, handler);
+    }
     if (!columns.labels().isEmpty()) {
       Map<String, String> labels = new TreeMap<>();
-      columns.labels().forEach((label, field) -> labels.put(label, orEmpty(entry.get(field))));
+      columns.labels().forEach((label, field) -> labels.put(label, field.in(entry)));
       handler.labels(labels);
     }
-    LogField userField = columns.user();
+    String metric = valueOf(columns.metric());
     handler.row(
-        line.number(),
+        line,
         key,
         orEmpty(entry.get(LogField.TIME)),
-        metric,
-        null,
-        null,
-        userField == null ? null : entry.get(userField));
-    return true;
+        metric == null && methodIsMetric ? orEmpty(entry.get(LogField.METHOD)) : metric,
+        valueOf(columns.delta()),
+        valueOf(columns.eventId()),
+        valueOf(columns.user()));
+  }
+
+  /** Warns once when the key is a path that two sites have. */
+  private void noteMergedSites(LogColumns.Field keyField, String key, RowHandler handler) {
+    String site = entry.site();
+    String path = entry.get(LogField.PATH);
+    if (site == null || path == null || !key.startsWith(path)) {
+      return;
+    }
+    String page = columns.rows().dropQuery() ? path : key;
+    String other = sites.size() < MAX_PATHS ? sites.putIfAbsent(page, site) : sites.get(page);
+    if (other != null && !other.equals(site)) {
+      watchesSites = false;
+      handler.note(
+          "--key "
+              + keyField.name()
+              + " merges the pages of several sites, such as "
+              + page
+              + " of "
+              + other
+              + " and "
+              + site
+              + "; to keep them apart, omit --key, and add --drop-query to remove query strings");
+    }
+  }
+
+  private @Nullable String valueOf(LogColumns.@Nullable Field field) {
+    return field == null ? null : field.in(entry);
   }
 
   private static String orEmpty(@Nullable String value) {

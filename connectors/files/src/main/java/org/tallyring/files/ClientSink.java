@@ -18,7 +18,6 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.connection.Login;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -110,9 +109,7 @@ final class ClientSink implements IncrementSink {
   }
 
   private void recordAsRead(String name, Row row, Increment increment) {
-    if (row.end() == 0) {
-      throw CliException.usage("--source", name, "only with files that have an event a line");
-    }
+    row.requirePosition(name);
     SourceRecorder open = log;
     if (open == null) {
       open = client.source(name);

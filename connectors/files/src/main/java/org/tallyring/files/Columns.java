@@ -17,6 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param eventId which event it is; null for none
  * @param user who did it; null if the file does not say
  * @param labels what it can be broken down by, by the names of the labels
+ * @param rows which rows are skipped or completed
  */
 public record Columns(
     @Nullable ColumnRef key,
@@ -26,12 +27,32 @@ public record Columns(
     @Nullable ColumnRef delta,
     @Nullable ColumnRef eventId,
     @Nullable ColumnRef user,
-    Map<String, ColumnRef> labels) {
+    Map<String, ColumnRef> labels,
+    RowOptions rows) {
+
+  /** Columns of a file whose rows all count as they are. */
+  public Columns(
+      @Nullable ColumnRef key,
+      @Nullable ColumnRef time,
+      @Nullable ColumnRef clock,
+      @Nullable ColumnRef metric,
+      @Nullable ColumnRef delta,
+      @Nullable ColumnRef eventId,
+      @Nullable ColumnRef user,
+      Map<String, ColumnRef> labels) {
+    this(key, time, clock, metric, delta, eventId, user, labels, RowOptions.NONE);
+  }
+
+  /** The same columns with other row options. */
+  public Columns with(RowOptions options) {
+    return new Columns(key, time, clock, metric, delta, eventId, user, labels, options);
+  }
 
   /** Those that are given. */
   List<ColumnRef> given() {
     return Stream.concat(
-            Stream.of(key, time, clock, metric, delta, eventId, user), labels.values().stream())
+            Stream.of(key, time, clock, metric, delta, eventId, user),
+            Stream.concat(labels.values().stream(), rows.columns().stream()))
         .filter(Objects::nonNull)
         .map(Objects::requireNonNull)
         .toList();

@@ -33,7 +33,8 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   private final boolean header;
   private final QuotedRows quotedRows;
 
-  private Positions positions = Positions.FIRST;
+  private @Nullable TableRows table;
+  private @Nullable TableBoundary boundary;
   private int needed = 1;
   private int expectedFields;
   private @Nullable String expectedWhy;
@@ -64,8 +65,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   @Override
   public void begin(LineSource lines, RowHandler handler) throws IOException {
     if (!header) {
-      positions = Positions.of(columns, null);
-      needed = positions.needed();
+      findColumns(null, handler);
       skipSeparatorLine(lines, handler);
       return;
     }
@@ -75,13 +75,25 @@ final class DelimitedReader implements RowReader, Positions.Fields {
       return;
     }
     List<String> headings = rows.fields.get(found);
-    positions = Positions.of(columns, headings);
-    needed = positions.needed();
+    List<Line> headerLines = rows.lines.get(found);
+    boundary =
+        new TableBoundary(
+            headings.size(),
+            findColumns(headings, handler).positions(),
+            headerLines.get(headerLines.size() - 1).number());
     expectedFields = headings.size();
     expectedWhy = "one for each column name";
     names = headings.size() > 1 ? rows.lines.get(found).get(0).text() : "";
     rows.putBackAfter(found, handler);
     HeaderFinder.tell(columns, headings, rows.lines.get(found).get(0).number(), handler);
+  }
+
+  private TableRows findColumns(@Nullable List<String> headings, RowHandler handler) {
+    TableRows found = new TableRows(columns, headings);
+    found.noteUnusedFills(columns, handler);
+    table = found;
+    needed = found.needed();
+    return found;
   }
 
   private static void skipSeparatorLine(LineSource lines, RowHandler handler) throws IOException {
@@ -107,22 +119,33 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   @Override
   public boolean readNext(LineSource lines, RowHandler handler) throws IOException {
     Line line = lines.nextNonEmpty(handler);
-    if (line == null) {
+    TableRows rows = table;
+    if (line == null || rows == null) {
       return false;
     }
     text = line.text();
     if (text.equals(names)) {
+      if (boundary != null) {
+        boundary.resume(line.number());
+      }
       handler.leftOut(line.number());
       return true;
     }
     if (text.indexOf('"') >= 0) {
       QuotedRows.Result result = quotedRows.read(line, lines, handler);
       List<String> fields = result.fields();
+      long last = line.number() + result.following().size();
+      if (fields != null
+          && HeaderFinder.values(fields) > 0
+          && boundary != null
+          && boundary.excludes(line.number(), last, () -> fields, handler)) {
+        return true;
+      }
       String violation =
           fields == null ? QuotedRows.VIOLATION : countViolation(fields, line.number());
       if (violation == null && fields != null) {
         if (HeaderFinder.values(fields) > 0) {
-          positions.hand(line.number(), fields::get, handler);
+          rows.hand(line.number(), fields::get, handler);
         }
         return true;
       }
@@ -136,6 +159,11 @@ final class DelimitedReader implements RowReader, Positions.Fields {
       return true;
     }
     int fields = split(text);
+    if (boundary != null
+        && boundary.excludes(
+            line.number(), line.number(), () -> Arrays.asList(fields(fields)), handler)) {
+      return true;
+    }
     if (fields != expectedFields || expectedWhy == null) {
       String violation = countViolation(Arrays.asList(fields(fields)), line.number());
       if (violation != null) {
@@ -143,7 +171,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         return true;
       }
     }
-    positions.hand(line.number(), this, handler);
+    rows.hand(line.number(), this, handler);
     return true;
   }
 
@@ -234,6 +262,11 @@ final class DelimitedReader implements RowReader, Positions.Fields {
         }
       }
       return fields.get(position);
+    }
+
+    @Override
+    public long line(int position) {
+      return lines.get(position).get(0).number();
     }
 
     private void add(Line line) throws IOException {

@@ -12,6 +12,7 @@ import org.tallyring.files.time.DateOrder;
  * @param found the same for a person, with what is not as usual; empty for plain CSV
  * @param hasMetrics whether its rows say which metric they add to
  * @param order in which order its dates have day and month; null if that does not matter
+ * @param dateHours whether its times of ten digits are dates with an hour
  * @param opener makes its rows
  */
 record FileForm(
@@ -19,7 +20,13 @@ record FileForm(
     String found,
     boolean hasMetrics,
     @Nullable DateOrder order,
+    boolean dateHours,
     Opener opener) {
+
+  /** A file whose times have not been inspected yet. */
+  FileForm(ReplayFormat format, String found, boolean hasMetrics, Opener opener) {
+    this(format, found, hasMetrics, null, false, opener);
+  }
 
   /** Makes the rows of a file, or of its beginning. */
   interface Opener {
@@ -27,7 +34,7 @@ record FileForm(
     RowSource open(InputStream in) throws IOException;
   }
 
-  FileForm withOrder(@Nullable DateOrder known) {
-    return new FileForm(format, found, hasMetrics, known, opener);
+  FileForm withTimes(@Nullable DateOrder known, boolean hours) {
+    return new FileForm(format, found, hasMetrics, known, hours, opener);
   }
 }

@@ -13,6 +13,7 @@ import java.util.Arrays;
 import java.util.List;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.accesslog.DescribedForm;
+import org.tallyring.files.accesslog.FieldsForm;
 import org.tallyring.files.accesslog.LogForm;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.content.TextEncoding;
@@ -42,7 +43,23 @@ final class FileFormatDetector {
    * @throws CliException if that cannot be told, with the option that says it
    */
   static FileForm of(ReplayPlan plan, String file, Content content) throws IOException {
-    return new FileFormatDetector(plan, file, content).form();
+    FileForm form = new FileFormatDetector(plan, file, content).form();
+    requireApplicable(plan.columns().rows(), form.format(), file);
+    return form;
+  }
+
+  private static void requireApplicable(RowOptions rows, ReplayFormat format, String file) {
+    if ((rows.skipBots() || rows.skipStatic()) && !format.isLog()) {
+      throw CliException.usage(
+          (rows.skipBots() ? RowOptions.SKIP_BOTS : RowOptions.SKIP_STATIC)
+              + " needs an access log, and "
+              + file
+              + " is not read as one; use --where to skip rows of other files");
+    }
+    if (!rows.fillDown().isEmpty() && !format.isTable()) {
+      throw CliException.usage(
+          "--fill-down needs a table (CSV, Excel or Parquet), and " + file + " is not one");
+    }
   }
 
   private FileForm form() throws IOException {
@@ -54,6 +71,17 @@ final class FileFormatDetector {
       String option = plan.sheet() == null ? "--format xlsx" : "--sheet " + plan.sheet();
       throw CliException.usage(
           option + ": given (expected: an Excel workbook; " + file + " is none)");
+    }
+    Path parquet = content.parquet();
+    if (parquet != null) {
+      return new FileForm(
+          ReplayFormat.PARQUET,
+          "Parquet",
+          plan.columns().metric() != null,
+          in -> ParquetRows.open(parquet, plan.columns()));
+    }
+    if (plan.format() == ReplayFormat.PARQUET) {
+      throw CliException.usage("--format parquet is given, but " + file + " is not a Parquet file");
     }
     Charset charset = charset();
     List<String> lines = lines(charset);
@@ -75,10 +103,23 @@ final class FileFormatDetector {
     if (plan.logFormat() != null) {
       return ReplayFormat.LOG;
     }
-    if (!table && LogColumns.fit(plan.columns()) && SyntaxDetector.isLog(lines)) {
+    if (!table
+        && SyntaxDetector.isLog(lines)
+        && (LogColumns.fit(plan.columns()) || hasNoHeader(lines))) {
       return ReplayFormat.LOG;
     }
     return !table && SyntaxDetector.isJson(lines) ? ReplayFormat.JSONL : ReplayFormat.CSV;
+  }
+
+  /**
+   * Whether columns are given by name although a log has neither a header nor JSON fields. Only the
+   * log reader can then find the names, or list the valid ones.
+   */
+  private boolean hasNoHeader(List<String> lines) {
+    String first = lines.get(0);
+    return plan.columns().given().stream().noneMatch(ColumnRef::isNumber)
+        && !first.startsWith("{")
+        && (first.startsWith("#") || SyntaxDetector.isRequest(first));
   }
 
   private FileForm workbook(Path path) throws IOException {
@@ -96,7 +137,6 @@ final class FileFormatDetector {
         ReplayFormat.XLSX,
         String.join(", ", found),
         plan.columns().metric() != null,
-        null,
         in -> new WorkbookRows(Worksheet.open(path, sheet), plan.columns(), plan.header()));
   }
 
@@ -106,7 +146,8 @@ final class FileFormatDetector {
     if (plan.format() == null) {
       found.add(form.name());
     }
-    LogColumns columns = LogColumns.of(plan.columns());
+    LogColumns columns =
+        LogColumns.of(plan.columns(), described == null ? FieldsForm.declaredIn(lines) : List.of());
     boolean methodIsMetric = plan.metric() == null;
     return lineForm(
         ReplayFormat.LOG,
@@ -131,7 +172,6 @@ final class FileFormatDetector {
         format,
         String.join(", ", found),
         hasMetrics,
-        null,
         in ->
             new JsonDocument(
                 columns, new InputStreamReader(withoutMark(in, charset), charset.newDecoder())));
@@ -146,6 +186,11 @@ final class FileFormatDetector {
             "--format", "not given", "items, since " + file + " has several ids on a line");
       }
       found.add("several ids on a line, of which --format items counts each");
+    }
+    if (plan.columns().key() == null && !lines.isEmpty() && lines.get(0).contains(" HTTP/")) {
+      throw CliException.usage(
+          file
+              + " looks like an access log in an unknown format; describe its lines with --log-format, or name columns by number with --no-header --delimiter ' ' --key N");
     }
     char usual = format == ReplayFormat.TSV ? '\t' : ',';
     char delimiter =
@@ -178,7 +223,6 @@ final class FileFormatDetector {
         format,
         String.join(", ", found),
         hasMetrics,
-        null,
         in -> RowSource.of(maker.make(), lineSource(in, charset)));
   }
 

@@ -13,10 +13,18 @@ final class HeaderFinder {
   /** How many rows may stand above it. */
   static final int MAX_ABOVE = 50;
 
+  /**
+   * How many rows of other tables may precede it. There, only the start of a table is a candidate.
+   */
+  private static final int MAX_IN_OTHER_TABLES = 10_000;
+
   /** The first rows of a file. */
   interface Rows {
     /** A row by its position from 0, without those that are empty; null if there are fewer. */
     @Nullable List<String> get(int position) throws IOException;
+
+    /** The line number of a row that {@link #get} has returned. */
+    long line(int position);
   }
 
   private HeaderFinder() {}
@@ -29,10 +37,16 @@ final class HeaderFinder {
   static int find(Columns columns, Rows rows) throws IOException {
     int title = -1;
     List<String> widest = null;
-    for (int i = 0; i <= MAX_ABOVE; i++) {
+    for (int i = 0; i <= MAX_IN_OTHER_TABLES; i++) {
       List<String> names = rows.get(i);
       if (names == null) {
         break;
+      }
+      if (i > MAX_ABOVE && title >= 0) {
+        break;
+      }
+      if (i > MAX_ABOVE && !startsTable(rows, i)) {
+        continue;
       }
       if (columns.areIn(names)) {
         if (!isTitle(names, rows, i)) {
@@ -43,9 +57,17 @@ final class HeaderFinder {
       widest = widest == null || values(names) > values(widest) ? names : widest;
     }
     if (title < 0 && widest != null) {
-      Positions.of(columns, widest);
+      // Throws the error that names the missing column.
+      new TableRows(columns, widest);
     }
     return title;
+  }
+
+  /** Whether a row follows an empty line or a comment. */
+  private static boolean startsTable(Rows rows, int position) throws IOException {
+    List<String> before = rows.get(position - 1);
+    return rows.line(position) > rows.line(position - 1) + 1
+        || (before != null && before.get(0).startsWith("# "));
   }
 
   /**

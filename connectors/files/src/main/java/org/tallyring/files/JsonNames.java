@@ -61,7 +61,11 @@ final class JsonNames {
         resolve(columns.delta(), names),
         resolve(columns.eventId(), names),
         resolve(columns.user(), names),
-        labels);
+        labels,
+        columns
+            .rows()
+            .withConditionColumns(
+                column -> Objects.requireNonNullElse(resolve(column, names), column)));
   }
 
   private static @Nullable ColumnRef resolve(@Nullable ColumnRef column, List<String> names) {

@@ -47,7 +47,7 @@ final class JsonObjectReader {
   /** Elements of one object are held in memory. */
   static final int MAX_ELEMENTS = 100_000;
 
-  /** The labels come behind all others. */
+  /** The labels come next, and then the columns of conditions. */
   private static final int FIRST_LABEL = 7;
 
   /** The names of the columns; null where there is no such column. */
@@ -55,6 +55,7 @@ final class JsonObjectReader {
 
   private final @Nullable String[] values;
   private final List<String> labels;
+  private final List<RowCondition> conditions;
 
   /** What the elements of lists have; they are held until the fields around them are known. */
   private final List<@Nullable String[]> elements = new ArrayList<>();
@@ -69,7 +70,8 @@ final class JsonObjectReader {
       Positions.of(columns, null);
     }
     labels = List.copyOf(columns.labels().keySet());
-    names = new @Nullable String[FIRST_LABEL + labels.size()];
+    conditions = columns.rows().where();
+    names = new @Nullable String[FIRST_LABEL + labels.size() + conditions.size()];
     values = new @Nullable String[names.length];
     names[KEY] = name(columns.key());
     names[TIME] = name(columns.time());
@@ -80,6 +82,9 @@ final class JsonObjectReader {
     names[USER] = name(columns.user());
     for (int i = 0; i < labels.size(); i++) {
       names[FIRST_LABEL + i] = name(columns.labels().get(labels.get(i)));
+    }
+    for (int i = 0; i < conditions.size(); i++) {
+      names[FIRST_LABEL + labels.size() + i] = name(conditions.get(i).column());
     }
   }
 
@@ -132,6 +137,14 @@ final class JsonObjectReader {
   }
 
   private void handRow(long line, RowHandler handler, @Nullable String[] row) {
+    // Conditions come first, because objects of other kinds need not have the columns.
+    for (int i = 0; i < conditions.size(); i++) {
+      String value = row[FIRST_LABEL + labels.size() + i];
+      if (!conditions.get(i).accepts(value == null ? "" : value)) {
+        handler.skipped(line, conditions.get(i).option());
+        return;
+      }
+    }
     for (int i = 0; i < names.length; i++) {
       if (names[i] != null && row[i] == null) {
         if (i < USER) {

@@ -11,6 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.topology.name.NameRules;
 
 /**
@@ -40,6 +41,7 @@ final class NamespaceMetrics implements Metrics {
   private final Set<String> existing = new LinkedHashSet<>();
   private final Set<String> distinct = new HashSet<>();
   private final @Nullable Creator creator;
+  private final @Nullable String timeZone;
 
   /** For each name asked for, {@link #USABLE} or why it is not. */
   private final Map<String, String> answers = new HashMap<>();
@@ -74,6 +76,11 @@ final class NamespaceMetrics implements Metrics {
       }
     }
     this.creator = creator;
+    TimeZone zone = namespace.getTimeZone();
+    timeZone =
+        zone.getOffsetSecondsList().stream().allMatch(offset -> offset == 0)
+            ? null
+            : zone.getName();
   }
 
   @Override
@@ -91,6 +98,11 @@ final class NamespaceMetrics implements Metrics {
   @Override
   public boolean existed(String name) {
     return existing.contains(name);
+  }
+
+  @Override
+  public @Nullable String timeZone() {
+    return timeZone;
   }
 
   /** The metrics that count distinct users. Those that are created here do not. */

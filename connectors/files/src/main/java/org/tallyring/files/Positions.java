@@ -22,10 +22,6 @@ record Positions(
 
   static final int ABSENT = -1;
 
-  /** Of a file that was not looked at. */
-  static final Positions FIRST =
-      new Positions(0, ABSENT, ABSENT, ABSENT, ABSENT, ABSENT, ABSENT, Map.of());
-
   /** A row by position. */
   interface Fields {
     /** The text of a field that is there. */
@@ -57,21 +53,19 @@ record Positions(
         labels);
   }
 
-  private static int position(@Nullable ColumnRef column, @Nullable List<String> names) {
+  /** The position of one column; {@link #ABSENT} if it is not given. */
+  static int position(@Nullable ColumnRef column, @Nullable List<String> names) {
     if (column == null) {
       return ABSENT;
     }
     return names == null ? column.positionWithoutNames() : column.positionIn(names);
   }
 
-  /** How many fields a row needs to have all of them. */
-  int needed() {
-    return 1
-        + IntStream.concat(
-                IntStream.of(key, time, clock, metric, delta, eventId, user),
-                labels.values().stream().mapToInt(Integer::intValue))
-            .max()
-            .getAsInt();
+  /** Whether a column is part of the event. */
+  boolean has(int position) {
+    return labels.containsValue(position)
+        || IntStream.of(key, time, clock, metric, delta, eventId, user)
+            .anyMatch(each -> each == position);
   }
 
   /** Tells {@code handler} about a row that has as many fields as are needed. */

@@ -1,35 +1,30 @@
 package org.tallyring.files;
 
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
+import java.time.InstantSource;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.topology.name.NameRules;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.topology.window.WindowLevel;
 
 /** Takes rows in place of a cluster, to show what would be counted. Not thread-safe. */
 public final class Preview implements IncrementSink {
 
   private static final int EVENTS_SHOWN = 10;
 
-  /** Accepts every name that a metric can have. */
-  private static final Metrics METRICS =
-      new Metrics() {
-        @Override
-        public @Nullable String require(String name) {
-          return NameRules.violation("metric", name);
-        }
-
-        @Override
-        public boolean existed(String name) {
-          return false;
-        }
-      };
+  /** How far an event time may be ahead of a shard's clock. */
+  private static final Duration MAX_AHEAD = Duration.ofMinutes(5);
+  ;
 
   /**
    * An event as it would be counted.
@@ -52,22 +47,72 @@ public final class Preview implements IncrementSink {
 
   private final List<Event> first = new ArrayList<>();
   private final SortedMap<LocalDate, Long> days = new TreeMap<>();
+  private final @Nullable String source;
+  private final Rejections rejections;
+  private final InstantSource clock;
   private long events;
   private long lastDay = Long.MIN_VALUE;
   private long ofLastDay;
 
-  /** A preview of nothing. */
-  public Preview() {}
+  /**
+   * Creates an empty preview.
+   *
+   * @param source the log that the files belong to; null for none
+   * @param rejections receives the rows that a shard would reject
+   * @param clock stands in for the clock of the shards
+   */
+  public Preview(@Nullable String source, Rejections rejections, InstantSource clock) {
+    this.source = source;
+    this.rejections = rejections;
+    this.clock = clock;
+  }
 
-  /** Reads the files that were checked. */
+  /**
+   * Reads the checked files as {@code --create} would import them into a new namespace.
+   *
+   * @throws CliException if the import would record nothing
+   */
   public Replay.Totals of(Replay replay) {
-    return replay.run(METRICS, this);
+    Set<String> labels = replay.plan().columns().labels().keySet();
+    Metrics metrics =
+        new NamespaceMetrics(
+            NamespaceDefinition.getDefaultInstance(),
+            labels,
+            metric -> {
+              if (labels.contains(metric)) {
+                throw CliException.failed(
+                    "label "
+                        + metric
+                        + " has the name of a metric; rename it with --label NAME=COL");
+              }
+            });
+    replay.requireMetric(metrics);
+    return replay.run(metrics, this);
+  }
+
+  @Override
+  public boolean isOfLog() {
+    return source != null;
   }
 
   @Override
   public boolean record(Row row) {
-    events++;
+    if (source != null) {
+      row.requirePosition(source);
+    }
     Long time = row.timeMillis();
+    if (time != null
+        && (time < WindowLevel.MIN_TIME_MILLIS || time > clock.millis() + MAX_AHEAD.toMillis())) {
+      rejections.add(
+          row.where(),
+          "time: "
+              + Instant.ofEpochMilli(time)
+              + " (expected: from the year 1 to "
+              + MAX_AHEAD.toMinutes()
+              + " minutes after now)");
+      return true;
+    }
+    events++;
     if (time != null) {
       // Most rows are of the day of the one before.
       long day = Math.floorDiv(time, 86_400_000L);

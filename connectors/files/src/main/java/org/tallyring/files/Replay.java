@@ -6,9 +6,12 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.zip.ZipException;
@@ -16,9 +19,19 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.content.Content;
 import org.tallyring.files.follow.WholeLines;
+import org.tallyring.files.time.DateHours;
+import org.tallyring.topology.name.LabelRules;
 
 /** Reads files and records their rows, one file after the other. */
 public final class Replay {
+
+  /** The rows of a Parquet file that are inspected before the import, like the head of a text. */
+  private static final int PARQUET_SAMPLE = 1_000;
+
+  /**
+   * Bounds the notes about the contents of one file, which may have a summary row for each group.
+   */
+  private static final int MAX_FILE_NOTES = 10;
 
   private final ReplayPlan plan;
   private final Rejections rejections;
@@ -29,6 +42,10 @@ public final class Replay {
   private final TextNormalizer plain;
   private final Map<InputFile, FileForm> forms = new LinkedHashMap<>();
   private final Map<String, List<String>> empty = new LinkedHashMap<>();
+
+  /** The start of a file is read twice, and must not produce its notes twice. */
+  private final Map<InputFile, Set<String>> noted = new HashMap<>();
+
   private long leftOut;
 
   /**
@@ -61,6 +78,11 @@ public final class Replay {
    * @throws CliException if a column is missing, a file can be read in several ways, or not at all
    */
   public void check(List<InputFile> files) {
+    int labels = plan.columns().labels().size();
+    if (labels > LabelRules.MAX_LABELS) {
+      throw CliException.failed(
+          "--label: " + labels + " labels (expected: at most " + LabelRules.MAX_LABELS + ")");
+    }
     Map<String, List<String>> found = new LinkedHashMap<>();
     for (InputFile file : files) {
       try {
@@ -75,11 +97,25 @@ public final class Replay {
         if (!form.found().isEmpty()) {
           found.computeIfAbsent(form.found(), what -> new ArrayList<>()).add(file.name());
         }
+        OptionEffects.noteIgnored(
+            plan,
+            form.format(),
+            note -> found.computeIfAbsent(note, what -> new ArrayList<>()).add(file.name()));
       } catch (IOException e) {
         throw unreadable(file, 0, e);
       }
     }
     tell(found);
+  }
+
+  private void noteOnce(InputFile file, String note) {
+    Set<String> before = noted.computeIfAbsent(file, key -> new HashSet<>());
+    if (before.size() <= MAX_FILE_NOTES && before.add(note)) {
+      notes.accept(
+          before.size() <= MAX_FILE_NOTES
+              ? note
+              : file.name() + ": only the first " + MAX_FILE_NOTES + " notes are shown");
+    }
   }
 
   /** Says what was found in files, once for all of which it is true. */
@@ -96,13 +132,24 @@ public final class Replay {
     FileForm form = FileFormatDetector.of(plan, file.name(), content);
     TimeInspector look =
         new TimeInspector(
-            file.name(), plan.newTimeFormat(form), now, plan.timeFormat() != null, notes);
+            file.name(),
+            plan.newTimeFormat(form),
+            now,
+            plan.timeFormat() != null,
+            note -> noteOnce(file, note));
     try (RowSource rows =
         form.opener().open(new ByteArrayInputStream(FileFormatDetector.head(content)))) {
-      readAll(rows, new KeyInspector(look), content.isWhole() || content.workbook() != null);
+      readAll(
+          rows,
+          new KeyInspector(look),
+          content.isWhole() || content.workbook() != null,
+          content.parquet() == null ? Long.MAX_VALUE : PARQUET_SAMPLE);
     }
-    if (!look.orders().isSettled() && file.isRegular() && !content.isWhole()) {
-      try (RowSource rows = form.opener().open(file.open())) {
+    boolean hasMore = content.parquet() != null || (file.isRegular() && !content.isWhole());
+    if (!look.orders().isSettled() && hasMore) {
+      try (RowSource rows =
+          form.opener()
+              .open(content.parquet() == null ? file.open() : InputStream.nullInputStream())) {
         rows.begin(look);
         while (!look.orders().isSettled() && rows.readNext(look)) {
           // A day after the 12th is looked for.
@@ -111,21 +158,39 @@ public final class Replay {
     }
     look.requireReadable();
     look.orders().requireSettled();
-    return form.withOrder(look.orders().order());
+    boolean dateHours = look.dateHours().isDetected(now);
+    if (dateHours) {
+      noteOnce(
+          file,
+          file.name() + ": times are read as " + DateHours.PATTERN + ", not as seconds since 1970");
+    }
+    return form.withTimes(look.orders().order(), dateHours);
   }
 
   /** Reads rows to the end, which may be in the middle of one if it is not that of the file. */
-  private static void readAll(RowSource rows, RowHandler handler, boolean whole)
+  private static void readAll(RowSource rows, RowHandler handler, boolean whole, long limit)
       throws IOException {
     try {
       rows.begin(handler);
-      while (rows.readNext(handler)) {
+      for (long read = 0; read < limit && rows.readNext(handler); read++) {
         // Everything is told to the handler.
       }
     } catch (IOException e) {
       if (whole) {
         throw e;
       }
+    }
+  }
+
+  /**
+   * Makes sure that the metric exists if all rows add to one.
+   *
+   * @throws CliException if nothing can be recorded in it
+   */
+  void requireMetric(Metrics metrics) {
+    String violation = hasOneMetric() ? metrics.require(plan.defaultMetric()) : null;
+    if (violation != null) {
+      throw CliException.failed(violation);
     }
   }
 
@@ -184,8 +249,10 @@ public final class Replay {
    */
   public Totals run(Metrics metrics, IncrementSink sink) {
     CliException unreadable = null;
+    OptionEffects effects = new OptionEffects(plan, metrics.timeZone(), notes);
     try {
-      readAll(metrics, new MetricNames(metrics, notes), sink);
+      readAll(metrics, new MetricNames(metrics, notes), sink, effects);
+      effects.report();
     } catch (CliException e) {
       unreadable = e;
     }
@@ -219,11 +286,12 @@ public final class Replay {
     return rejections;
   }
 
-  private void readAll(Metrics metrics, MetricNames metricNames, IncrementSink sink) {
+  private void readAll(
+      Metrics metrics, MetricNames metricNames, IncrementSink sink, OptionEffects effects) {
     long before = 0;
     for (Map.Entry<InputFile, FileForm> entry : forms.entrySet()) {
       InputFile file = entry.getKey();
-      if (!readFile(file, entry.getValue(), before, metrics, metricNames, sink)) {
+      if (!readFile(file, entry.getValue(), before, metrics, metricNames, sink, effects)) {
         return;
       }
       try {
@@ -242,15 +310,28 @@ public final class Replay {
       long before,
       Metrics metrics,
       MetricNames metricNames,
-      IncrementSink sink) {
-    LastLine lastLine = new LastLine();
+      IncrementSink sink,
+      OptionEffects effects) {
+    FileRows handler =
+        new FileRows(
+            effects,
+            effects.timesOf(file.name(), form),
+            plan.columns().rows().dropQuery(),
+            note -> noteOnce(file, file.name() + ": " + note));
     try (Content content = file.content(bytes -> progress.readTo(before + bytes))) {
+      if (sink.isOfLog() && form.format().hasTypedCells()) {
+        throw CliException.usage(
+            "--source needs a file with one event per line, and " + file.name() + " is not one");
+      }
       if (sink.isOfLog() && !sink.begin(content.head())) {
         return true;
       }
-      boolean hasText = content.workbook() != null || content.head().length > 0;
+      boolean hasText = form.format().hasTypedCells() || content.head().length > 0;
       try (RowSource rows = form.opener().open(linesOf(content, sink))) {
-        TotalRow total = new TotalRow(recording(form, sink));
+        TotalRow total =
+            new TotalRow(
+                recording(form, sink), plan.columns().delta() != null && !sink.isOfLog(), notes);
+        boolean mayHaveTotal = form.format().isTable() && !plan.exactKeys();
         RowParser parser =
             parser(
                 file,
@@ -258,24 +339,18 @@ public final class Replay {
                 rows,
                 metrics,
                 metricNames,
-                mayHaveTotal(form, sink) ? total : recording(form, sink));
-        lastLine.next = parser;
-        rows.begin(lastLine);
-        while (rows.readNext(lastLine)) {
+                mayHaveTotal ? total : recording(form, sink));
+        handler.passTo(parser);
+        rows.begin(handler);
+        while (rows.readNext(handler)) {
           if (parser.stopped()) {
             return false;
           }
         }
         leftOut += parser.leftOut();
-        Row sum = total.held();
-        if (sum != null) {
-          leftOut++;
-          notes.accept(
-              sum.where()
-                  + " has the sum of all rows above it and is left out; --exact-keys counts it");
-        }
+        leftOut += total.finish();
         // A log that was just rotated is empty, and goes on later.
-        if (lastLine.number == 0 && !sink.isOfLog()) {
+        if (handler.lastLine() == 0 && !sink.isOfLog()) {
           empty
               .computeIfAbsent(nothingIn(hasText, form), what -> new ArrayList<>())
               .add(file.name());
@@ -283,7 +358,7 @@ public final class Replay {
         return true;
       }
     } catch (IOException e) {
-      throw unreadable(file, lastLine.number, e);
+      throw unreadable(file, handler.lastLine(), e);
     }
   }
 
@@ -291,7 +366,7 @@ public final class Replay {
     if (!hasText) {
       return "nothing to count, the file is empty";
     }
-    return plan.header() && isTable(form)
+    return plan.header() && form.format().isTable() && form.format() != ReplayFormat.PARQUET
         ? "nothing to count, no row comes after the names of the columns; --no-header counts the"
             + " first row too"
         : "nothing to count, there is no event";
@@ -327,14 +402,6 @@ public final class Replay {
     };
   }
 
-  private boolean mayHaveTotal(FileForm form, IncrementSink sink) {
-    return isTable(form) && plan.columns().delta() != null && !plan.exactKeys() && !sink.isOfLog();
-  }
-
-  private static boolean isTable(FileForm form) {
-    return form.format().isDelimited() || form.format() == ReplayFormat.XLSX;
-  }
-
   private static InputStream linesOf(Content content, IncrementSink sink) {
     return sink.isOfLog() ? new WholeLines(content.in()) : content.in();
   }
@@ -346,41 +413,5 @@ public final class Replay {
             : String.valueOf(e.getMessage());
     String where = line == 0 ? "" : " after line " + line;
     return CliException.failed("cannot read " + file.name() + where + ": " + what, e);
-  }
-
-  /** Remembers how far a file was read. */
-  private static final class LastLine implements RowHandler {
-    private RowHandler next = RowHandler.NONE;
-    private long number;
-
-    @Override
-    public void labels(Map<String, String> values) {
-      next.labels(values);
-    }
-
-    @Override
-    public void row(
-        long line,
-        String key,
-        @Nullable String time,
-        @Nullable String metric,
-        @Nullable String delta,
-        @Nullable String eventId,
-        @Nullable String user) {
-      number = line;
-      next.row(line, key, time, metric, delta, eventId, user);
-    }
-
-    @Override
-    public void rejected(long line, String reason) {
-      number = line;
-      next.rejected(line, reason);
-    }
-
-    @Override
-    public void leftOut(long line) {
-      number = line;
-      next.leftOut(line);
-    }
   }
 }

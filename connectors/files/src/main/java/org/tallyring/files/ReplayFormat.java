@@ -14,6 +14,8 @@ public enum ReplayFormat {
   JSON,
   /** An Excel workbook. */
   XLSX,
+  /** An Apache Parquet file. */
+  PARQUET,
   /** An access log. */
   LOG,
   /** The same; Apache's name for one of its forms. */
@@ -29,6 +31,16 @@ public enum ReplayFormat {
   /** Whether it is one of an access log. */
   public boolean isLog() {
     return this == LOG || this == COMBINED;
+  }
+
+  /** Whether its cells can be dates or numbers instead of strings. */
+  boolean hasTypedCells() {
+    return this == XLSX || this == PARQUET;
+  }
+
+  /** Whether its rows have cells at fixed positions. */
+  boolean isTable() {
+    return isDelimited() || hasTypedCells();
   }
 
   /** Whether its files have JSON objects. */

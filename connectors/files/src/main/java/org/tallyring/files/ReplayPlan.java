@@ -2,7 +2,10 @@ package org.tallyring.files;
 
 import java.nio.charset.Charset;
 import java.time.ZoneId;
+import java.time.ZoneOffset;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.files.time.DateHours;
 import org.tallyring.files.time.TimeFormat;
 
 /**
@@ -13,7 +16,7 @@ import org.tallyring.files.time.TimeFormat;
  * @param delimiter what separates fields
  * @param header whether the columns have names
  * @param timeFormat how times are written
- * @param zone the zone of times that have none
+ * @param timeZone the zone of times that have none; null if it is not given, which means UTC
  * @param metric the metric of rows that do not say; null for clicks, or what the format has
  * @param charset the encoding
  * @param sheet the sheet of a workbook; null for the first
@@ -26,7 +29,7 @@ public record ReplayPlan(
     @Nullable Character delimiter,
     boolean header,
     @Nullable String timeFormat,
-    ZoneId zone,
+    @Nullable ZoneId timeZone,
     @Nullable String metric,
     @Nullable Charset charset,
     @Nullable String sheet,
@@ -38,11 +41,17 @@ public record ReplayPlan(
   /** Checks what can be checked before a file is opened. */
   public ReplayPlan {
     if (timeFormat != null) {
-      TimeFormat.of(timeFormat, zone);
+      TimeFormat.of(timeFormat, ZoneOffset.UTC);
     }
-    if (format != null && format.isLog()) {
-      LogColumns.of(columns);
+    // Other logs can declare their own field names, which only the file shows.
+    if (format == ReplayFormat.COMBINED) {
+      LogColumns.of(columns, List.of());
     }
+  }
+
+  /** The zone in which times without an offset are read. */
+  ZoneId zone() {
+    return timeZone == null ? ZoneOffset.UTC : timeZone;
   }
 
   /** The metric of rows that do not say. */
@@ -52,10 +61,17 @@ public record ReplayPlan(
 
   /** What reads the times of a file. */
   TimeFormat newTimeFormat(FileForm form) {
+    return newTimeFormat(form, zone());
+  }
+
+  /** The same for another zone of times without an offset. */
+  TimeFormat newTimeFormat(FileForm form, ZoneId zone) {
     if (timeFormat == null) {
-      return TimeFormat.any(zone, form.order());
+      return form.dateHours()
+          ? TimeFormat.of(DateHours.PATTERN, zone)
+          : TimeFormat.any(zone, form.order());
     }
     TimeFormat given = TimeFormat.of(timeFormat, zone);
-    return form.format() == ReplayFormat.XLSX ? given.orDate(zone) : given;
+    return form.format().hasTypedCells() ? given.orDate(zone) : given;
   }
 }

@@ -71,12 +71,7 @@ public record ReplayTarget(
   public Replay.Totals replay(Replay replay, Runnable givenUp) {
     try (ServerConnection connection = ServerConnection.to(server, patience, login)) {
       NamespaceMetrics metrics = metrics(connection);
-      if (replay.hasOneMetric()) {
-        String violation = metrics.require(replay.plan().defaultMetric());
-        if (violation != null) {
-          throw CliException.failed(violation);
-        }
-      }
+      replay.requireMetric(metrics);
       noteUncountedUsers(replay, metrics.distinct());
       try (IncrementSink sink =
           new ClientSink(

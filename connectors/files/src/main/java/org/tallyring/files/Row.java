@@ -3,6 +3,7 @@ package org.tallyring.files;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
+import org.tallyring.console.failure.CliException;
 
 /**
  * An increment and where it was read.
@@ -49,6 +50,17 @@ public record Row(
     }
     labels.forEach(builder::label);
     return builder.build();
+  }
+
+  /**
+   * Checks that an import can resume after this row.
+   *
+   * @throws CliException if rows are not lines of text
+   */
+  void requirePosition(String source) {
+    if (end == 0) {
+      throw CliException.usage("--source", source, "only with files that have an event a line");
+    }
   }
 
   /** Where it was read, for messages. */

@@ -54,6 +54,18 @@ interface RowHandler {
   /** A line that is in order and has nothing to count. */
   default void leftOut(long line) {}
 
+  /**
+   * A row that an option excludes.
+   *
+   * @param option one of {@link RowOptions#filters()}
+   */
+  default void skipped(long line, String option) {
+    leftOut(line);
+  }
+
+  /** A cell of a label or a condition is empty, and {@code --fill-down} could have filled it. */
+  default void unfilled(ColumnRef column) {}
+
   /** Something about the file that a person should know. */
   default void note(String note) {}
 }

@@ -9,6 +9,7 @@ import java.util.regex.Pattern;
 import org.tallyring.files.accesslog.CommonForm;
 import org.tallyring.files.accesslog.FieldsForm;
 import org.tallyring.files.accesslog.JsonForm;
+import org.tallyring.files.accesslog.LoadBalancerForm;
 import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogForm;
 
@@ -27,6 +28,9 @@ final class SyntaxDetector {
     if (lines.stream().limit(LINES).anyMatch(FieldsForm::isFieldsLine)) {
       return new FieldsForm();
     }
+    if (lines.stream().limit(LINES).anyMatch(LoadBalancerForm::isEntry)) {
+      return new LoadBalancerForm();
+    }
     return !lines.isEmpty() && lines.get(0).startsWith("{") ? new JsonForm() : new CommonForm();
   }
 
@@ -42,9 +46,12 @@ final class SyntaxDetector {
     if (first.get(0).startsWith("{")) {
       return first.stream().anyMatch(JsonForm::isEntry);
     }
-    CommonForm form = new CommonForm();
-    long entries = first.stream().filter(line -> form.read(line, new LogEntry()) == null).count();
-    return 2 * entries > first.size();
+    return 2 * first.stream().filter(SyntaxDetector::isRequest).count() > first.size();
+  }
+
+  /** Whether a line is an entry of a log in a text format that needs no declaration. */
+  static boolean isRequest(String line) {
+    return new CommonForm().read(line, new LogEntry()) == null || LoadBalancerForm.isEntry(line);
   }
 
   /** Whether each line has ids with blanks between them, on some lines more than on others. */

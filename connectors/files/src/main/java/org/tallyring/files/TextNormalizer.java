@@ -11,6 +11,9 @@ final class TextNormalizer {
   /** Below this one no character changes when it is composed with another. */
   private static final char FIRST_COMBINING = '\u0300';
 
+  private static final String INVISIBLE = "\u00AD\u200B\u200E\u200F\u2060\uFEFF";
+  private static final String NO_BREAK = "\u00A0\u2007\u202F";
+
   private final boolean exact;
   private long changed;
 
@@ -23,11 +26,36 @@ final class TextNormalizer {
     this.exact = exact;
   }
 
-  /** The text without blanks around it, with letters and their accents in one character. */
+  /** The string without surrounding whitespace and invisible characters, in Unicode NFC. */
   String of(String text) {
     if (exact) {
       return text;
     }
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c >= FIRST_COMBINING || c == '\u00A0' || c == '\u00AD') {
+        return Normalizer.normalize(strip(visible(text)), Normalizer.Form.NFC);
+      }
+    }
+    return strip(text);
+  }
+
+  /**
+   * Removes zero-width spaces, soft hyphens and direction marks, and replaces no-break spaces with
+   * plain ones. Joiners stay, because they change how emoji and some scripts are rendered.
+   */
+  private static String visible(String text) {
+    StringBuilder visible = new StringBuilder(text.length());
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (INVISIBLE.indexOf(c) < 0) {
+        visible.append(NO_BREAK.indexOf(c) < 0 ? c : ' ');
+      }
+    }
+    return visible.toString();
+  }
+
+  private static String strip(String text) {
     int start = 0;
     int end = text.length();
     while (start < end && isBlank(text.charAt(start))) {
@@ -36,13 +64,7 @@ final class TextNormalizer {
     while (end > start && isBlank(text.charAt(end - 1))) {
       end--;
     }
-    String stripped = text.substring(start, end);
-    for (int i = 0; i < stripped.length(); i++) {
-      if (stripped.charAt(i) >= FIRST_COMBINING) {
-        return Normalizer.normalize(stripped, Normalizer.Form.NFC);
-      }
-    }
-    return stripped;
+    return text.substring(start, end);
   }
 
   /** The same of a key; counts those that it changes. */

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.files.time.DateHours;
 import org.tallyring.files.time.DateOrders;
 import org.tallyring.files.time.TimeFormat;
 
@@ -16,6 +17,7 @@ final class TimeInspector implements RowHandler {
   private final String file;
   private final TimeFormat format;
   private final DateOrders orders;
+  private final DateHours dateHours = new DateHours();
   private final boolean ordered;
   private final Consumer<String> notes;
   private boolean checked;
@@ -58,6 +60,11 @@ final class TimeInspector implements RowHandler {
     return orders;
   }
 
+  /** Whether times of ten digits are dates with an hour. */
+  DateHours dateHours() {
+    return dateHours;
+  }
+
   @Override
   public void row(
       long line,
@@ -80,6 +87,7 @@ final class TimeInspector implements RowHandler {
         unread = unread.isEmpty() ? file + ":" + line + " has " + time.strip() : unread;
       }
       orders.add(time, file + ":" + line);
+      dateHours.add(time, file + ":" + line);
     }
   }
 

@@ -20,7 +20,8 @@ final class WorkbookRows implements RowSource {
   private final Columns columns;
   private final boolean header;
   private final Deque<Numbered> readAhead = new ArrayDeque<>();
-  private Positions positions = Positions.FIRST;
+  private @Nullable TableRows table;
+  private @Nullable TableBoundary boundary;
   private @Nullable List<String> names;
 
   /**
@@ -61,28 +62,39 @@ final class WorkbookRows implements RowSource {
   @Override
   public void begin(RowHandler handler) throws IOException {
     if (!header) {
-      positions = Positions.of(columns, null);
+      table = new TableRows(columns, null);
+      table.noteUnusedFills(columns, handler);
       return;
     }
     List<Numbered> first = new ArrayList<>();
     int found =
         HeaderFinder.find(
             columns,
-            position -> {
-              while (first.size() <= position) {
-                Numbered row = next();
-                if (row == null) {
-                  return null;
+            new HeaderFinder.Rows() {
+              @Override
+              public @Nullable List<String> get(int position) throws IOException {
+                while (first.size() <= position) {
+                  Numbered row = next();
+                  if (row == null) {
+                    return null;
+                  }
+                  first.add(row);
                 }
-                first.add(row);
+                return first.get(position).fields();
               }
-              return first.get(position).fields();
+
+              @Override
+              public long line(int position) {
+                return first.get(position).number();
+              }
             });
     if (found < 0) {
       return;
     }
     names = first.get(found).fields();
-    positions = Positions.of(columns, names);
+    table = new TableRows(columns, names);
+    table.noteUnusedFills(columns, handler);
+    boundary = new TableBoundary(names.size(), table.positions(), first.get(found).number());
     readAhead.addAll(first.subList(found + 1, first.size()));
     HeaderFinder.tell(columns, names, first.get(found).number(), handler);
   }
@@ -90,16 +102,23 @@ final class WorkbookRows implements RowSource {
   @Override
   public boolean readNext(RowHandler handler) throws IOException {
     Numbered row = readAhead.isEmpty() ? next() : readAhead.poll();
-    if (row == null) {
+    TableRows rows = table;
+    if (row == null || rows == null) {
       return false;
     }
     List<String> fields = row.fields();
     if (names != null && names.size() > 1 && fields.equals(names)) {
+      if (boundary != null) {
+        boundary.resume(row.number());
+      }
       handler.leftOut(row.number());
       return true;
     }
+    if (boundary != null && boundary.excludes(row.number(), row.number(), row::fields, handler)) {
+      return true;
+    }
     // What is empty at the end of a row is not in the file.
-    positions.hand(row.number(), at -> at < fields.size() ? fields.get(at) : "", handler);
+    rows.hand(row.number(), at -> at < fields.size() ? fields.get(at) : "", handler);
     return true;
   }
 

@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,7 +62,11 @@ final class AccessLogReaderTest {
 
   private static ReadRows read(String line) {
     return ReadRows.of(
-        new AccessLogReader(new CommonForm(), new LogColumns(null, null, null, Map.of()), true),
+        new AccessLogReader(
+            new CommonForm(),
+            LogColumns.of(
+                new Columns(null, null, null, null, null, null, null, Map.of()), List.of()),
+            true),
         line + "\n");
   }
 }

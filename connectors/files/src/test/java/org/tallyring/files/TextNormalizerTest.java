@@ -17,6 +17,8 @@ final class TextNormalizerTest {
         "\u00A0caf\u00E9 table\u2009",
         "cafe\u0301 table\u3000",
         "\uFEFFcafe\u0301 table",
+        "caf\u00E9\u00A0table",
+        "\u200Ecaf\u00E9\u202Fta\u00ADb\u200Ble \u2060",
       })
   void keysThatLookAlikeAreAlike(String key) {
     assertThat(new TextNormalizer(false).ofKey(key)).isEqualTo("caf\u00E9 table");

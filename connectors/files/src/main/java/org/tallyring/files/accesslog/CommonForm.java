@@ -1,5 +1,6 @@
 package org.tallyring.files.accesslog;
 
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,6 +18,10 @@ public final class CommonForm implements LogForm {
 
   /** How many words stand before the time, without a site. */
   private static final int WORDS_BEFORE_TIME = 3;
+
+  private static final Pattern DOMAIN = Pattern.compile("[\\w.-]+\\.[A-Za-z][\\w-]+(:\\d+)?");
+  private static final Pattern ADDRESS =
+      Pattern.compile("[0-9.]+|[0-9A-Fa-f.]*:[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*");
 
   /** Reads any line of this form. */
   public CommonForm() {}
@@ -41,13 +46,14 @@ public final class CommonForm implements LogForm {
     if (line.substring(requestStart, requestEnd).equals(NOTHING)) {
       return NO_REQUEST;
     }
-    if (!readRequest(line, requestStart, requestEnd, entry)) {
-      return "request: malformed" + RULE;
-    }
+
     entry.set(LogField.TIME, line.substring(timeStart, timeEnd));
     readClient(line.substring(0, timeStart - 2), entry);
     readOutcome(line, requestEnd + 1, entry);
-    return null;
+    if (requestStart == requestEnd) {
+      return "request: empty, because the client sent no HTTP request; --where 'method!=' skips such lines";
+    }
+    return readRequest(line, requestStart, requestEnd, entry) ? null : "request: malformed" + RULE;
   }
 
   /** Reads {@code METHOD target HTTP/x}; returns false if it is written otherwise. */
@@ -79,6 +85,12 @@ public final class CommonForm implements LogForm {
     int first = site ? 1 : 0;
     if (site) {
       entry.set(LogField.HOST, words[0]);
+    } else if (words.length >= WORDS_BEFORE_TIME
+        && !words[1].equals(NOTHING)
+        && DOMAIN.matcher(words[1]).matches()
+        && ADDRESS.matcher(words[0]).matches()) {
+      // Shared hosts such as OVH log the site in place of the ident field.
+      entry.set(LogField.HOST, words[1]);
     }
     entry.set(LogField.ADDRESS, words[first]);
     if (words.length > first + 2) {
@@ -107,7 +119,7 @@ public final class CommonForm implements LogForm {
   }
 
   /** Where a quoted text ends; Apache writes a quote inside it as {@code \"}. */
-  private static int endOfQuoted(String text, int start) {
+  static int endOfQuoted(String text, int start) {
     for (int i = start; i < text.length(); i++) {
       char c = text.charAt(i);
       if (c == '\\') {

@@ -48,11 +48,29 @@ public final class FieldsForm implements LogForm {
     return line.regionMatches(true, 0, FIELDS, 0, FIELDS.length());
   }
 
+  /** The names that the {@code #Fields} lines among these declare, in lower case. */
+  public static List<String> declaredIn(List<String> lines) {
+    return lines.stream()
+        .filter(FieldsForm::isFieldsLine)
+        .flatMap(line -> namesIn(line).stream())
+        .distinct()
+        .toList();
+  }
+
+  /** The common field that a declared name stands for; null if there is none. */
+  public static @Nullable LogField meaning(String name) {
+    return NAMES.get(name);
+  }
+
+  private static List<String> namesIn(String line) {
+    return words(line.substring(FIELDS.length()).toLowerCase(Locale.ROOT));
+  }
+
   @Override
   public @Nullable String read(String line, LogEntry entry) {
     if (line.startsWith("#")) {
       if (isFieldsLine(line)) {
-        fields = words(line.substring(FIELDS.length()).toLowerCase(Locale.ROOT));
+        fields = namesIn(line);
       }
       return NO_REQUEST;
     }
@@ -60,6 +78,7 @@ public final class FieldsForm implements LogForm {
     if (values.size() != fields.size()) {
       return "fields: " + values.size() + " (expected: " + fields.size() + ", as #Fields says)";
     }
+    entry.setDeclared(fields, values);
     String date = "";
     String time = "";
     String query = "-";

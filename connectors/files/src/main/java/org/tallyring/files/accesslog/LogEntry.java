@@ -1,6 +1,7 @@
 package org.tallyring.files.accesslog;
 
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -9,12 +10,36 @@ public final class LogEntry {
 
   private final Map<LogField, String> values = new EnumMap<>(LogField.class);
 
+  private List<String> declaredNames = List.of();
+  private List<String> declaredValues = List.of();
+
   /** An entry that says nothing. */
   public LogEntry() {}
 
   /** Forgets everything. */
   public void clear() {
     values.clear();
+    setDeclared(List.of(), List.of());
+  }
+
+  /** Takes the fields of a log that declares their names. */
+  void setDeclared(List<String> names, List<String> fields) {
+    declaredNames = names;
+    declaredValues = fields;
+  }
+
+  /** The value of a declared field, by its name in lower case; null if it has none. */
+  public @Nullable String declared(String name) {
+    int position = declaredNames.indexOf(name);
+    return position < 0 || declaredValues.get(position).equals("-")
+        ? null
+        : declaredValues.get(position);
+  }
+
+  /** The host without its port; null if the log has none. */
+  public @Nullable String site() {
+    String host = get(LogField.HOST);
+    return host == null ? null : withoutPort(host);
   }
 
   /** Takes what a field has; {@code -} is how servers write nothing. */
@@ -43,10 +68,8 @@ public final class LogEntry {
    */
   public @Nullable String page() {
     String target = get(LogField.TARGET);
-    String host = get(LogField.HOST);
-    return target == null || host == null || !target.startsWith("/")
-        ? target
-        : withoutPort(host) + target;
+    String site = site();
+    return target == null || site == null || !target.startsWith("/") ? target : site + target;
   }
 
   static String withoutPort(String host) {

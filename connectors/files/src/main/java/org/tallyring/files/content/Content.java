@@ -21,6 +21,7 @@ public final class Content implements Closeable {
 
   private final BufferedInputStream in;
   private final @Nullable Path workbook;
+  private final @Nullable Path parquet;
   private final boolean live;
   private byte @Nullable [] head;
   private boolean whole;
@@ -32,6 +33,16 @@ public final class Content implements Closeable {
    * @param live whether somebody may still be writing it
    */
   Content(InputStream in, @Nullable Path workbook, boolean live) {
+    this(in, workbook, null, live);
+  }
+
+  /** A Parquet file, which is read by its path and has no text. */
+  static Content ofParquet(Path path) {
+    return new Content(InputStream.nullInputStream(), null, path, false);
+  }
+
+  private Content(InputStream in, @Nullable Path workbook, @Nullable Path parquet, boolean live) {
+    this.parquet = parquet;
     this.in = in instanceof BufferedInputStream buffered ? buffered : new BufferedInputStream(in);
     this.workbook = workbook;
     this.live = live;
@@ -45,6 +56,11 @@ public final class Content implements Closeable {
   /** The file of the workbook that it is; null if it is none. */
   public @Nullable Path workbook() {
     return workbook;
+  }
+
+  /** The path of the Parquet file that it is; null if it is none. */
+  public @Nullable Path parquet() {
+    return parquet;
   }
 
   /**

@@ -43,6 +43,11 @@ public final class Decompression {
       if (refusal != null) {
         throw new IOException("it is " + refusal);
       }
+      if (kind == FileKind.PARQUET) {
+        try (peekable) {
+          return Content.ofParquet(innerPath == null ? copy(peekable) : innerPath);
+        }
+      }
       if (kind == FileKind.ZIP) {
         Path archive = innerPath == null ? copy(peekable) : innerPath;
         ZipContent zip = ZipContent.open(archive, innerPath == null);
@@ -75,9 +80,9 @@ public final class Decompression {
     };
   }
 
-  /** A zip archive has its list of files at the end, so a pipe has to be read to there first. */
+  /** Zip archives and Parquet files have their index at the end, so a pipe is copied first. */
   private static Path copy(InputStream in) throws IOException {
-    Path copy = Files.createTempFile("tally-", ".zip");
+    Path copy = Files.createTempFile("tally-", null);
     copy.toFile().deleteOnExit();
     Files.copy(in, copy, StandardCopyOption.REPLACE_EXISTING);
     return copy;

@@ -19,7 +19,7 @@ enum FileKind {
       "\u00D0\u00CF\u0011\u00E0",
       "an Excel workbook of the old form, or one with a password; save it as .xlsx without a"
           + " password, or as CSV"),
-  PARQUET(0, "PAR1", "a Parquet file; write it as CSV or JSON lines"),
+  PARQUET(0, "PAR1", null),
   AVRO(0, "Obj\u0001", "an Avro file; write it as CSV or JSON lines"),
   SQLITE(0, "SQLite format 3\0", "a SQLite database; write the table as CSV"),
   PDF(0, "%PDF-", "a PDF document; save the table as CSV");

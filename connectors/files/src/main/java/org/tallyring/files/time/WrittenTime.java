@@ -183,6 +183,14 @@ final class WrittenTime {
         && "Tt".indexOf(text.charAt(start - 1)) >= 0) {
       at = start;
       compactClock(length);
+    } else if (hour == NONE
+        && length <= 2
+        && count == 3
+        && digits[0] == 4
+        && "Tt ".indexOf(text.charAt(start - 1)) >= 0) {
+      // Hourly reports have no minutes: 2026-11-24T05.
+      hour = value;
+      clockEnd = at;
     } else if (count < 3 && length <= 4) {
       numbers[count] = value;
       digits[count++] = length;

@@ -49,7 +49,6 @@ final class DecompressionTest {
       delimiter = '|',
       value = {
         "\u00D0\u00CF\u0011\u00E0\u00A1\u00B1 | save it as .xlsx",
-        "PAR1\u0015                          | a Parquet file",
         "%PDF-1.7                            | a PDF document",
       })
   void whatCannotBeReadIsRefusedByItsName(String start, String reason) {

@@ -1,0 +1,70 @@
+package org.tallyring.cli.ingest;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.files.ColumnRef;
+import org.tallyring.files.RowCondition;
+import org.tallyring.files.RowOptions;
+import picocli.CommandLine.Option;
+
+/** The options of {@code tally replay} that skip or complete rows. */
+final class ReplayRowOptions {
+
+  @Option(
+      names = "--where",
+      paramLabel = "CONDITION",
+      description =
+          "Count only rows that meet a condition: COL=VALUE, COL!=VALUE, COL^=PREFIX, COL!^=PREFIX"
+              + " or 'COL in (A,B)'. Repeat it to require several.")
+  private List<String> where = new ArrayList<>();
+
+  @Option(
+      names = "--skip-bots",
+      description = "Skip the requests of crawlers in an access log, by their user agent.")
+  private boolean skipBots;
+
+  @Option(
+      names = "--skip-static",
+      description = "Skip requests for style sheets, scripts, images and fonts in an access log.")
+  private boolean skipStatic;
+
+  @Option(
+      names = "--drop-query",
+      description =
+          "Remove the query string from keys: shop.example/a?x=1 counts as shop.example/a.")
+  private boolean dropQuery;
+
+  @Option(
+      names = "--fill-down",
+      paramLabel = "COL",
+      description = "Fill the empty cells of a column with the value above them. May be repeated.")
+  private List<String> fillDown = new ArrayList<>();
+
+  @Option(
+      names = "--fill-within",
+      paramLabel = "COL",
+      description =
+          "Limit --fill-down to consecutive rows with the same value in this column, such as an"
+              + " order number.")
+  private @Nullable String fillWithin;
+
+  /**
+   * The parsed options.
+   *
+   * @throws CliException if they are invalid
+   */
+  RowOptions options() {
+    if (fillWithin != null && fillDown.isEmpty()) {
+      throw CliException.usage("--fill-within needs --fill-down, which names the columns to fill");
+    }
+    return new RowOptions(
+        where.stream().map(RowCondition::parse).toList(),
+        fillDown.stream().map(column -> new ColumnRef("--fill-down", column)).toList(),
+        fillWithin == null ? null : new ColumnRef("--fill-within", fillWithin),
+        skipBots,
+        skipStatic,
+        dropQuery);
+  }
+}

@@ -1,0 +1,316 @@
+package org.tallyring.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.dhatim.fastexcel.Workbook;
+import org.dhatim.fastexcel.Worksheet;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.console.failure.ExitCode;
+
+/** Checks which rows an import counts, and what it reports about the others. */
+final class ReplayRowsTest {
+
+  private static final String BROWSER = "Mozilla/5.0 (X11; Linux x86_64) Firefox/141.0";
+  private static final String ORDERS =
+      "id,state,item,n\n1,paid,desk,2\n1,,rug,3\n2,,vase,5\n3,open,rug,7\n";
+
+  @TempDir Path directory;
+
+  /**
+   * The outcome of a preview.
+   *
+   * @param events the events, as {@code key delta}
+   * @param times the time of each event
+   * @param notes standard error, without the directory and the final totals
+   */
+  private record Result(
+      int exitCode, List<String> events, List<String> times, List<String> notes) {}
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "kind=view            | a 1",
+        "kind!=view           | b 1;c 1;d 1",
+        "kind^=v              | a 1;b 1",
+        "kind!^=v             | c 1;d 1",
+        "Kind in (view, cart) | a 1;c 1",
+        "kind=                | d 1",
+      })
+  void conditionsSelectTheSameRowsInEveryFormat(String condition, String events)
+      throws IOException {
+    String json =
+        """
+        {"k":"a","kind":"view"}
+        {"k":"b","kind":"visit"}
+        {"k":"c","kind":"cart"}
+        {"k":"d"}
+        """;
+    for (String text : List.of("k,kind\na, view\nb,visit\nc,cart\nd,\n", json)) {
+      assertThat(preview(text, "--key k", "--where", condition).events())
+          .containsExactly(events.split(";"));
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"n", "=1", "n>=1", "n==1", "n<2"})
+  void anInvalidConditionIsAUsageError(String condition) throws IOException {
+    Result result = preview(ORDERS, "--key item", "--where", condition);
+
+    assertThat(result.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(result.notes().get(0))
+        .isEqualTo(
+            "--where: "
+                + condition
+                + " (expected: COL=VALUE, COL!=VALUE, COL^=PREFIX, COL!^=PREFIX or 'COL in (A,B)')");
+  }
+
+  @Test
+  void filtersLeaveThePagesThatPeopleRead() throws IOException {
+    String log =
+        request("a.test 10.0.0.1 -", "/old", 200, "Mozilla/5.0 (compatible; bingbot/2.0)")
+            + request("a.test 10.0.0.1 -", "/app.JS?v=2", 200, BROWSER)
+            + request("a.test 10.0.0.1 -", "/lost", 404, BROWSER)
+            + request("a.test 10.0.0.1 -", "/plans?gclid=1.css", 200, BROWSER)
+            + request("b.test:443 10.0.0.1 -", "/plans", 200, BROWSER);
+
+    Result result = preview(log, "--where status=200 --skip-bots --skip-static --drop-query");
+
+    assertThat(result.events()).containsExactly("a.test/plans 1", "b.test/plans 1");
+    assertThat(result.notes())
+        .containsExactly(
+            "f: access log",
+            "--where status=200 skipped 1 row",
+            "--skip-bots skipped 1 row",
+            "--skip-static skipped 1 row");
+    assertThat(preview(log, "--where host=b.test").events()).containsExactly("b.test/plans 1");
+    assertThat(preview(log, "").events()).hasSize(5);
+  }
+
+  @Test
+  void aKeyThatMergesSitesIsReportedOnce() throws IOException {
+    String log =
+        (request("10.0.0.1 a.test", "/", 200, BROWSER) + request("::1 b.test", "/", 200, BROWSER))
+            .repeat(2);
+
+    assertThat(preview(log, "").events())
+        .containsExactly("a.test/ 1", "b.test/ 1", "a.test/ 1", "b.test/ 1");
+    assertThat(preview(log, "--key path").notes())
+        .containsExactly(
+            "f: --key path merges the pages of several sites, such as / of a.test and b.test; to keep them apart, omit --key, and add --drop-query to remove query strings",
+            "f: access log");
+    assertThat(preview(log, "--key path --label host").notes()).containsExactly("f: access log");
+    assertThat(preview(log, "--key address").notes()).containsExactly("f: access log");
+    assertThat(preview(request("10.0.0.1 ann", "/", 200, BROWSER), "").events())
+        .containsExactly("/ 1");
+  }
+
+  @Test
+  void loadBalancerLogsAreDetected() throws IOException {
+    String log =
+        """
+        h2 2024-03-01T08:00:00.250000Z app/web/1f 10.0.0.1:5 10.0.1.1:80 0.1 0.1 0.0 200 200 1 2 "GET https://a.test:443/x?y=1 HTTP/2.0" "Safari" - -
+        2024-03-01T08:00:01.000000Z classic 10.0.0.2:5 - -1 -1 -1 503 0 0 0 "GET http://b.test:80/ HTTP/1.1" "Googlebot/2.1" - -
+        2024-03-01T08:00:02.000000Z classic 10.0.0.2:5 10.0.1.1:80 0.1 0.1 0.1 - - 8 9 "- - - " "-" - -
+        """;
+
+    Result result = preview(log, "");
+
+    assertThat(result.exitCode()).isEqualTo(ExitCode.DONE);
+    assertThat(result.events()).containsExactly("a.test/x?y=1 1", "b.test/ 1");
+    assertThat(result.times()).containsExactly("2024-03-01T08:00:00.250Z", "2024-03-01T08:00:01Z");
+    assertThat(preview(log, "--key address --where status=503").events())
+        .containsExactly("10.0.0.2 1");
+    assertThat(preview(log, "--key agent --skip-bots").events()).containsExactly("Safari 1");
+  }
+
+  @Test
+  void aW3cLogTakesItsOwnFieldNames() throws IOException {
+    String log =
+        """
+        #Version: 1.0
+        #Fields: date time cs-method cs-uri-stem sc-bytes x-edge-location
+        2024-03-01 08:00:00 GET /a 70 FRA
+        2024-03-01 08:00:01 GET /b 90 LHR
+        """;
+
+    assertThat(
+            preview(log, "--key cs-uri-stem --delta sc-bytes --where X-Edge-Location=LHR").events())
+        .containsExactly("/b 90");
+    assertThat(preview(log, "--key cs-url").notes().get(0))
+        .endsWith("or of #Fields: date, time, cs-method, cs-uri-stem, sc-bytes, x-edge-location)");
+  }
+
+  @Test
+  void anEmptyRequestIsRejectedWithItsCauseUnlessAConditionSkipsIt() throws IOException {
+    String log =
+        request("10.0.0.1 -", "/", 200, BROWSER).repeat(2)
+            + "10.0.0.1 - - [01/Mar/2024:08:00:00 +0000] \"\" 400 0\n";
+
+    assertThat(preview(log, "").notes())
+        .containsExactly(
+            "f: access log",
+            "f:3: rejected: request: empty, because the client sent no HTTP request; --where 'method!=' skips such lines");
+    assertThat(preview(log, "--where method!=").exitCode()).isEqualTo(ExitCode.DONE);
+  }
+
+  @Test
+  void emptyCellsAreFilledBeforeConditionsApply() throws IOException {
+    String paid = "--key item --delta n --where state=paid";
+
+    assertThat(preview(ORDERS, paid + " --fill-down state").events())
+        .containsExactly("desk 2", "rug 3", "vase 5");
+    assertThat(preview(ORDERS, paid + " --fill-down state --fill-within id").events())
+        .containsExactly("desk 2", "rug 3");
+    assertThat(preview(ORDERS, "--key item --label state").notes())
+        .containsExactly(
+            "--label state: column state is empty in 2 rows; if the value above applies, add --fill-down 'state'");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      quoteCharacter = '`',
+      value = {
+        "--delta n | k,n~a,1~b,2~~# Events~e,count~x,9~         | a 1;b 2     | f: line 6 starts another table (e, count), whose rows are skipped; name its columns to import it",
+        "--delta n | k,n~a,1~,~\"e\",count~x,9~~k,n~b,2~        | a 1;b 2     | f: line 4 starts another table (e, count), whose rows are skipped; name its columns to import it",
+        "``        | k,n~a,1~~e,count~x,9~                      | a 1;e 1;x 1 | f: line 4 may start another table (e, count), but the rows below it are read as part of the first; if it does, split the file there",
+        "--delta n | k,n~a,1~~b,2~                              | a 1;b 2     |",
+        "--delta n | k,n~~a,1~~b,many~~c,2~                     | a 1;c 2     | f:5: rejected: delta: many (expected: a whole number other than 0)",
+        "--delta n | k,n~Total,3~a,1~b,2~                       | a 1;b 2     | f:2 has the sum of all rows below it and is left out; --exact-keys counts it",
+        "--delta n | k,n~Total,4~a,1~b,2~                       | a 1;b 2;Total 4 | f:2 may be a summary row, but is counted as the key Total; to skip it, add --where 'COL!=Total' with the column of --key",
+        "--time t  | t,k~2024-03-01,a~Grand total,~             | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",
+        "--time t  | k,t~a,2024-03-01~Total,~                   | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",
+        "--fill-down n           | k,n~a,1~                     | a 1 | f: --fill-down n has no effect: no other option reads this column",
+        "--where n=1             | k,n~a,1~                     | a 1 | --where n=1 has no effect: it skipped no row",
+        "--drop-query            | k,n~a,1~                     | a 1 | --drop-query has no effect: no key has a query string",
+        "--time t --time-zone +02:00 | k,t~a,2024-03-01T08:00:00Z~ | a 1 | --time-zone has no effect: no row has a time without an offset",
+        "--time t --time-zone +02:00 | k,t~a,2024-03-01T08:00:00~  | a 1 |",
+      })
+  void rowsThatAreNoEventsAndIdleOptionsAreReported(
+      String options, String text, String events, @Nullable String note) throws IOException {
+    Result result = preview(text.replace('~', '\n'), "--key k " + options);
+
+    assertThat(result.events()).containsExactly(events.split(";"));
+    assertThat(result.notes()).isEqualTo(note == null ? List.of() : List.of(note));
+  }
+
+  @Test
+  void aTableIsFoundFarBelowAnother() throws IOException {
+    String text = "day,users\n" + "d,5\n".repeat(200) + "\nk,n\na,3\n";
+
+    assertThat(preview(text, "--key k --delta n").events()).containsExactly("a 3");
+  }
+
+  @Test
+  void aSheetIsFilteredFilledAndSplitLikeCsv() throws IOException {
+    try (OutputStream out = Files.newOutputStream(directory.resolve("f"));
+        Workbook workbook = new Workbook(out, "test", "1.0")) {
+      Worksheet sheet = workbook.newWorksheet("orders");
+      List<String> rows = (ORDERS + "\nregion,state,name,sales\n4,paid,north,9").lines().toList();
+      for (int row = 0; row < rows.size(); row++) {
+        String[] cells = rows.get(row).split(",", -1);
+        for (int column = 0; column < cells.length; column++) {
+          sheet.value(row, column, cells[column]);
+        }
+      }
+    }
+
+    Result result =
+        run("--key item --delta n --where state=paid --fill-down state --encoding UTF-8");
+
+    assertThat(result.events()).containsExactly("desk 2", "rug 3", "vase 5");
+    assertThat(result.notes()).contains("f: --encoding has no effect on a file of format xlsx");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "2024030108, 2024030123, 2024-03-01T08:00:00Z",
+    "2024-03-01T08, 2024-03-01T09, 2024-03-01T08:00:00Z",
+    "20240301 08, 20240301 9, 2024-03-01T08:00:00Z",
+    "1709280000, 1709280001, 2024-03-01T08:00:00Z",
+  })
+  void datesWithAnHourAreRead(String first, String second, String time) throws IOException {
+    Result result = preview("k,t\na," + first + "\nb," + second + "\n", "--key k --time t");
+
+    assertThat(result.exitCode()).isEqualTo(ExitCode.DONE);
+    assertThat(result.times().get(0)).isEqualTo(time);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "--where size=1   | 2 | --where: size (expected: one of the columns id, state, item, n)",
+        "--skip-bots      | 2 | --skip-bots needs an access log, and f is not read as one; use --where to skip rows of other files",
+        "--fill-within id | 2 | --fill-within needs --fill-down, which names the columns to fill",
+        "--format parquet | 2 | --format parquet is given, but f is not a Parquet file",
+        "--label clicks=n | 1 | label clicks has the name of a metric; rename it with --label NAME=COL",
+        "--label a=1 --label b=1 --label c=1 --label d=1 --label e=1 | 1 | --label: 5 labels (expected: at most 4)",
+      })
+  void optionsThatCannotApplyStopThePreview(String options, int exitCode, String error)
+      throws IOException {
+    Result result = preview(ORDERS, "--key item " + options);
+
+    assertThat(result.exitCode()).isEqualTo(exitCode);
+    assertThat(result.notes().get(0)).isEqualTo(error);
+  }
+
+  @Test
+  void thePreviewRejectsWhatTheImportRejects() throws IOException {
+    assertThat(preview("k,t\na,2024-03-01\nb,2999-01-01\n", "--key k --time t").notes())
+        .containsExactly(
+            "f:3: rejected: time: 2999-01-01T00:00:00Z (expected: from the year 1 to 5 minutes after now)");
+    assertThat(preview("k\na\nunfinished", "--key k --source web").events()).containsExactly("a 1");
+    assertThat(preview("[{\"k\":\"a\"}]\n", "--key k --source web").exitCode())
+        .isEqualTo(ExitCode.FAILED);
+    assertThat(preview(ORDERS, "--key item --metric A!").exitCode()).isEqualTo(ExitCode.FAILED);
+  }
+
+  private static String request(String client, String target, int status, String agent) {
+    return client
+        + " - [01/Mar/2024:08:00:00 +0000] \"GET "
+        + target
+        + " HTTP/1.1\" "
+        + status
+        + " 5 \"-\" \""
+        + agent
+        + "\"\n";
+  }
+
+  private Result preview(String text, String options, String... more) throws IOException {
+    Files.writeString(directory.resolve("f"), text);
+    return run(options, more);
+  }
+
+  private Result run(String options, String... more) {
+    String file = directory.resolve("f").toString();
+    List<String> arguments =
+        new ArrayList<>(List.of("replay", "--preview", "--output", "tsv", file));
+    if (!options.isBlank()) {
+      arguments.addAll(List.of(options.strip().split(" +")));
+    }
+    arguments.addAll(List.of(more));
+    Shell.Outcome outcome = new Shell().run(arguments.toArray(String[]::new));
+    List<String[]> events = outcome.outLines().stream().map(line -> line.split("\t", -1)).toList();
+    return new Result(
+        outcome.exitCode(),
+        events.stream().map(event -> event[0] + " " + event[3]).toList(),
+        events.stream().map(event -> event[2]).toList(),
+        outcome.errLines().stream()
+            .map(line -> line.replace(file, "f").replaceFirst("^tally: ", ""))
+            .filter(line -> !line.startsWith("nothing was sent"))
+            .toList());
+  }
+}

@@ -1,0 +1,152 @@
+package org.tallyring.files;
+
+import java.time.DateTimeException;
+import java.time.ZoneOffset;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.files.time.TimeFormat;
+
+/**
+ * Reports what the options of an import did: how many rows each filter skipped, which options had
+ * no effect, and where a default changed the result. Not thread-safe.
+ */
+final class OptionEffects {
+
+  /** No file uses this offset, so a time that changes with it has no offset of its own. */
+  private static final ZoneOffset PROBE = ZoneOffset.ofTotalSeconds(1);
+
+  private final ReplayPlan plan;
+  private final @Nullable String namespaceZone;
+  private final Consumer<String> notes;
+  private final Map<String, Long> skipped = new LinkedHashMap<>();
+  private final Map<ColumnRef, Long> unfilled = new LinkedHashMap<>();
+  private boolean anyRow;
+  private boolean droppedQuery;
+  private boolean usedZone;
+
+  /**
+   * Starts with no rows.
+   *
+   * @param namespaceZone the time zone of the namespace; null if it is UTC or unknown
+   */
+  OptionEffects(ReplayPlan plan, @Nullable String namespaceZone, Consumer<String> notes) {
+    this.plan = plan;
+    this.namespaceZone = namespaceZone;
+    this.notes = notes;
+    plan.columns().rows().filters().forEach(option -> skipped.put(option, 0L));
+  }
+
+  /** Reports the given options that the format of a file does not use. */
+  static void noteIgnored(ReplayPlan plan, ReplayFormat format, Consumer<String> notes) {
+    Map<String, Boolean> ignored = new LinkedHashMap<>();
+    ignored.put("--encoding", plan.charset() != null && format.hasTypedCells());
+    ignored.put("--delimiter", plan.delimiter() != null && !format.isDelimited());
+    ignored.put(
+        "--no-header", !plan.header() && !format.isDelimited() && format != ReplayFormat.XLSX);
+    ignored.put("--log-format", plan.logFormat() != null && !format.isLog());
+    ignored.put(
+        "--format", plan.format() != null && plan.format() != format && format.hasTypedCells());
+    ignored.put(
+        "--time", plan.columns().time() != null && plan.timeFormat() == null && format.isLog());
+    ignored.forEach(
+        (option, isIgnored) -> {
+          if (isIgnored) {
+            notes.accept(option + " has no effect on a file of format " + format.optionText());
+          }
+        });
+  }
+
+  /** Returns the observer of the times in one file. */
+  Consumer<String> timesOf(String file, FileForm form) {
+    // The W3C format has no offsets, but prescribes UTC.
+    boolean assumed = plan.timeZone() == null && namespaceZone != null && !form.format().isLog();
+    if (plan.timeZone() == null && !assumed) {
+      return time -> {};
+    }
+    TimeFormat actual = plan.newTimeFormat(form);
+    TimeFormat probe = plan.newTimeFormat(form, PROBE);
+    return time -> {
+      if (!usedZone && dependsOnZone(time, actual, probe)) {
+        usedZone = true;
+        if (assumed) {
+          notes.accept(
+              file
+                  + ": times without an offset, such as "
+                  + time.strip()
+                  + ", are read as UTC, but the namespace uses "
+                  + namespaceZone
+                  + "; add --time-zone "
+                  + namespaceZone
+                  + " for local times, or --time-zone UTC to confirm");
+        }
+      }
+    };
+  }
+
+  private static boolean dependsOnZone(String time, TimeFormat actual, TimeFormat probe) {
+    boolean valid = false;
+    try {
+      long millis = actual.millis(time);
+      valid = true;
+      return millis != probe.millis(time);
+    } catch (DateTimeException e) {
+      // A name such as CET is valid only in its region.
+      return valid;
+    }
+  }
+
+  /** A row passed all filters. */
+  void passed() {
+    anyRow = true;
+  }
+
+  /** A key lost its query string. */
+  void droppedQuery() {
+    droppedQuery = true;
+  }
+
+  /** See {@link RowHandler#skipped}. */
+  void skipped(String option) {
+    skipped.merge(option, 1L, Long::sum);
+  }
+
+  /** See {@link RowHandler#unfilled}. */
+  void unfilled(ColumnRef column) {
+    unfilled.merge(column, 1L, Long::sum);
+  }
+
+  /** Reports the effects after the last file. */
+  void report() {
+    skipped.forEach(
+        (option, count) -> {
+          if (count > 0) {
+            notes.accept(option + " skipped " + rows(count));
+          } else if (anyRow) {
+            notes.accept(option + " has no effect: it skipped no row");
+          }
+        });
+    unfilled.forEach(
+        (column, count) ->
+            notes.accept(
+                column.option()
+                    + ": column "
+                    + column.text()
+                    + " is empty in "
+                    + rows(count)
+                    + "; if the value above applies, add --fill-down '"
+                    + column.text()
+                    + "'"));
+    if (anyRow && plan.columns().rows().dropQuery() && !droppedQuery) {
+      notes.accept("--drop-query has no effect: no key has a query string");
+    }
+    if (anyRow && plan.timeZone() != null && !usedZone) {
+      notes.accept("--time-zone has no effect: no row has a time without an offset");
+    }
+  }
+
+  private static String rows(long count) {
+    return count + (count == 1 ? " row" : " rows");
+  }
+}

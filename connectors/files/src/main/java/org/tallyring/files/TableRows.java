@@ -1,0 +1,157 @@
+package org.tallyring.files;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns the rows of a table into events: fills empty cells down, then applies the conditions. All
+ * table formats share it. Not thread-safe.
+ */
+final class TableRows {
+
+  private final Positions positions;
+  private final List<RowCondition> conditions;
+  private final int[] conditionPositions;
+  private final int[] fillPositions;
+  private final int groupPosition;
+
+  /**
+   * The columns of labels and conditions that are not filled, for which empty cells are reported.
+   */
+  private final List<WatchedColumn> watched = new ArrayList<>();
+
+  /** The last value of each filled column in the current group, by position. */
+  private final Map<Integer, String> above = new HashMap<>();
+
+  private final int[] used;
+  private String group = "";
+
+  private static final class WatchedColumn {
+    final ColumnRef column;
+    final int position;
+    boolean hadValue;
+
+    WatchedColumn(ColumnRef column, int position) {
+      this.column = column;
+      this.position = position;
+    }
+  }
+
+  /**
+   * Finds the columns in a table.
+   *
+   * @param names its header; null if it has none
+   * @throws org.tallyring.console.failure.CliException if a column is missing
+   */
+  TableRows(Columns columns, @Nullable List<String> names) {
+    RowOptions options = columns.rows();
+    positions = Positions.of(columns, names);
+    conditions = options.where();
+    List<ColumnRef> compared = conditions.stream().map(RowCondition::column).toList();
+    conditionPositions = positionsOf(compared, names);
+    fillPositions = positionsOf(options.fillDown(), names);
+    groupPosition = Positions.position(options.fillWithin(), names);
+    used = Arrays.stream(positionsOf(columns.given(), names)).distinct().sorted().toArray();
+    for (ColumnRef column :
+        Stream.concat(columns.labels().values().stream(), compared.stream()).toList()) {
+      int position = Positions.position(column, names);
+      if (!contains(fillPositions, position)
+          && watched.stream().noneMatch(other -> other.position == position)) {
+        watched.add(new WatchedColumn(column, position));
+      }
+    }
+  }
+
+  private static int[] positionsOf(List<ColumnRef> columns, @Nullable List<String> names) {
+    return columns.stream().mapToInt(column -> Positions.position(column, names)).toArray();
+  }
+
+  private static boolean contains(int[] positions, int position) {
+    return Arrays.stream(positions).anyMatch(each -> each == position);
+  }
+
+  /** The positions of the columns that make an event. */
+  Positions positions() {
+    return positions;
+  }
+
+  /** The positions of all columns that an option names, ascending. */
+  int[] used() {
+    return used.clone();
+  }
+
+  /** The number of fields that a row needs. */
+  int needed() {
+    return used[used.length - 1] + 1;
+  }
+
+  /** Reports the columns of {@code --fill-down} that no other option reads. */
+  void noteUnusedFills(Columns columns, RowHandler handler) {
+    for (int i = 0; i < fillPositions.length; i++) {
+      if (!positions.has(fillPositions[i]) && !contains(conditionPositions, fillPositions[i])) {
+        handler.note(
+            "--fill-down "
+                + columns.rows().fillDown().get(i).text()
+                + " has no effect: no other option reads this column");
+      }
+    }
+  }
+
+  /** Passes on a row that has at least {@link #needed()} fields. */
+  void hand(long line, Positions.Fields cells, RowHandler handler) {
+    // Filling would make an event of a summary row.
+    if (isSummary(cells)) {
+      handler.note("line " + line + " is a summary row without a key or a time, and is skipped");
+      handler.leftOut(line);
+      return;
+    }
+    Positions.Fields fields = fillPositions.length == 0 ? cells : filled(cells);
+    for (WatchedColumn each : watched) {
+      if (!TextNormalizer.isBlank(fields.get(each.position))) {
+        each.hadValue = true;
+      } else if (each.hadValue) {
+        handler.unfilled(each.column);
+      }
+    }
+    for (int i = 0; i < conditionPositions.length; i++) {
+      if (!conditions.get(i).accepts(fields.get(conditionPositions[i]))) {
+        handler.skipped(line, conditions.get(i).option());
+        return;
+      }
+    }
+    positions.hand(line, fields, handler);
+  }
+
+  /** Whether a row is named like a total and cannot be an event. */
+  private boolean isSummary(Positions.Fields cells) {
+    String key = cells.get(positions.key());
+    boolean timed = positions.time() != Positions.ABSENT;
+    if (timed && TotalRow.isName(cells.get(positions.time()))) {
+      return true;
+    }
+    if (TextNormalizer.isBlank(key)) {
+      return TotalRow.isName(cells.get(0));
+    }
+    return timed && TotalRow.isName(key) && TextNormalizer.isBlank(cells.get(positions.time()));
+  }
+
+  private Positions.Fields filled(Positions.Fields cells) {
+    String id = groupPosition == Positions.ABSENT ? "" : cells.get(groupPosition);
+    if (!TextNormalizer.isBlank(id) && !id.equals(group)) {
+      group = id;
+      above.clear();
+    }
+    for (int position : fillPositions) {
+      String cell = cells.get(position);
+      if (!TextNormalizer.isBlank(cell)) {
+        above.put(position, cell);
+      }
+    }
+    return position -> above.getOrDefault(position, cells.get(position));
+  }
+}
