@@ -64,6 +64,11 @@ public final class StandaloneCluster implements AutoCloseable {
   private static final Duration REJOIN_GRACE = Duration.ofSeconds(5);
   private static final Duration READY_WITHIN = Duration.ofMinutes(2);
 
+  /**
+   * A standalone has no configuration file. Tests set this to get history files from small data.
+   */
+  private static final long HEAD_BYTES = Long.getLong("tally.history.head-bytes", 0);
+
   /** What has been started, in order; stopped in reverse. */
   private final List<AutoCloseable> parts = new ArrayList<>();
 
@@ -234,7 +239,11 @@ public final class StandaloneCluster implements AutoCloseable {
         1,
         "",
         loopsOfShard(),
-        RangeSettings.DEFAULT,
+        new RangeSettings(
+            RangeSettings.DEFAULT.snapshotBytes(),
+            RangeSettings.DEFAULT.snapshotEntries(),
+            RangeSettings.DEFAULT.inFlightBytes(),
+            HEAD_BYTES),
         settings.shards(),
         REJOIN_GRACE,
         ControllerSettings.DEFAULT_MOVES_AT_ONCE,
