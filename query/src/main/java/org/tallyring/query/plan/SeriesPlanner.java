@@ -98,6 +98,8 @@ final class SeriesPlanner {
               : window.getSealed()
                   ? step(time.nowMillis() - time.latenessMillis()).startMillis()
                   : time.nowMillis();
+      // The length is measured back from the end of the last step, which may be far after the end.
+      end = period == null ? end : step(end - 1).endMillis();
       start = SeriesPeriod.start(level, width, ProtoTimes.duration(window.getLast()), end);
     } else if (Selections.isDateRange(window)) {
       end =

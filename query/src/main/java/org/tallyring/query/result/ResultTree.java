@@ -1,6 +1,7 @@
 package org.tallyring.query.result;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.Timestamp;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,7 @@ import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.proto.window.Calendars;
 import org.tallyring.proto.window.Windows;
 import org.tallyring.query.plan.Cycle;
 import org.tallyring.query.plan.QueryPlan;
@@ -68,6 +70,7 @@ public final class ResultTree {
     }
     if (present.time().baseline() != null) {
       response.setBaseline(present.time().baseline());
+      includeOffsets(response.getLabelBuilder(), plan, response.getBaseline().getStartTime());
     }
     if (plan.scan().getKind() != ScanPlan.Kind.KIND_GROUPS) {
       return response.setTotal(ActivityRows.of(plan, present)).build();
@@ -97,6 +100,17 @@ public final class ResultTree {
       response.setNextPageToken(tree.nextPageToken(root));
     }
     return response.setTotal(root).build();
+  }
+
+  /** The zone of a response has only the offsets of its window, and a baseline starts earlier. */
+  private static void includeOffsets(AnswerLabel.Builder label, QueryPlan plan, Timestamp from) {
+    if (label.hasTimeZone()) {
+      label.setTimeZone(
+          Calendars.toProto(
+              plan.width()
+                  .calendar()
+                  .between(ProtoTimes.millis(from), ProtoTimes.millis(label.getEndTime()))));
+    }
   }
 
   /** A previous rank is returned without metadata of its own. */

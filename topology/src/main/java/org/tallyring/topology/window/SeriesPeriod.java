@@ -66,9 +66,12 @@ public final class SeriesPeriod {
   public static long start(WindowLevel step, BucketWidth width, Duration length, long endMillis) {
     long end = width.endAtOrAfter(step, Moment.checked("end_time", endMillis));
     Calendar calendar = width.calendar();
-    return step.compareTo(WindowLevel.DAY) < 0
-        ? end - length.toMillis()
-        : calendar.firstAt(calendar.shown(end - 1) + 1 - length.toMillis());
+    long start =
+        step.compareTo(WindowLevel.DAY) < 0
+            ? end - length.toMillis()
+            : calendar.firstAt(calendar.shown(end - 1) + 1 - length.toMillis());
+    // A length below one bucket means the last bucket, even if it does not reach back to the end.
+    return length.toMillis() > 0 ? Math.min(start, endMillis - 1) : start;
   }
 
   /**
