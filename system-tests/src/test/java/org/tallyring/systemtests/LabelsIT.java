@@ -16,7 +16,6 @@ import java.time.LocalDate;
 import java.time.YearMonth;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -164,10 +163,6 @@ final class LabelsIT {
     Map<String, Long> now = count(rows, row -> row.month().equals(month), Read::key);
     Map<String, Long> then =
         count(rows, row -> row.month().equals(month.minusMonths(1)), Read::key);
-    List<String> rankedThen =
-        then.keySet().stream()
-            .sorted(Comparator.comparing(then::get, Comparator.reverseOrder()))
-            .toList();
 
     assertThat(answer.path("total_count").longValue()).isEqualTo(sum(now));
     assertThat(answer.path("compared").path("total_count").longValue()).isEqualTo(sum(then));
@@ -178,12 +173,13 @@ final class LabelsIT {
       assertThat(item.path("count").longValue()).isEqualTo(count);
       assertThat(item.path("rank").longValue())
           .isEqualTo(1 + now.values().stream().filter(other -> other > count).count());
-      int place = rankedThen.indexOf(key);
-      if (place < 1_000) {
-        JsonNode compared = item.path("compared");
-        assertThat(compared.path("rank").intValue()).as(key).isEqualTo(place + 1);
-        assertThat(compared.path("count").longValue()).isEqualTo(then.getOrDefault(key, 0L));
-      }
+      long before = then.getOrDefault(key, 0L);
+      JsonNode compared = item.path("compared");
+      assertThat(compared.path("count").longValue()).isEqualTo(before);
+      assertThat(compared.path("rank").longValue())
+          .as(key)
+          .isEqualTo(
+              before == 0 ? 0 : 1 + then.values().stream().filter(other -> other > before).count());
     }
   }
 

@@ -3,6 +3,7 @@ package org.tallyring.systemtests.cluster;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.systemtests.dataset.DataSelection;
 import org.tallyring.systemtests.driver.ClusterApi;
@@ -25,7 +26,8 @@ public final class Standalone implements AutoCloseable {
   private final Processes processes;
   private final Path data;
   private final int port;
-  private final String heap;
+  private final List<String> jvmOptions;
+  private final int ranges;
   private final ClusterApi api;
   private TallyProcess process;
 
@@ -33,13 +35,15 @@ public final class Standalone implements AutoCloseable {
     this.processes = processes;
     data = running.data;
     port = running.port;
-    heap = running.heap;
+    jvmOptions = running.jvmOptions;
+    ranges = running.ranges;
     process = running.process;
     api = new ClusterApi(address());
   }
 
-  private Standalone(Processes processes, String heap) {
-    this.heap = heap;
+  private Standalone(Processes processes, List<String> jvmOptions, int ranges) {
+    this.jvmOptions = jvmOptions;
+    this.ranges = ranges;
     this.processes = processes;
     data = processes.directory().resolve("data");
     // The aggregator, three shards, and the embedded ZooKeeper at 20.
@@ -55,7 +59,16 @@ public final class Standalone implements AutoCloseable {
 
   /** As {@link #start}, with a maximum heap such as {@code 128m}. */
   public static Standalone withHeap(Processes processes, String heap) {
-    Standalone standalone = new Standalone(processes, heap);
+    return start(processes, List.of("-Xmx" + heap), RANGES);
+  }
+
+  /** As {@link #start}, with 4 ranges that flush their heads to history files at this size. */
+  public static Standalone withHeadBytes(Processes processes, int bytes) {
+    return start(processes, List.of("-Xmx512m", "-Dtally.history.head-bytes=" + bytes), 4);
+  }
+
+  private static Standalone start(Processes processes, List<String> jvmOptions, int ranges) {
+    Standalone standalone = new Standalone(processes, jvmOptions, ranges);
     standalone.awaitReady();
     return standalone;
   }
@@ -90,7 +103,7 @@ public final class Standalone implements AutoCloseable {
     return processes.start(
         "standalone",
         // A test is over before the slow compiler has paid.
-        List.of("-Xmx" + heap, "-XX:TieredStopAtLevel=1"),
+        Stream.concat(jvmOptions.stream(), Stream.of("-XX:TieredStopAtLevel=1")).toList(),
         List.of(
             "standalone",
             "--data",
@@ -98,7 +111,7 @@ public final class Standalone implements AutoCloseable {
             "--shards",
             Integer.toString(SHARDS),
             "--ranges",
-            Integer.toString(RANGES),
+            Integer.toString(ranges),
             "--port",
             Integer.toString(port)));
   }

@@ -1,0 +1,237 @@
+package org.tallyring.systemtests.queries;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.google.common.collect.Lists;
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.LocalDate;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
+import java.util.Comparator;
+import java.util.EnumMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.client.Query;
+import org.tallyring.client.QueryResult;
+import org.tallyring.client.QueryWatch;
+import org.tallyring.client.RecordResult;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.dataset.PublicDataSet;
+import org.tallyring.systemtests.driver.Scrape;
+import org.tallyring.systemtests.process.Processes;
+
+/**
+ * Every generated query returns the document that SQL over the raw increments gives. For other
+ * queries, set {@code -Dtally.queries.seed} and {@code -Dtally.queries}.
+ */
+final class DifferentialIT {
+
+  private static final long SEED = Long.getLong("tally.queries.seed", 43);
+  private static final int QUERIES = Integer.getInteger("tally.queries", 2_000);
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+
+  @RegisterExtension static final Processes processes = new Processes();
+
+  private static final Map<Shop, TallyringClient> clients = new EnumMap<>(Shop.class);
+
+  @SuppressWarnings("NullAway.Init")
+  private static Standalone cluster;
+
+  @SuppressWarnings("NullAway.Init")
+  private static Warehouse warehouse;
+
+  @BeforeAll
+  static void load() throws SQLException {
+    cluster = Standalone.withHeadBytes(processes, 64 << 10);
+    warehouse = new Warehouse();
+    Random random = new Random(SEED);
+    for (Shop shop : Shop.values()) {
+      List<Fact> facts = shop.facts(random);
+      clients.put(shop, record(shop.namespace(), shop.definition(), facts));
+      warehouse.load(shop.namespace(), shop.zone(), facts);
+    }
+    for (Shop shop : Shop.values()) {
+      Shop.METRICS.forEach(metric -> cluster.api().awaitFreshRankings(shop.namespace(), metric));
+      await("history files of " + shop)
+          .atMost(LIMIT)
+          .until(
+              () ->
+                  Scrape.of(cluster.address())
+                          .sum(
+                              "tallyring_metric_disk_bytes",
+                              "namespace=\"" + shop.namespace() + "\"")
+                      > 0);
+    }
+  }
+
+  private static TallyringClient record(
+      String namespace, Map<String, Object> definition, List<Fact> facts) {
+    JsonNode created =
+        cluster
+            .api()
+            .post("/v1/namespaces", Documents.JSON.valueToTree(definition).toString())
+            .body();
+    assertThat(created.has("reason")).as("%s", created).isFalse();
+    TallyringClient client =
+        TallyringClient.builder()
+            .servers(cluster.address())
+            .namespace(namespace)
+            .deadline(LIMIT)
+            .build();
+    // Several batches, so that a bucket is spread over history files and the head.
+    for (List<Fact> batch : Lists.partition(facts, facts.size() / 4)) {
+      List<CompletableFuture<RecordResult>> results =
+          batch.stream().map(fact -> client.recordAsync(fact.increment())).toList();
+      results.forEach(CompletableFuture::join);
+    }
+    return client;
+  }
+
+  @AfterAll
+  static void close() throws SQLException {
+    clients.values().forEach(TallyringClient::close);
+    if (warehouse != null) {
+      warehouse.close();
+      cluster.close();
+    }
+  }
+
+  private static Stream<QuerySpec> generate(long seed) {
+    return Stream.generate(new QueryGenerator(new Random(seed))::next);
+  }
+
+  @Test
+  void generatedQueriesEqualSql() {
+    Findings findings = new Findings();
+    Surfaces surfaces = new Surfaces(cluster);
+    generate(SEED).limit(QUERIES).toList().parallelStream()
+        .forEach(
+            query ->
+                findings.check(
+                    "GET", query, ExpectedDocument.of(warehouse, query), surfaces.get(query)));
+    findings.assertNone();
+  }
+
+  @Test
+  void allSurfacesEqualSql() {
+    Findings findings = new Findings();
+    Surfaces surfaces = new Surfaces(cluster);
+    Set<String> commandsRun = new HashSet<>();
+    // Only the commands have defaults for k and the page size that differ from the general form.
+    for (QuerySpec query :
+        generate(SEED + 1).filter(query -> !query.is("ranking")).limit(100).toList()) {
+      Map<String, Object> expected = ExpectedDocument.of(warehouse, query);
+      findings.check("GET", query, expected, surfaces.get(query));
+      findings.check("POST", query, expected, surfaces.post(query));
+      Query built = JavaQueries.of(query);
+      findings.check(
+          "Java", query, expected, JavaQueries.document(built, client(query).query(built)));
+      // A JVM reads its arguments in the locale's encoding, which may be ASCII.
+      if (query.parameters().size() > 3
+          && query.toString().matches("\\p{ASCII}*")
+          && commandsRun.add(query.command())) {
+        findings.check("CLI", query, expected, surfaces.cli(query));
+      }
+    }
+    QuerySpec ranking =
+        generate(SEED)
+            .filter(
+                query ->
+                    query.is("ranking")
+                        && !query.has("page_size")
+                        && query.toString().matches("\\p{ASCII}*"))
+            .findFirst()
+            .orElseThrow();
+    findings.check("CLI", ranking, ExpectedDocument.of(warehouse, ranking), surfaces.cli(ranking));
+    findings.assertNone();
+  }
+
+  @Test
+  void aStreamEqualsSql() {
+    QuerySpec query =
+        generate(SEED)
+            .filter(spec -> spec.is("top") && spec.has("by") && spec.has("compare"))
+            .findFirst()
+            .orElseThrow();
+    Query built = JavaQueries.of(query);
+    CompletableFuture<QueryResult> first = new CompletableFuture<>();
+    try (QueryWatch watch = client(query).watch(built, first::complete)) {
+      await().atMost(LIMIT).until(() -> first.isDone() || watch.ended().isDone());
+      assertThat(first).isDone();
+    }
+    assertThat(
+            Documents.differences(
+                ExpectedDocument.of(warehouse, query), JavaQueries.document(built, first.join())))
+        .isEmpty();
+  }
+
+  private static TallyringClient client(QuerySpec query) {
+    return Objects.requireNonNull(clients.get(query.shop()));
+  }
+
+  @Test
+  void cohortsAndFunnelsOfDeskdropEqualSql() throws IOException, SQLException {
+    PublicDataSet.assumePresent();
+    List<Fact> facts = Deskdrop.facts().stream().sorted(Comparator.comparing(Fact::time)).toList();
+    record("desk", Map.of("name", "desk", "metrics", Deskdrop.METRICS), facts).close();
+    warehouse.load("desk", ZoneOffset.UTC, facts);
+    ZonedDateTime end = LocalDate.of(2017, 3, 1).atStartOfDay(ZoneOffset.UTC);
+
+    for (Unit step : List.of(Unit.WEEK, Unit.MONTH, Unit.QUARTER)) {
+      for (int months : List.of(12, 5)) {
+        Interval time = new Interval(end.minusMonths(months), end);
+        assertDeskdrop(
+            "metrics/view/cohorts?step=" + step.text(),
+            time,
+            ExpectedActivity.cohorts(warehouse, "desk", "view", time.widen(step), step));
+      }
+    }
+    // With the default retention, hours reach back 40 days, and days 400.
+    Map<Integer, Unit> resolutions =
+        Map.of(1, Unit.MINUTE, 28, Unit.HOUR, 365, Unit.DAY, 425, Unit.MONTH);
+    for (List<String> steps :
+        List.of(
+            List.of("view", "like", "comment_created"),
+            List.of("bookmark", "view", "follow", "like"))) {
+      resolutions.forEach(
+          (days, resolution) -> {
+            Interval time = new Interval(end.minusDays(days), end);
+            assertDeskdrop(
+                "funnel?steps=" + String.join(",", steps),
+                time,
+                ExpectedActivity.funnel(warehouse, "desk", steps, time, resolution));
+          });
+    }
+  }
+
+  private static void assertDeskdrop(String route, Interval time, Map<String, Object> expected) {
+    String path =
+        "/v1/namespaces/desk/"
+            + route
+            + "&start="
+            + time.start().toLocalDate()
+            + "&end="
+            + time.end().toLocalDate();
+    ObjectNode actual = (ObjectNode) cluster.api().get(path).body();
+    assertThat(actual.has("reason")).as("%s", actual).isFalse();
+    assertThat(Documents.differences(expected, actual.retain(expected.keySet())))
+        .as(path)
+        .isEmpty();
+  }
+}

@@ -1,0 +1,119 @@
+package org.tallyring.systemtests.queries;
+
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.StringJoiner;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** Computes cohorts and funnels in SQL. */
+final class ExpectedActivity {
+
+  private static final int MAX_FUNNEL_BUCKETS = 100_000;
+
+  private ExpectedActivity() {}
+
+  static Map<String, Object> of(Warehouse warehouse, QuerySpec query) {
+    String increments = FilterSql.increments(query);
+    if (query.where().stream().anyMatch(Where::isCondition)) {
+      increments =
+          "(SELECT * FROM %1$s WHERE id IN (SELECT id FROM %1$s GROUP BY id HAVING %2$s))"
+              .formatted(
+                  increments,
+                  FilterSql.conditions(
+                      query, metric -> FilterSql.sum(metric, query.interval().sql())));
+    }
+    return query.is("cohorts")
+        ? cohorts(
+            warehouse, increments, query.metric(), query.interval(), query.step().orElseThrow())
+        : funnel(
+            warehouse,
+            increments,
+            query.list("steps"),
+            query.interval(),
+            resolution(query).orElseThrow());
+  }
+
+  /** The finest level that is retained for the whole time of a funnel. */
+  static Optional<Unit> resolution(QuerySpec query) {
+    Interval interval = query.interval();
+    return Stream.of(Unit.MINUTE, Unit.HOUR, Unit.DAY, Unit.MONTH)
+        .filter(level -> interval.isWhole(level) && query.shop().retains(level, interval.start()))
+        .filter(level -> !level.plus(interval.start(), MAX_FUNNEL_BUCKETS).isBefore(interval.end()))
+        .findFirst();
+  }
+
+  static Map<String, Object> cohorts(
+      Warehouse warehouse, String increments, String metric, Interval interval, Unit step) {
+    String sql =
+        """
+        WITH own AS (SELECT * FROM %1$s WHERE metric = '%2$s'),
+          active AS (SELECT id, %3$s AS step FROM own WHERE %4$s GROUP BY id, step HAVING sum(delta) > 0),
+          veterans AS (SELECT id FROM own WHERE t < %5$d GROUP BY id, month_start HAVING sum(delta) > 0)
+        SELECT cohort, step, count(*)
+        FROM (SELECT step, min(step) OVER (PARTITION BY id) AS cohort
+              FROM active WHERE id NOT IN (SELECT id FROM veterans))
+        GROUP BY cohort, step"""
+            .formatted(
+                increments,
+                metric,
+                Warehouse.column(step),
+                interval.sql(),
+                interval.start().toEpochSecond());
+    Map<List<Long>, Long> users = new HashMap<>();
+    for (List<String> row : warehouse.select(sql)) {
+      users.put(
+          List.of(Long.valueOf(row.get(0)), Long.valueOf(row.get(1))), Long.valueOf(row.get(2)));
+    }
+    List<Map<String, Object>> cohorts = new ArrayList<>();
+    for (ZonedDateTime first : interval.steps(step)) {
+      List<Map<String, Object>> periods = new ArrayList<>();
+      for (ZonedDateTime later : new Interval(first, interval.end()).steps(step)) {
+        long active = users.getOrDefault(List.of(first.toEpochSecond(), later.toEpochSecond()), 0L);
+        periods.add(Map.of("start", Interval.text(later), "users", active));
+      }
+      Map<String, Object> cohort = new HashMap<>(periods.get(0));
+      cohort.put("periods", periods);
+      if (users.containsKey(List.of(first.toEpochSecond(), first.toEpochSecond()))) {
+        cohorts.add(cohort);
+      }
+    }
+    return Map.of("cohorts", cohorts);
+  }
+
+  static Map<String, Object> funnel(
+      Warehouse warehouse,
+      String increments,
+      List<String> metrics,
+      Interval interval,
+      Unit resolution) {
+    StringBuilder sql =
+        new StringBuilder(
+            """
+            WITH active AS (SELECT id, metric, %s AS bucket FROM %s WHERE %s
+                            GROUP BY id, metric, bucket HAVING sum(delta) > 0),
+              step0 AS (SELECT DISTINCT id, 0 AS reached FROM active)"""
+                .formatted(Warehouse.column(resolution), increments, interval.sql()));
+    StringJoiner counts = new StringJoiner(", ", " SELECT ", "");
+    for (int i = 0; i < metrics.size(); i++) {
+      sql.append(
+          """
+          , step%d AS (SELECT id, min(bucket) AS reached FROM active JOIN step%d USING (id)
+                       WHERE metric = '%s' AND bucket >= reached GROUP BY id)"""
+              .formatted(i + 1, i, metrics.get(i)));
+      counts.add("(SELECT count(*) FROM step" + (i + 1) + ")");
+    }
+    List<String> users = warehouse.select(sql.append(counts).toString()).get(0);
+    return Map.of(
+        "resolution", resolution.text(),
+        "steps",
+            IntStream.range(0, metrics.size())
+                .mapToObj(
+                    i -> Map.of("metric", metrics.get(i), "users", Long.valueOf(users.get(i))))
+                .toList());
+  }
+}

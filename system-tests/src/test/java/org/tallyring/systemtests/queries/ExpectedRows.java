@@ -1,0 +1,226 @@
+package org.tallyring.systemtests.queries;
+
+import java.time.DayOfWeek;
+import java.time.ZonedDateTime;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.tallyring.systemtests.queries.Groups.Id;
+import org.tallyring.systemtests.queries.Ranker.Ranked;
+
+/** Builds the expected rows of a result: label values, then time, then keys. */
+final class ExpectedRows {
+
+  private final QuerySpec query;
+  private final Ranker ranker;
+  private final Groups now;
+  private final Optional<Groups> earlier;
+  private final long baselineHours;
+
+  ExpectedRows(Ranker ranker, Groups now, Optional<Groups> earlier, long baselineHours) {
+    this.query = ranker.query();
+    this.ranker = ranker;
+    this.now = now;
+    this.earlier = earlier;
+    this.baselineHours = baselineHours;
+  }
+
+  /** Adds the rows of the label values, and returns the sum of their counts. */
+  long addLabelRows(Map<String, Object> fields) {
+    boolean allByDefault = query.ranksKeys() || query.is("total") || !query.key().isEmpty();
+    int limit =
+        query.is("ranking") || query.ranksKeys()
+            ? 1_000
+            : query.number("k", allByDefault ? 1_000 : 10);
+    // Released breakdowns have no ranks.
+    boolean ranks =
+        !Set.of("top", "total", "count").contains(query.command())
+            || query.option("order").equals("asc")
+            || !Set.of("by", "k", "order", "filter_scope").containsAll(query.options().keySet());
+    List<Map<String, Object>> rows = new ArrayList<>();
+    long sum = 0;
+    for (Ranked value : labelValues(now).stream().limit(limit).toList()) {
+      String name = value.sums().name();
+      Id id = new Id(name, "");
+      Map<String, Object> row = new HashMap<>(Map.of("value", name));
+      boolean innermost = query.step().isEmpty() && query.cycle().isEmpty();
+      if (!(query.isRank() && innermost)) {
+        row.putAll(group(now, id));
+        if (ranks) {
+          row.put("rank", value.rank());
+        }
+        earlier.ifPresent(
+            groups -> {
+              Map<String, Object> compared = group(groups, id);
+              compared.put("rank", Ranker.find(labelValues(groups), name).rank());
+              row.put("compared", compared);
+            });
+      }
+      addTimeOrKeys(row, name);
+      rows.add(row);
+      sum += value.sums().count(query.metric());
+    }
+    fields.put("by", query.label().orElseThrow());
+    fields.put("rows", rows);
+    return sum;
+  }
+
+  private List<Ranked> labelValues(Groups groups) {
+    List<Sums> values =
+        groups.ids().stream()
+            .filter(id -> !id.value().isEmpty())
+            .filter(
+                id ->
+                    !query.ranksKeys()
+                        || (id.slot().isEmpty()
+                                == (query.step().isEmpty() && query.cycle().isEmpty())
+                            && groups.keys(id).stream().anyMatch(ranker::isRanked)))
+            .map(Id::value)
+            .distinct()
+            .map(value -> groups.total(new Id(value, "")))
+            .toList();
+    return query.ranksKeys()
+        ? ranker.order(values, Comparator.comparing(sums -> -sums.count(query.metric())))
+        : ranker.rank(values);
+  }
+
+  void addTimeOrKeys(Map<String, Object> fields, String value) {
+    if (query.step().isPresent()) {
+      fields.put(
+          "points",
+          query.interval().steps(query.step().get()).stream()
+              .map(start -> point(value, start))
+              .toList());
+    } else if (query.cycle().isPresent()) {
+      Stream<String> slots =
+          query.cycle().get().equals("weekday")
+              ? Stream.of(DayOfWeek.values()).map(day -> day.name().toLowerCase(Locale.ROOT))
+              : IntStream.range(0, 24).mapToObj(Integer::toString);
+      fields.put("by", query.cycle().get());
+      fields.put(
+          "rows",
+          slots
+              .map(
+                  slot ->
+                      timeRow("value", slot, new Id(value, slot), Optional.of(new Id(value, slot))))
+              .toList());
+    } else {
+      addKeys(fields, new Id(value, ""), Optional.of(new Id(value, "")));
+    }
+  }
+
+  private Map<String, Object> point(String value, ZonedDateTime start) {
+    Comparison comparison = Comparison.of(query);
+    Optional<Id> id =
+        comparison
+            .earlier()
+            .filter(
+                before ->
+                    comparison.exists(start) && !comparison.shift(start).isBefore(before.start()))
+            .map(unused -> new Id(value, Long.toString(comparison.shift(start).toEpochSecond())));
+    return timeRow(
+        "start", Interval.text(start), new Id(value, Long.toString(start.toEpochSecond())), id);
+  }
+
+  private Map<String, Object> timeRow(String field, String name, Id id, Optional<Id> before) {
+    Map<String, Object> row = new HashMap<>(Map.of(field, name));
+    if (!query.isRank()) {
+      row.putAll(group(now, id));
+      if (earlier.isPresent() && before.isPresent()) {
+        Map<String, Object> compared = group(earlier.get(), before.get());
+        // Released series have only the compared count.
+        if (query.step().isPresent()) {
+          row.put("compared_count", earlier.get().total(before.get()).count(query.metric()));
+        }
+        if (query.step().isEmpty() || compared.size() > 1 || query.has("score")) {
+          row.put("compared", compared);
+        }
+      }
+    }
+    addKeys(row, id, before);
+    return row;
+  }
+
+  private void addKeys(Map<String, Object> fields, Id id, Optional<Id> before) {
+    if (!query.ranksKeys()) {
+      return;
+    }
+    List<Ranked> keys = ranker.rank(now.keys(id));
+    Optional<List<Ranked>> then =
+        earlier.flatMap(groups -> before.map(groups::keys)).map(ranker::rank);
+    List<Map<String, Object>> items =
+        keys.stream().map(key -> item(key, then.filter(unused -> !query.isRank()))).toList();
+    if (!query.isRank()) {
+      fields.put(
+          "items",
+          items.stream().limit(query.is("ranking") ? 1_000 : query.number("k", 10)).toList());
+      return;
+    }
+    int position = keys.indexOf(Ranker.find(keys, query.key()));
+    int neighbors = query.number("neighbors", 0);
+    fields.putAll(ownRank(now, id));
+    earlier.ifPresent(
+        groups -> before.ifPresent(group -> fields.put("compared", ownRank(groups, group))));
+    fields.put("total", keys.size());
+    fields.put(
+        "above",
+        position < 0 ? List.of() : items.subList(Math.max(0, position - neighbors), position));
+    fields.put(
+        "below", items.stream().skip(position + 1L).limit(position < 0 ? 0 : neighbors).toList());
+  }
+
+  private Map<String, Object> ownRank(Groups groups, Id id) {
+    List<Sums> own =
+        groups.keys(id).stream().filter(key -> key.name().equals(query.key())).toList();
+    Map<String, Object> fields = measures(Sums.of(query.key(), own));
+    fields.put("rank", Ranker.find(ranker.rank(groups.keys(id)), query.key()).rank());
+    return fields;
+  }
+
+  private Map<String, Object> item(Ranked key, Optional<List<Ranked>> then) {
+    Map<String, Object> item = measures(key.sums());
+    item.put("id", key.sums().name());
+    item.put("rank", key.rank());
+    then.map(keys -> Ranker.find(keys, key.sums().name()))
+        .ifPresent(
+            before -> {
+              Map<String, Object> compared = measures(before.sums());
+              compared.put("rank", before.rank());
+              item.put("compared", compared);
+            });
+    return item;
+  }
+
+  Map<String, Object> group(Groups groups, Id id) {
+    Map<String, Object> fields = measures(groups.total(id));
+    if (query.has("keys")) {
+      fields.put("keys", groups.keys(id).stream().filter(ranker::isRanked).count());
+    }
+    return fields;
+  }
+
+  private Map<String, Object> measures(Sums sums) {
+    Map<String, Object> fields = new HashMap<>(Map.of("count", sums.count(query.metric())));
+    if (ranker.hasScore()) {
+      ranker.value(sums).ifPresent(score -> fields.put("score", score));
+    }
+    if (query.has("include")) {
+      fields.put(
+          "included",
+          query.list("include").stream().collect(Collectors.toMap(name -> name, sums::count)));
+    }
+    if (query.is("trending")) {
+      fields.put("baseline_count", sums.baseline());
+      fields.put("baseline_mean", sums.baseline() / (double) baselineHours);
+    }
+    return fields;
+  }
+}

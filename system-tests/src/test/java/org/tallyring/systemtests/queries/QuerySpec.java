@@ -1,0 +1,117 @@
+package org.tallyring.systemtests.queries;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * A generated query.
+ *
+ * @param command the CLI command
+ * @param key the key of a count, rank or series; empty otherwise
+ * @param options the parameters other than the time and {@code where}
+ */
+record QuerySpec(
+    Shop shop,
+    String command,
+    String metric,
+    String key,
+    SelectedTime time,
+    List<Where> where,
+    Map<String, String> options) {
+
+  boolean is(String name) {
+    return command.equals(name);
+  }
+
+  boolean has(String option) {
+    return options.containsKey(option);
+  }
+
+  String option(String name) {
+    return options.getOrDefault(name, "");
+  }
+
+  int number(String name, int otherwise) {
+    return has(name) ? Integer.parseInt(option(name)) : otherwise;
+  }
+
+  List<String> list(String name) {
+    return has(name) ? List.of(option(name).split(",", -1)) : List.of();
+  }
+
+  Optional<String> label() {
+    return list("by").stream().filter(Shop.labels("views")::contains).findFirst();
+  }
+
+  Optional<String> cycle() {
+    return list("by").stream().filter(Set.of("hour_of_day", "weekday")::contains).findFirst();
+  }
+
+  Optional<Unit> step() {
+    return Optional.ofNullable(options.get("step")).map(Unit::of);
+  }
+
+  /** A compared count comes with its rank. */
+  boolean isRank() {
+    return is("rank") || (is("count") && has("compare") && !has("by"));
+  }
+
+  boolean ranksKeys() {
+    return isRank()
+        || list("by").contains("key")
+        || (!has("by") && Set.of("top", "ranking", "trending").contains(command));
+  }
+
+  Interval interval() {
+    return Comparison.of(this).present();
+  }
+
+  boolean isRetained(Interval interval) {
+    return shop.covers(interval, resolution())
+        && (!time.isSpan() || has("step") || shop.retainsSpan(interval));
+  }
+
+  /** The coarsest buckets that its groups can be computed from. */
+  Unit resolution() {
+    return step()
+        .or(() -> cycle().map(name -> name.equals("weekday") ? Unit.DAY : Unit.HOUR))
+        .orElse(Unit.MONTH);
+  }
+
+  /** The metrics that its rows show or are ranked by. */
+  List<String> measured() {
+    return Shop.METRICS.stream()
+        .filter(name -> name.equals(metric) || (option("include") + option("score")).contains(name))
+        .toList();
+  }
+
+  /** Whether label filters apply to the ranked metric alone. */
+  boolean filtersMetricOnly() {
+    if (has("filter_scope")) {
+      return option("filter_scope").equals("metric");
+    }
+    return is("top")
+        && Set.of("include", "compare", "ties", "k").containsAll(options.keySet())
+        && !option("compare").equals("previous")
+        && where.stream().allMatch(Where::isReleased)
+        && !time.isDateRange()
+        && time.window().map(Set.of(Unit.HOUR, Unit.DAY, Unit.MONTH)::contains).orElse(true);
+  }
+
+  List<Map.Entry<String, String>> parameters() {
+    List<Map.Entry<String, String>> all =
+        new ArrayList<>(new TreeMap<>(time.parameters()).entrySet());
+    where.forEach(filter -> all.add(Map.entry("where", filter.text())));
+    all.addAll(options.entrySet());
+    return all;
+  }
+
+  @Override
+  public String toString() {
+    return String.join(" ", shop.namespace(), command, metric, key, parameters().toString());
+  }
+}

@@ -1,0 +1,96 @@
+package org.tallyring.systemtests.queries;
+
+import java.math.BigDecimal;
+import java.math.RoundingMode;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Scores and orders keys or label values.
+ *
+ * @param elapsedShare the {@code r} of a trend
+ */
+record Ranker(QuerySpec query, double elapsedShare) {
+
+  /** A row with its rank, which is 0 if it is not ranked. */
+  record Ranked(Sums sums, int rank) {}
+
+  static final Comparator<Sums> BY_BYTES =
+      Comparator.comparing(
+          sums -> sums.name().getBytes(StandardCharsets.UTF_8), Arrays::compareUnsigned);
+
+  boolean hasScore() {
+    return query.has("score") || query.is("trending");
+  }
+
+  /** The score or else the count; empty if a denominator is 0. */
+  Optional<BigDecimal> value(Sums sums) {
+    long count = sums.count(query.metric());
+    if (query.is("trending")) {
+      double now = Math.sqrt(Math.max(0, count) + 0.375);
+      double before = Math.sqrt(elapsedShare * (Math.max(0, sums.baseline()) + 0.375));
+      double z = 2 * (now - before) / Math.sqrt(1 + elapsedShare);
+      return Optional.of(BigDecimal.valueOf(z).setScale(6, RoundingMode.HALF_UP));
+    }
+    String score = query.option("score");
+    if (score.contains("/")) {
+      String[] metrics = score.split("/", -1);
+      return Optional.of(BigDecimal.valueOf(sums.count(metrics[1])))
+          .filter(denominator -> denominator.signum() != 0)
+          .map(
+              denominator ->
+                  BigDecimal.valueOf(sums.count(metrics[0]))
+                      .divide(denominator, 6, RoundingMode.HALF_UP));
+    }
+    if (score.isEmpty()) {
+      return Optional.of(BigDecimal.valueOf(count));
+    }
+    return Stream.of(score.split("\\+", -1))
+        .map(term -> term.split("\\*", -1))
+        .map(term -> new BigDecimal(term[0]).multiply(BigDecimal.valueOf(sums.count(term[1]))))
+        .reduce(BigDecimal::add);
+  }
+
+  boolean isRanked(Sums sums) {
+    if (query.is("trending")) {
+      return sums.count(query.metric()) >= query.number("min_count", 10)
+          && value(sums).orElseThrow().signum() > 0;
+    }
+    return value(sums)
+        .filter(value -> value.signum() != 0 || query.option("score").contains("/"))
+        .isPresent();
+  }
+
+  List<Ranked> rank(List<Sums> rows) {
+    Comparator<Sums> ascending = Comparator.comparing(sums -> value(sums).orElseThrow());
+    return order(
+        rows.stream().filter(this::isRanked).toList(),
+        query.option("order").equals("asc") ? ascending : ascending.reversed());
+  }
+
+  List<Ranked> order(List<Sums> rows, Comparator<Sums> order) {
+    List<Ranked> ranked = new ArrayList<>();
+    for (Sums sums : rows.stream().sorted(order.thenComparing(BY_BYTES)).toList()) {
+      int position = ranked.size();
+      boolean tied =
+          query.has("ties")
+              && position > 0
+              && order.compare(ranked.get(position - 1).sums(), sums) == 0;
+      ranked.add(new Ranked(sums, tied ? ranked.get(position - 1).rank() : position + 1));
+    }
+    return ranked;
+  }
+
+  /** The row with a name; unranked and with counts of 0 if there is none. */
+  static Ranked find(List<Ranked> rows, String name) {
+    return rows.stream()
+        .filter(row -> row.sums().name().equals(name))
+        .findFirst()
+        .orElseGet(() -> new Ranked(Sums.of(name, List.of()), 0));
+  }
+}

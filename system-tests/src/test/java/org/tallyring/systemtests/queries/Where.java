@@ -1,0 +1,32 @@
+package org.tallyring.systemtests.queries;
+
+import java.util.List;
+import java.util.stream.Collectors;
+
+/** A label filter or a count condition. The operator is spelled the same in SQL. */
+record Where(String name, String operator, List<String> values) {
+
+  boolean isCondition() {
+    return Shop.METRICS.contains(name);
+  }
+
+  /** Whether it can be written in the syntax that existed before {@code filter_scope}. */
+  boolean isReleased() {
+    return values.size() == 1 && !operator.equals("!=") && !operator.equals("not in");
+  }
+
+  String text() {
+    if (!operator.endsWith("in")) {
+      return name + operator + values.get(0);
+    }
+    return values.stream()
+        .map(value -> value.contains(",") ? '"' + value + '"' : value)
+        .collect(Collectors.joining(",", name + " " + operator + " (", ")"));
+  }
+
+  String sql(String operand) {
+    return values.stream()
+        .map(value -> isCondition() ? value : "'" + value + "'")
+        .collect(Collectors.joining(",", operand + " " + operator + " (", ")"));
+  }
+}

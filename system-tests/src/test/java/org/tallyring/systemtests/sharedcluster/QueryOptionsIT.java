@@ -1,0 +1,221 @@
+package org.tallyring.systemtests.sharedcluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.tallyring.systemtests.cluster.Standalone;
+import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
+import org.tallyring.systemtests.driver.Tally;
+import org.tallyring.systemtests.process.BuildPaths;
+import org.tallyring.systemtests.process.Processes;
+
+/** Combinations of query options that once gave wrong results, and those that are rejected. */
+final class QueryOptionsIT {
+
+  private static final String M = "options/metrics/m/";
+
+  @RegisterExtension static final Processes processes = Processes.besideShared();
+
+  @SuppressWarnings("NullAway.Init")
+  private static Standalone cluster;
+
+  @BeforeAll
+  static void load() {
+    cluster = Standalone.shared(processes);
+    post(
+        "",
+        """
+        {"name":"options","metrics":[
+          {"name":"m","labels":["country","device"]},{"name":"n","labels":["country"]},"tied",
+          {"name":"flooded","labels":["country"]},{"name":"users","strategy":"distinct"},
+          {"name":"hitters","strategy":"heavy_hitters"}]}""");
+    List<String> events =
+        new ArrayList<>(
+            List.of(
+                event("m", "a", 2, 1, "\"country\":\"DE\""),
+                event("m", "a", 2, 100, "\"country\":\"FR\""),
+                event("m", "b", 1, 5, "\"country\":\"DE\",\"device\":\"phone\""),
+                event("m", "b", 2, 3, "\"country\":\"US\",\"device\":\"phone\""),
+                event("n", "a", 2, 2, "\"country\":\"DE\""),
+                event("n", "a", 2, 200, "\"country\":\"FR\"")));
+    for (String key : List.of("a", "b", "c")) {
+      events.add(event("tied", key, 1, 7, ""));
+      events.add(event("tied", key, 2, 7, ""));
+    }
+    post("/options/events", String.join("\n", events));
+  }
+
+  @AfterAll
+  static void closeCluster() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  private static String event(String metric, String key, int day, int delta, String labels) {
+    return "{\"metric\":\"%s\",\"key\":\"%s\",\"time\":\"2024-05-0%dT12:00:00Z\",\"delta\":%d,\"labels\":{%s}}"
+        .formatted(metric, key, day, delta, labels);
+  }
+
+  private static void post(String path, String body) {
+    RestAnswer response = cluster.api().post("/v1/namespaces" + path, body);
+    assertThat(response.status()).as("%s", response.body()).isLessThan(300);
+  }
+
+  private static JsonNode get(String path) {
+    RestAnswer response = cluster.api().get("/v1/namespaces/" + path);
+    assertThat(response.status()).as("%s", response.body()).isEqualTo(200);
+    return response.body();
+  }
+
+  private static List<String> items(JsonNode ranking) {
+    return ranking
+        .path("items")
+        .valueStream()
+        .map(item -> item.path("id").asText() + " " + item.path("count"))
+        .toList();
+  }
+
+  @Test
+  void theReleasedScopeOfLabelFiltersStaysAndHasANote() {
+    JsonNode released = get(M + "top-k?where=country=DE&include=n");
+    assertThat(released.at("/items/1/included/n").asLong()).isEqualTo(202);
+    assertThat(released.path("note").asText()).contains("filter_scope=all");
+    assertThat(items(get(M + "top-k?where=country=DE,m%3E=50"))).containsExactly("a 1");
+
+    JsonNode all = get(M + "top-k?where=country=DE&include=n&filter_scope=all");
+    assertThat(all.at("/items/1/included/n").asLong()).isEqualTo(2);
+    assertThat(all.has("note")).isFalse();
+    assertThat(items(get(M + "top-k?where=country=DE,m%3E=50&filter_scope=all"))).isEmpty();
+  }
+
+  @Test
+  void aFilteredRankingIsNotExactAfterLabelOverflow() {
+    post(
+        "/options/events",
+        IntStream.range(0, 1_000)
+            .mapToObj(i -> event("flooded", "leader", 2, 1, "\"country\":\"junk-" + i + "\""))
+            .collect(Collectors.joining("\n")));
+    post("/options/events", event("flooded", "leader", 2, 500, "\"country\":\"DE\""));
+
+    JsonNode top = get("options/metrics/flooded/top-k?where=country=DE");
+
+    assertThat(top.path("exact").asBoolean()).as("%s", top).isFalse();
+    assertThat(top.path("max_error").asLong()).isGreaterThanOrEqualTo(500);
+  }
+
+  @Test
+  void equalTiesShowNoMovementBetweenIdenticalDays() {
+    JsonNode top =
+        get("options/metrics/tied/top-k?window=day&at=2024-05-02&compare=period&ties=equal");
+
+    assertThat(top.path("items").findValuesAsText("rank")).hasSize(6).containsOnly("1");
+  }
+
+  @Test
+  void theCommandLinePrintsAComparedScoreInWholeUnits() {
+    Tally.Outcome top =
+        cluster
+            .tally()
+            .run(
+                "top",
+                "--namespace=options --metric=m --window=day --at=2024-05-02 --score=1*m --compare=period"
+                    .split(" "));
+
+    assertThat(top.exitCode()).as(top.stderr()).isZero();
+    assertThat(top.stdout()).contains("101").doesNotContain("000000");
+  }
+
+  @Test
+  void atWithoutAWindowHasANote() {
+    assertThat(get(M + "top-k?at=2024-05-02").path("note").asText()).contains("at has no effect");
+  }
+
+  @Test
+  void repeatedFiltersAreSeparate() {
+    assertThat(items(get(M + "top-k?where=country=DE&where=device!=phone"))).containsExactly("a 1");
+  }
+
+  /** The table "Rejected combinations" of docs/queries.md. */
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          BAD_WINDOW     | "compare":"period"
+          BAD_LABEL      | "by":"device","include":"n"
+          BAD_LABEL      | "by":"device","score":"n/m"
+          BAD_PARAMETER  | "by":"country,device"
+          BAD_PARAMETER  | "by":"weekday,hour_of_day"
+          BAD_PARAMETER  | "by":"weekday","step":"day"
+          BAD_PARAMETER  | "page_size":5,"k":5
+          BAD_PARAMETER  | "page_size":5,"step":"day"
+          BAD_PARAMETER  | "page_size":5,"by":"weekday"
+          BAD_PARAMETER  | "page_size":5,"by":"country,key"
+          BAD_PARAMETER  | "trending":true,"score":"1*m"
+          BAD_PARAMETER  | "trending":true,"compare":"week"
+          BAD_PARAMETER  | "trending":true,"order":"asc"
+          BAD_PARAMETER  | "trending":true,"by":"weekday"
+          BAD_WINDOW     | "trending":true,"window":"month"
+          BAD_WINDOW     | "window":"month","compare":"week"
+          BAD_PARAMETER  | "step":"day","compare":"previous"
+          BAD_PARAMETER  | "trending":true,"window":"day","baseline_hours":3
+          BAD_PARAMETER  | "cohorts":true,"step":"month","by":"country"
+          BAD_PARAMETER  | "steps":"m,n","include":"n"
+          BAD_STRATEGY   | "metric":"users","cohorts":true,"step":"month"
+          BAD_STRATEGY   | "metric":"hitters"
+          BAD_STRATEGY   | "metric":"hitters","rank_of":"a"
+          """)
+  void aMeaninglessCombinationIsRejected(String reason, String parameters) {
+    RestAnswer response =
+        cluster.api().post("/v1/namespaces/options/query", "{" + parameters + "}");
+
+    assertThat(response.body().path("reason").asText()).as("%s", response.body()).isEqualTo(reason);
+    assertThat(response.status()).isBetween(400, 499);
+  }
+
+  @Test
+  void case67SelectsWeeksDateRangesAndYears() {
+    post("", "{\"name\":\"case67\",\"retention\":\"day=4000d\"}");
+    replay("case67", "report-67-week-quarter-year/points.csv", "player", "points");
+    String clicks = "case67/metrics/clicks/";
+
+    assertThat(items(get(clicks + "top-k?window=week&at=2025-11-04"))).containsExactly("bob 3");
+    assertThat(items(get(clicks + "top-k?start=2025-11-01&end=2025-11-15")))
+        .containsExactly("bob 3");
+    assertThat(
+            get(clicks + "total?window=year&at=2025-06-01&compare=year").findValuesAsText("total"))
+        .containsExactly("10", "5");
+  }
+
+  @Test
+  void case72FindsKeysByPrefix() {
+    replay("case72", "report-72-search-keys/views.csv", "page", "views");
+
+    JsonNode top = get("case72/metrics/clicks/top-k?prefix=/blog/");
+
+    assertThat(items(top)).containsExactly("/blog/one 2", "/blog/two 1");
+    assertThat(top.path("total_count").asLong()).isEqualTo(3);
+  }
+
+  private static void replay(String namespace, String name, String key, String delta) {
+    Path file = BuildPaths.data().resolveSibling("cases").resolve(name);
+    assumeTrue(Files.exists(file), () -> "no " + file);
+    Tally.Outcome outcome =
+        cluster.tally().replay(file, namespace, "--key", key, "--time", "time", "--delta", delta);
+    assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
+  }
+}
