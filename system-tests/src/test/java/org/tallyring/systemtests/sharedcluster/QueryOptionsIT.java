@@ -6,6 +6,8 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Collectors;
@@ -16,6 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
 import org.tallyring.systemtests.driver.Tally;
@@ -147,6 +150,30 @@ final class QueryOptionsIT {
   @Test
   void repeatedFiltersAreSeparate() {
     assertThat(items(get(M + "top-k?where=country=DE&where=device!=phone"))).containsExactly("a 1");
+  }
+
+  /** On any date, one of these spans or its earlier time contains a change of the clock. */
+  @ParameterizedTest
+  @ValueSource(strings = {"90d", "180d"})
+  void aSpanOfDaysThatEndsNowSurvivesDaylightSavingTime(String last) {
+    post("", "{\"name\":\"dst" + last + "\",\"time_zone\":\"Europe/Berlin\"}");
+    long before = Instant.now().minus(Duration.ofDays(3)).toEpochMilli();
+    post(
+        "/dst" + last + "/events",
+        "{\"metric\":\"clicks\",\"key\":\"a\",\"delta\":5,\"time\":" + before + "}");
+    String top = "dst" + last + "/metrics/clicks/top-k?last=" + last;
+
+    assertThat(items(get(top))).containsExactly("a 5");
+    assertThat(get(top + "&compare=period").has("compared")).isTrue();
+  }
+
+  @Test
+  void aDateRangeMayOmitItsStartOrBeWidened() {
+    assertThat(items(get(M + "top-k?end=2024-05-02"))).containsExactly("b 5");
+    JsonNode wider =
+        get(M + "top-k?start=2024-05-02T12:00:30&end=2024-05-02T12:10:30&align=around");
+    assertThat(items(wider)).containsExactly("a 101", "b 3");
+    assertThat(wider.path("wider").asBoolean()).isTrue();
   }
 
   /** The table "Rejected combinations" of docs/queries.md. */

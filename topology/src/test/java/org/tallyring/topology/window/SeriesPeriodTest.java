@@ -3,6 +3,7 @@ package org.tallyring.topology.window;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -80,5 +81,14 @@ final class SeriesPeriodTest {
         .hasMessage(
             "end_time: 1970-01-01T10:00:00Z (expected: from 1970-01-01T10:00:00Z on; earlier hours"
                 + " are not kept any more)");
+  }
+
+  @Test
+  void aSpanShorterThanItsStepStartsBeforeItsEnd() {
+    long noon = Duration.ofHours(12).toMillis();
+
+    long start = SeriesPeriod.start(WindowLevel.DAY, BucketWidth.MINUTE, Duration.ofHours(1), noon);
+
+    assertThat(start).isBetween(0L, noon - 1);
   }
 }
