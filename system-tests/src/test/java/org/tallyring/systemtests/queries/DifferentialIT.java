@@ -9,6 +9,7 @@ import com.google.common.collect.Lists;
 import java.io.IOException;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.time.ZonedDateTime;
@@ -66,8 +67,18 @@ final class DifferentialIT {
       clients.put(shop, record(shop.namespace(), shop.definition(), facts));
       warehouse.load(shop.namespace(), shop.zone(), facts);
     }
+    // One moment for all metrics: an idle ranking advances its as_of only every few seconds.
+    Instant loaded = Instant.now();
     for (Shop shop : Shop.values()) {
-      Shop.METRICS.forEach(metric -> cluster.api().awaitFreshRankings(shop.namespace(), metric));
+      for (String metric : Shop.METRICS) {
+        String top = "/v1/namespaces/" + shop.namespace() + "/metrics/" + metric + "/top-k";
+        await(top)
+            .atMost(LIMIT)
+            .until(
+                () ->
+                    Instant.parse(cluster.api().get(top).body().path("as_of").asText())
+                        .isAfter(loaded));
+      }
       await("history files of " + shop)
           .atMost(LIMIT)
           .until(
