@@ -24,7 +24,6 @@ public final class Preview implements IncrementSink {
 
   /** How far an event time may be ahead of a shard's clock. */
   private static final Duration MAX_AHEAD = Duration.ofMinutes(5);
-  ;
 
   /**
    * An event as it would be counted.
