@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
-import org.tallyring.systemtests.queries.Groups.Id;
+import org.tallyring.systemtests.queries.Groups.GroupId;
 
 /** Builds the JSON document that a query must return. A ranking has the rows of all its pages. */
 final class ExpectedDocument {
@@ -54,7 +54,7 @@ final class ExpectedDocument {
         before.map(interval -> new Groups(warehouse, query, interval, "false"));
     ExpectedRows rows = new ExpectedRows(ranker, now, earlier, hours);
 
-    long listed = now.total(Id.ROOT).count(query.metric());
+    long listed = now.total(GroupId.ROOT).count(query.metric());
     if (query.label().isPresent()) {
       listed = rows.addLabelRows(document);
     } else {
@@ -65,17 +65,17 @@ final class ExpectedDocument {
     }
     document.putAll(root(query, rows, now));
     if (query.has("by")) {
-      document.put("others", now.total(Id.ROOT).count(query.metric()) - listed);
+      document.put("others", now.total(GroupId.ROOT).count(query.metric()) - listed);
     }
     if (!query.key().isEmpty() && !query.isRank()) {
-      document.put("count", now.total(Id.ROOT).count(query.metric()));
+      document.put("count", now.total(GroupId.ROOT).count(query.metric()));
       if (!query.has("by")) {
         document.remove("total");
       }
     }
     if (query.is("ranking") && !query.has("by")) {
       document.remove("total_count");
-      document.put("total", ranker.rank(now.keys(Id.ROOT)).size());
+      document.put("total", ranker.rank(now.keys(GroupId.ROOT)).size());
     }
     if (earlier.isPresent()) {
       Map<String, Object> compared = metadata(query, before.orElseThrow());
@@ -89,16 +89,17 @@ final class ExpectedDocument {
 
   /** The fields of the query without its grouping. */
   private static Map<String, Object> root(QuerySpec query, ExpectedRows rows, Groups groups) {
-    Map<String, Object> fields = rows.group(groups, Id.ROOT);
+    Map<String, Object> fields = rows.group(groups, GroupId.ROOT);
     if (query.has("by") || !query.ranksKeys()) {
       fields.remove("count");
-      fields.put("total", groups.total(Id.ROOT).count(query.metric()));
+      fields.put("total", groups.total(GroupId.ROOT).count(query.metric()));
       return fields;
     }
     fields.keySet().retainAll(Set.of("keys"));
     if (!query.isRank() && !query.is("trending")) {
       fields.put(
-          "total_count", Sums.of("", groups.keysBeforeConditions(Id.ROOT)).count(query.metric()));
+          "total_count",
+          Sums.of("", groups.keysBeforeConditions(GroupId.ROOT)).count(query.metric()));
     }
     return fields;
   }

@@ -13,7 +13,7 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
-import org.tallyring.systemtests.queries.Groups.Id;
+import org.tallyring.systemtests.queries.Groups.GroupId;
 import org.tallyring.systemtests.queries.Ranker.Ranked;
 
 /** Builds the expected rows of a result: label values, then time, then keys. */
@@ -49,7 +49,7 @@ final class ExpectedRows {
     long sum = 0;
     for (Ranked value : labelValues(now).stream().limit(limit).toList()) {
       String name = value.sums().name();
-      Id id = new Id(name, "");
+      GroupId id = new GroupId(name, "");
       Map<String, Object> row = new HashMap<>(Map.of("value", name));
       boolean innermost = query.step().isEmpty() && query.cycle().isEmpty();
       if (!(query.isRank() && innermost)) {
@@ -83,9 +83,9 @@ final class ExpectedRows {
                         || (id.slot().isEmpty()
                                 == (query.step().isEmpty() && query.cycle().isEmpty())
                             && groups.keys(id).stream().anyMatch(ranker::isRanked)))
-            .map(Id::value)
+            .map(GroupId::value)
             .distinct()
-            .map(value -> groups.total(new Id(value, "")))
+            .map(value -> groups.total(new GroupId(value, "")))
             .toList();
     return query.ranksKeys()
         ? ranker.order(values, Comparator.comparing(sums -> -sums.count(query.metric())))
@@ -110,27 +110,37 @@ final class ExpectedRows {
           slots
               .map(
                   slot ->
-                      timeRow("value", slot, new Id(value, slot), Optional.of(new Id(value, slot))))
+                      timeRow(
+                          "value",
+                          slot,
+                          new GroupId(value, slot),
+                          Optional.of(new GroupId(value, slot))))
               .toList());
     } else {
-      addKeys(fields, new Id(value, ""), Optional.of(new Id(value, "")));
+      addKeys(fields, new GroupId(value, ""), Optional.of(new GroupId(value, "")));
     }
   }
 
   private Map<String, Object> point(String value, ZonedDateTime start) {
     Comparison comparison = Comparison.of(query);
-    Optional<Id> id =
+    Optional<GroupId> id =
         comparison
             .earlier()
             .filter(
                 before ->
                     comparison.exists(start) && !comparison.shift(start).isBefore(before.start()))
-            .map(unused -> new Id(value, Long.toString(comparison.shift(start).toEpochSecond())));
+            .map(
+                unused ->
+                    new GroupId(value, Long.toString(comparison.shift(start).toEpochSecond())));
     return timeRow(
-        "start", Interval.text(start), new Id(value, Long.toString(start.toEpochSecond())), id);
+        "start",
+        Interval.text(start),
+        new GroupId(value, Long.toString(start.toEpochSecond())),
+        id);
   }
 
-  private Map<String, Object> timeRow(String field, String name, Id id, Optional<Id> before) {
+  private Map<String, Object> timeRow(
+      String field, String name, GroupId id, Optional<GroupId> before) {
     Map<String, Object> row = new HashMap<>(Map.of(field, name));
     if (!query.isRank()) {
       row.putAll(group(now, id));
@@ -149,7 +159,7 @@ final class ExpectedRows {
     return row;
   }
 
-  private void addKeys(Map<String, Object> fields, Id id, Optional<Id> before) {
+  private void addKeys(Map<String, Object> fields, GroupId id, Optional<GroupId> before) {
     if (!query.ranksKeys()) {
       return;
     }
@@ -177,7 +187,7 @@ final class ExpectedRows {
         "below", items.stream().skip(position + 1L).limit(position < 0 ? 0 : neighbors).toList());
   }
 
-  private Map<String, Object> ownRank(Groups groups, Id id) {
+  private Map<String, Object> ownRank(Groups groups, GroupId id) {
     List<Sums> own =
         groups.keys(id).stream().filter(key -> key.name().equals(query.key())).toList();
     Map<String, Object> fields = measures(Sums.of(query.key(), own));
@@ -199,7 +209,7 @@ final class ExpectedRows {
     return item;
   }
 
-  Map<String, Object> group(Groups groups, Id id) {
+  Map<String, Object> group(Groups groups, GroupId id) {
     Map<String, Object> fields = measures(groups.total(id));
     if (query.has("keys")) {
       fields.put("keys", groups.keys(id).stream().filter(ranker::isRanked).count());

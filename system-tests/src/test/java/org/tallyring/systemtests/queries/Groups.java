@@ -10,12 +10,12 @@ import java.util.stream.Collectors;
 final class Groups {
 
   /** A label value and a step or part of a cycle. An empty string means all of them. */
-  record Id(String value, String slot) {
-    static final Id ROOT = new Id("", "");
+  record GroupId(String value, String slot) {
+    static final GroupId ROOT = new GroupId("", "");
   }
 
-  private final Map<Id, List<Sums>> passing = new HashMap<>();
-  private final Map<Id, List<Sums>> all = new HashMap<>();
+  private final Map<GroupId, List<Sums>> passing = new HashMap<>();
+  private final Map<GroupId, List<Sums>> all = new HashMap<>();
 
   /**
    * @param baseline the SQL condition for the baseline of a trend
@@ -58,7 +58,7 @@ final class Groups {
                 slot.equals("''") ? "" : ", (val, slot, id)");
     for (List<String> row :
         warehouse.select(slot.equals("''") ? sql.replace("val, slot,", "val, '',") : sql)) {
-      Id id = new Id(row.get(0), row.get(1));
+      GroupId id = new GroupId(row.get(0), row.get(1));
       Sums sums =
           new Sums(
               row.get(2),
@@ -72,19 +72,19 @@ final class Groups {
   }
 
   /** The keys of a group that pass the count conditions. */
-  List<Sums> keys(Id id) {
+  List<Sums> keys(GroupId id) {
     return passing.getOrDefault(id, List.of());
   }
 
-  List<Sums> keysBeforeConditions(Id id) {
+  List<Sums> keysBeforeConditions(GroupId id) {
     return all.getOrDefault(id, List.of());
   }
 
-  Sums total(Id id) {
+  Sums total(GroupId id) {
     return Sums.of(id.value(), keys(id));
   }
 
-  List<Id> ids() {
+  List<GroupId> ids() {
     return List.copyOf(passing.keySet());
   }
 }

@@ -18,10 +18,12 @@ import org.tallyring.topology.window.WindowLevel;
  */
 record SelectedTime(Map<String, String> parameters, Interval interval, WindowSelection selection) {
 
+  private static final List<Unit> UNITS = List.of(Unit.values());
+
   /** All time, a window, a span or a date range. It may have expired. */
   static SelectedTime random(Shop shop, Random random) {
     ZonedDateTime time = shop.randomTime(random);
-    Unit unit = Unit.values()[random.nextInt(5)];
+    Unit unit = UNITS.get(random.nextInt(5));
     ZonedDateTime boundary = unit.floor(time);
     Interval always =
         new Interval(Unit.YEAR.floor(time.withYear(2020)), Unit.YEAR.floor(time.withYear(2025)));
@@ -40,12 +42,12 @@ record SelectedTime(Map<String, String> parameters, Interval interval, WindowSel
           WindowSelection.since(boundary.toInstant()));
     }
     if (kind < 10) {
-      return window(Unit.values()[random.nextInt(1, 7)], time, random);
+      return window(UNITS.get(random.nextInt(1, 7)), time, random);
     }
     if (kind < 15) {
       return span(shop, boundary, random);
     }
-    Unit first = Unit.values()[random.nextInt(5)];
+    Unit first = UNITS.get(random.nextInt(5));
     ZonedDateTime start = first.floor(unit.plus(boundary, -random.nextInt(1, 15)));
     return new SelectedTime(
         Map.of("start", text(start, random), "end", text(boundary, random)),
