@@ -53,6 +53,10 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getDeleteNamespaceMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getCreateMetricMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getSwapMetricMethod(), RequiredPermission.of(Role.ADMIN));
+    put(AdminServiceGrpc.getUpdateNamespaceMethod(), RequiredPermission.of(Role.ADMIN));
+    put(AdminServiceGrpc.getDeleteKeysMethod(), RequiredPermission.of(Role.ADMIN));
+    put(AdminServiceGrpc.getDeleteMetricMethod(), RequiredPermission.of(Role.ADMIN));
+    put(AdminServiceGrpc.getAddLabelMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getGetMetricStatsMethod(), RequiredPermission.of(Role.READ));
     // How much a namespace may take is for who runs the cluster to say, and not for who uses it.
     put(AdminServiceGrpc.getSetNamespaceLimitsMethod(), CHANGE_CLUSTER);

@@ -53,9 +53,12 @@ final class RpcPermissionsTest {
   /** Who gets through. Nobody else does, and who shows nothing known is told that. */
   private static final String PERMITTED =
       """
+      AdminService/AddLabel: admin:shop admin:* peer
       AdminService/CreateMetric: admin:shop admin:* peer
       AdminService/CreateNamespace: admin:shop admin:* peer
       AdminService/CreateSnapshot: admin:shop admin:* peer
+      AdminService/DeleteKeys: admin:shop admin:* peer
+      AdminService/DeleteMetric: admin:shop admin:* peer
       AdminService/DeleteNamespace: admin:shop admin:* peer
       AdminService/DeleteSnapshot: admin:other admin:shop admin:* peer
       AdminService/DeleteThreshold: admin:shop admin:* peer
@@ -79,6 +82,7 @@ final class RpcPermissionsTest {
       AdminService/SetThreshold: admin:shop admin:* peer
       AdminService/SetWebhook: admin:shop admin:* peer
       AdminService/SwapMetric: admin:shop admin:* peer
+      AdminService/UpdateNamespace: admin:shop admin:* peer
       AdminService/VerifyRanges: admin:* peer
       AdminService/WatchEvents: read:shop admin:shop read:* admin:* peer
       CounterService/GetCounts: read:shop admin:shop read:* admin:* peer
@@ -90,6 +94,7 @@ final class RpcPermissionsTest {
       QueryService/WatchQuery: read:shop admin:shop read:* admin:* peer
       RangeService/CollectTopK: peer
       RangeService/CutNamespace: peer
+      RangeService/DeleteRangeKeys: peer
       RangeService/HandOffRange: peer
       RangeService/QueryBreakdown: peer
       RangeService/QueryCounts: peer

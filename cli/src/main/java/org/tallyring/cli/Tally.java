@@ -31,6 +31,7 @@ import org.tallyring.cli.ingest.KafkaCommand;
 import org.tallyring.cli.ingest.RecordCommand;
 import org.tallyring.cli.ingest.ReplayCommand;
 import org.tallyring.cli.init.InitCommand;
+import org.tallyring.cli.namespace.KeyCommand;
 import org.tallyring.cli.namespace.MetricCommand;
 import org.tallyring.cli.namespace.NamespaceCommand;
 import org.tallyring.cli.output.Console;
@@ -203,6 +204,7 @@ public final class Tally {
     verbs.put("export", () -> new ExportCommand(console));
     verbs.put("namespace", () -> NamespaceCommand.commandLine(console));
     verbs.put("metric", () -> MetricCommand.commandLine(console));
+    verbs.put("key", () -> KeyCommand.commandLine(console));
     verbs.put("threshold", () -> ThresholdCommand.commandLine(console));
     verbs.put("webhook", () -> WebhookCommand.commandLine(console));
     verbs.put("snapshot", () -> SnapshotCommand.commandLine(console));

@@ -44,6 +44,18 @@ public final class DefinitionChanges {
             });
   }
 
+  /** The same, unless it is a dry run, whose result was not stored. */
+  public <Q, R> CompletableFuture<R> change(
+      MethodDescriptor<Q, R> method,
+      Q request,
+      boolean dryRun,
+      Function<R, NamespaceDefinition> stored,
+      Duration timeout) {
+    return dryRun
+        ? calls.toAny(method, request, timeout, ShardCalls.Repeat.SAFE)
+        : change(method, request, stored, timeout);
+  }
+
   /** Deletes a namespace. */
   public CompletableFuture<DeleteNamespaceResponse> delete(
       DeleteNamespaceRequest request, Duration timeout) {

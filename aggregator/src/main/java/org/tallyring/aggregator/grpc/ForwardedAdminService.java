@@ -13,6 +13,8 @@ import org.tallyring.aggregator.answer.QueryWatches;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.ShardCalls;
+import org.tallyring.proto.v1.AddLabelRequest;
+import org.tallyring.proto.v1.AddLabelResponse;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
 import org.tallyring.proto.v1.CreateMetricRequest;
@@ -21,6 +23,10 @@ import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.CreateNamespaceResponse;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
+import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.proto.v1.DeleteMetricRequest;
+import org.tallyring.proto.v1.DeleteMetricResponse;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
@@ -68,6 +74,8 @@ import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.SetWebhookResponse;
 import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.SwapMetricResponse;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
+import org.tallyring.proto.v1.UpdateNamespaceResponse;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.proto.v1.WatchEventsRequest;
@@ -157,6 +165,42 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
         request,
         SwapMetricResponse::getNamespace,
         observer);
+  }
+
+  @Override
+  public void updateNamespace(
+      UpdateNamespaceRequest request, StreamObserver<UpdateNamespaceResponse> observer) {
+    UnaryReply.of(
+        changes.change(
+            AdminServiceGrpc.getUpdateNamespaceMethod(),
+            request,
+            request.getDryRun(),
+            UpdateNamespaceResponse::getNamespace,
+            UnaryReply.timeout()),
+        observer);
+  }
+
+  @Override
+  public void deleteMetric(
+      DeleteMetricRequest request, StreamObserver<DeleteMetricResponse> observer) {
+    UnaryReply.of(
+        changes.change(
+            AdminServiceGrpc.getDeleteMetricMethod(),
+            request,
+            request.getDryRun(),
+            DeleteMetricResponse::getNamespace,
+            UnaryReply.timeout()),
+        observer);
+  }
+
+  @Override
+  public void addLabel(AddLabelRequest request, StreamObserver<AddLabelResponse> observer) {
+    change(AdminServiceGrpc.getAddLabelMethod(), request, AddLabelResponse::getNamespace, observer);
+  }
+
+  @Override
+  public void deleteKeys(DeleteKeysRequest request, StreamObserver<DeleteKeysResponse> observer) {
+    UnaryReply.of(forward(AdminServiceGrpc.getDeleteKeysMethod(), request), observer);
   }
 
   @Override

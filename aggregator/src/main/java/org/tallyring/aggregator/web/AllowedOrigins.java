@@ -48,7 +48,11 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
       server.decorator(
           CorsService.builder(allowed)
               .allowRequestMethods(
-                  HttpMethod.GET, HttpMethod.POST, HttpMethod.PUT, HttpMethod.DELETE)
+                  HttpMethod.GET,
+                  HttpMethod.POST,
+                  HttpMethod.PUT,
+                  HttpMethod.PATCH,
+                  HttpMethod.DELETE)
               .allowRequestHeaders(
                   // A cookie of this site is not sent from theirs.
                   HttpHeaderNames.AUTHORIZATION,

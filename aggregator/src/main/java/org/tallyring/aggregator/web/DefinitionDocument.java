@@ -23,6 +23,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.SlidingWindow;
 import org.tallyring.proto.v1.TimeZone;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
 
 /**
  * Namespaces and metrics as documents: what is answered can be sent to define another one. What the
@@ -36,20 +37,16 @@ final class DefinitionDocument {
 
   private static final String USED = "used";
 
-  private static final String NO_LIMIT = "none";
+  private static final String NONE = "none";
+
+  /** The fields of a namespace that an update can change. */
+  static final List<String> DURATIONS =
+      List.of("lateness", "retention", "event_id_horizon", "key_ttl");
 
   /** The fields of a namespace; what it uses is not heeded when another one is defined. */
   static final List<String> NAMESPACE =
-      Stream.concat(
-              Stream.of(
-                  "name",
-                  "metrics",
-                  "time_zone",
-                  "lateness",
-                  "retention",
-                  "event_id_horizon",
-                  USED),
-              LIMITS.stream())
+      Stream.of(List.of("name", "metrics", "time_zone"), DURATIONS, List.of(USED), LIMITS)
+          .flatMap(List::stream)
           .toList();
 
   /** The fields of a way of counting. */
@@ -76,6 +73,9 @@ final class DefinitionDocument {
     document.put("lateness", text(Namespaces.latenessMillis(namespace)));
     document.put("retention", RetentionText.format(namespace));
     document.put("event_id_horizon", text(Namespaces.eventIdHorizonMillis(namespace)));
+    if (namespace.hasKeyTtlMillis()) {
+      document.put("key_ttl", text(namespace.getKeyTtlMillis()));
+    }
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       if (limit.isSet(namespace.getLimits())) {
         document.put(limit.text(), limit.of(namespace.getLimits()));
@@ -118,7 +118,7 @@ final class DefinitionDocument {
 
   private static boolean isLimited(RequestBody body, NamespaceLimit limit) {
     JsonNode value = body.value(limit.text());
-    return value == null || !NO_LIMIT.equals(value.textValue());
+    return value == null || !NONE.equals(value.textValue());
   }
 
   /** Adds how a metric counts, with the parameters that its definition has. */
@@ -178,27 +178,38 @@ final class DefinitionDocument {
     if (zone != null) {
       namespace.setTimeZone(TimeZone.newBuilder().setName(zone));
     }
+    Namespaces.update(namespace, update(body));
+    NamespaceLimits limits = limits(body);
+    if (!limits.equals(NamespaceLimits.getDefaultInstance())) {
+      namespace.setLimits(limits);
+    }
+    return namespace.build();
+  }
+
+  /** The durations that a body has. */
+  static UpdateNamespaceRequest.Builder update(RequestBody body) {
+    UpdateNamespaceRequest.Builder update = UpdateNamespaceRequest.newBuilder();
     Long lateness = body.millis("lateness");
     if (lateness != null) {
-      namespace.setLatenessMillis(lateness);
+      update.setLatenessMillis(lateness);
     }
     String retention = body.text("retention");
     if (retention != null) {
       try {
-        namespace.setRetention(RetentionText.parse(Arrays.asList(retention.split(","))));
+        update.setRetention(RetentionText.parse(Arrays.asList(retention.split(","))));
       } catch (IllegalArgumentException bad) {
         throw RequestBody.bad("retention", String.valueOf(bad.getMessage()));
       }
     }
     Long horizon = body.millis("event_id_horizon");
     if (horizon != null) {
-      namespace.setEventIdHorizonMillis(horizon);
+      update.setEventIdHorizonMillis(horizon);
     }
-    NamespaceLimits limits = limits(body);
-    if (!limits.equals(NamespaceLimits.getDefaultInstance())) {
-      namespace.setLimits(limits);
+    Long ttl = NONE.equals(body.text("key_ttl")) ? Long.valueOf(0) : body.millis("key_ttl");
+    if (ttl != null) {
+      update.setKeyTtlMillis(ttl);
     }
-    return namespace.build();
+    return update;
   }
 
   /** The metric that a body defines, name included. */

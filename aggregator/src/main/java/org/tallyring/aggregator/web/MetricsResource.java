@@ -117,7 +117,7 @@ final class MetricsResource {
         .thenApply(answer -> stored(parameters, answer.getNamespace()));
   }
 
-  private static HttpResponse stored(Parameters parameters, NamespaceDefinition namespace) {
+  static HttpResponse stored(Parameters parameters, NamespaceDefinition namespace) {
     ObjectNode document = Json.object();
     DefinitionDocument.write(document, namespace);
     return parameters.reply().with(document);

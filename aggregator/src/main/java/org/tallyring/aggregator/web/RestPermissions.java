@@ -68,6 +68,11 @@ final class RestPermissions {
     put("POST", NAMESPACE + "/metrics", AdminServiceGrpc.getCreateMetricMethod());
     put("GET", METRIC, AdminServiceGrpc.getGetMetricStatsMethod());
     put("PUT", METRIC, AdminServiceGrpc.getSwapMetricMethod());
+    put("PATCH", NAMESPACE, AdminServiceGrpc.getUpdateNamespaceMethod());
+    put("DELETE", NAMESPACE + "/keys", AdminServiceGrpc.getDeleteKeysMethod());
+    put("DELETE", NAMESPACE + "/keys/:key", AdminServiceGrpc.getDeleteKeysMethod());
+    put("DELETE", METRIC, AdminServiceGrpc.getDeleteMetricMethod());
+    put("PUT", METRIC + "/labels/:label", AdminServiceGrpc.getAddLabelMethod());
     put("GET", NAMESPACE + "/thresholds", RequiredPermission.of(Role.READ));
     put("PUT", NAMESPACE + "/thresholds/:rule", AdminServiceGrpc.getSetThresholdMethod());
     put("DELETE", NAMESPACE + "/thresholds/:rule", AdminServiceGrpc.getDeleteThresholdMethod());

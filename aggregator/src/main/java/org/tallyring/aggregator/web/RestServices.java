@@ -54,6 +54,7 @@ public final class RestServices {
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(calls, changes, watches),
             new MetricsResource(calls, changes),
+            new CorrectionsResource(calls, changes),
             new ThresholdsResource(calls, namespaces, changes),
             new WebhooksResource(calls, changes),
             new SnapshotsResource(calls, changes),

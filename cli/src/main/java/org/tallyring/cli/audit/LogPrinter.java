@@ -9,6 +9,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.output.OutputFormat;
@@ -16,6 +17,7 @@ import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.LogEntry;
 import org.tallyring.proto.v1.LoggedBatch;
 import org.tallyring.proto.v1.LoggedDefinition;
+import org.tallyring.proto.v1.LoggedKeyDeletion;
 import org.tallyring.proto.v1.LoggedRestore;
 import org.tallyring.proto.v1.RecordBatch;
 
@@ -87,6 +89,7 @@ final class LogPrinter {
                   Map.of("uid", entry.getNamespaceDeleted().getNamespaceUid())));
       case NAMESPACE_DEFINED -> List.of(line(entry.getNamespaceDefined()));
       case NAMESPACE_RESTORED -> List.of(line(entry.getNamespaceRestored()));
+      case KEYS_DELETED -> List.of(line(entry.getKeysDeleted()));
       // Of a later version: place and owner still tell something.
       case CONTENT_NOT_SET -> List.of(line("unknown", "", Map.of()));
     };
@@ -102,6 +105,21 @@ final class LogPrinter {
     details.put("revision", definition.getRevision());
     details.put("metrics", String.join(",", definition.getMetricsList()));
     return line("namespace_defined", definition.getName(), details);
+  }
+
+  private static Line line(LoggedKeyDeletion deletion) {
+    Map<String, Object> details = new LinkedHashMap<>();
+    details.put("uid", deletion.getNamespaceUid());
+    if (deletion.getPrefix().isEmpty()) {
+      details.put(
+          "keys",
+          deletion.getKeysList().stream()
+              .map(ByteString::toStringUtf8)
+              .collect(Collectors.joining(",")));
+    } else {
+      details.put("prefix", deletion.getPrefix().toStringUtf8());
+    }
+    return line("keys_deleted", "", details);
   }
 
   private static Line line(LoggedRestore restored) {

@@ -2,10 +2,15 @@ package org.tallyring.cli.backup;
 
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import java.nio.file.Path;
+import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.AddLabelRequest;
 import org.tallyring.proto.v1.CreateMetricRequest;
+import org.tallyring.proto.v1.DeleteMetricRequest;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
 import org.tallyring.proto.v1.DeleteWebhookRequest;
 import org.tallyring.proto.v1.FixedWindow;
@@ -13,11 +18,13 @@ import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.Retention;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
 import org.tallyring.proto.v1.Webhook;
 
 /**
@@ -52,13 +59,12 @@ final class DefaultNamespace {
     return stats.getMetricsList().stream().allMatch(metric -> metric.getHits() == 0);
   }
 
-  /** Fails if it has metrics that no edit can turn into those of the backup. */
+  /** Fails if it has a metric whose labels no edit can turn into those of the backup. */
   void requireEditable(Path file) {
-    for (int i = 0; i < present.getMetricsCount(); i++) {
-      MetricDefinition metric = present.getMetrics(i);
-      if (i >= wanted.getMetricsCount()
-          || !metric.getName().equals(wanted.getMetrics(i).getName())
-          || !metric.getLabelsList().equals(wanted.getMetrics(i).getLabelsList())) {
+    for (MetricDefinition metric : wanted.getMetricsList()) {
+      MetricDefinition existing = find(present, metric.getName());
+      if (existing != null
+          && Collections.indexOfSubList(metric.getLabelsList(), existing.getLabelsList()) != 0) {
         throw CliException.failed(
             "cannot restore namespace default: its metric %s does not match the backup. Select the"
                     .formatted(metric.getName())
@@ -66,6 +72,13 @@ final class DefaultNamespace {
                     .formatted(file));
       }
     }
+  }
+
+  private static @Nullable MetricDefinition find(NamespaceDefinition namespace, String metric) {
+    return namespace.getMetricsList().stream()
+        .filter(each -> each.getName().equals(metric))
+        .findAny()
+        .orElse(null);
   }
 
   /** Creates the backup's metrics, after removing the rules and limits that could prevent that. */
@@ -89,15 +102,55 @@ final class DefaultNamespace {
               .toList();
       setLimits(SetNamespaceLimitsRequest.newBuilder().addAllRemoved(limits).build());
     }
-    for (int i = 0; i < wanted.getMetricsCount(); i++) {
-      MetricDefinition metric = wanted.getMetrics(i);
-      if (i >= present.getMetricsCount()) {
+    restoreDurations();
+    wanted.getMetricsList().forEach(this::restore);
+    for (MetricDefinition metric : present.getMetricsList()) {
+      if (find(wanted, metric.getName()) == null) {
         cluster.ask(
-            stub -> stub.createMetric(CreateMetricRequest.newBuilder().setMetric(metric).build()));
-      } else if (!metric.equals(present.getMetrics(i))) {
-        SwapMetricRequest swap =
-            SwapMetricRequest.newBuilder().setMetric(withStrategy(metric)).build();
-        cluster.ask(stub -> stub.swapMetric(swap));
+            stub ->
+                stub.deleteMetric(
+                    DeleteMetricRequest.newBuilder().setMetric(metric.getName()).build()));
+      }
+    }
+  }
+
+  /** Before the counts, because a shorter retention would drop some of them. */
+  private void restoreDurations() {
+    if (!durations(wanted).equals(durations(present))) {
+      cluster.ask(stub -> stub.updateNamespace(durations(wanted)));
+    }
+  }
+
+  private static UpdateNamespaceRequest durations(NamespaceDefinition namespace) {
+    return UpdateNamespaceRequest.newBuilder()
+        .setLatenessMillis(Namespaces.latenessMillis(namespace))
+        .setRetention(
+            Retention.newBuilder()
+                .setMinuteMillis(Namespaces.minuteRetentionMillis(namespace))
+                .setHourMillis(Namespaces.hourRetentionMillis(namespace))
+                .setDayMillis(Namespaces.dayRetentionMillis(namespace)))
+        .setEventIdHorizonMillis(Namespaces.eventIdHorizonMillis(namespace))
+        .setKeyTtlMillis(namespace.getKeyTtlMillis())
+        .build();
+  }
+
+  private void restore(MetricDefinition metric) {
+    MetricDefinition existing = find(present, metric.getName());
+    if (existing == null) {
+      cluster.ask(
+          stub -> stub.createMetric(CreateMetricRequest.newBuilder().setMetric(metric).build()));
+    } else if (!metric.equals(existing)) {
+      SwapMetricRequest swap =
+          SwapMetricRequest.newBuilder().setMetric(withStrategy(metric)).build();
+      cluster.ask(stub -> stub.swapMetric(swap));
+      for (String label : metric.getLabelsList()) {
+        cluster.ask(
+            stub ->
+                stub.addLabel(
+                    AddLabelRequest.newBuilder()
+                        .setMetric(metric.getName())
+                        .setLabel(label)
+                        .build()));
       }
     }
   }
@@ -121,10 +174,6 @@ final class DefaultNamespace {
     }
     if (wanted.hasLimits()) {
       setLimits(SetNamespaceLimitsRequest.newBuilder().setLimits(wanted.getLimits()).build());
-    }
-    if (present.getEventIdHorizonMillis() != wanted.getEventIdHorizonMillis()) {
-      cluster.console.note(
-          "namespace default keeps this cluster's event id horizon, which differs from the backup's");
     }
   }
 

@@ -20,10 +20,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Metrics: create, swap, list, describe. */
+/** Metrics: create, swap, add-label, list, describe, delete. */
 @Command(
     name = "metric",
-    description = "Creates metrics, gives them other strategies, and shows what they hold.",
+    description = "Creates, changes, shows and deletes metrics.",
     footer = {
       "",
       "Examples:",
@@ -40,8 +40,10 @@ public final class MetricCommand {
     return new CommandLine(new MetricCommand())
         .addSubcommand(new Create(console))
         .addSubcommand(new Swap(console))
+        .addSubcommand(new MetricEdits.AddLabel(console))
         .addSubcommand(new ListAll(console))
-        .addSubcommand(new Describe(console));
+        .addSubcommand(new Describe(console))
+        .addSubcommand(new MetricEdits.Delete(console));
   }
 
   @Command(
@@ -68,7 +70,7 @@ public final class MetricCommand {
         description = {
           "What its counts can be broken down by, at most 4: country,device. Only with"
               + " fixed_window and distinct.",
-          "A metric keeps the labels that it was created with."
+          "`tally metric add-label` adds one later."
         })
     private List<String> labels = new ArrayList<>();
 
@@ -177,7 +179,7 @@ public final class MetricCommand {
     }
   }
 
-  private static GetMetricStatsResponse stats(AdminCommand verb, String namespace) {
+  static GetMetricStatsResponse stats(AdminCommand verb, String namespace) {
     GetMetricStatsRequest request =
         GetMetricStatsRequest.newBuilder().setNamespace(namespace).build();
     return verb.ask(stub -> stub.getMetricStats(request));

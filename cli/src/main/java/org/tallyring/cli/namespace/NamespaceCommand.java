@@ -4,6 +4,7 @@ import java.io.PrintWriter;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.AdminCommand;
@@ -26,9 +27,9 @@ import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
-import org.tallyring.proto.v1.Retention;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 import org.tallyring.proto.v1.TimeZone;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -38,7 +39,7 @@ import picocli.CommandLine.Parameters;
 /** Namespaces: create, set, list, describe, delete. */
 @Command(
     name = "namespace",
-    description = "Creates, limits, shows and deletes namespaces.",
+    description = "Creates, changes, shows and deletes namespaces.",
     footer = {
       "",
       "Examples:",
@@ -63,13 +64,19 @@ public final class NamespaceCommand {
     listing(namespaces).print(output.format(), console.out());
   }
 
-  /** Time zones have a column only where there are any: scripts read the others by their places. */
+  /**
+   * Time zones and TTLs have a column only where there are any: scripts read columns by position.
+   */
   private static Listing listing(List<NamespaceDefinition> namespaces) {
     boolean isZoned = namespaces.stream().anyMatch(NamespaceDefinition::hasTimeZone);
     List<String> fields =
         new ArrayList<>(List.of("name", "metrics", "lateness", "retention", "event_id_horizon"));
     if (isZoned) {
       fields.add("time_zone");
+    }
+    boolean hasTtl = namespaces.stream().anyMatch(NamespaceDefinition::hasKeyTtlMillis);
+    if (hasTtl) {
+      fields.add("key_ttl");
     }
     Listing listing = new Listing("namespaces", fields.toArray(String[]::new));
     for (NamespaceDefinition namespace : namespaces) {
@@ -84,6 +91,12 @@ public final class NamespaceCommand {
                       Duration.ofMillis(Namespaces.eventIdHorizonMillis(namespace)))));
       if (isZoned) {
         row.add(namespace.hasTimeZone() ? namespace.getTimeZone().getName() : "UTC");
+      }
+      if (hasTtl) {
+        row.add(
+            namespace.hasKeyTtlMillis()
+                ? DurationText.format(Duration.ofMillis(namespace.getKeyTtlMillis()))
+                : "none");
       }
       listing.add(row.toArray());
     }
@@ -138,6 +151,7 @@ public final class NamespaceCommand {
       })
   private static final class Create extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
+    @Mixin private DurationOptions durations = new DurationOptions();
     @Mixin private LimitOptions limits = new LimitOptions();
 
     @Parameters(paramLabel = "NAME", description = "Its name.")
@@ -159,28 +173,6 @@ public final class NamespaceCommand {
         })
     private @Nullable String timeZone;
 
-    @Option(
-        names = "--lateness",
-        paramLabel = "SPAN",
-        description = "How long a window waits for late events after its end. Default: 60s.")
-    private @Nullable String lateness;
-
-    @Option(
-        names = "--retention",
-        paramLabel = "LEVEL=SPAN",
-        split = ",",
-        description = {
-          "How long minute, hour and day buckets are kept, back from the newest event.",
-          "Default: minute=26h,hour=40d,day=400d."
-        })
-    private List<String> retention = new ArrayList<>();
-
-    @Option(
-        names = "--event-id-horizon",
-        paramLabel = "SPAN",
-        description = "For how long an event id is known, 1m to 30d. Default: 24h.")
-    private @Nullable String eventIdHorizon;
-
     Create(Console console) {
       super(console);
     }
@@ -196,16 +188,7 @@ public final class NamespaceCommand {
       if (timeZone != null) {
         definition.setTimeZone(TimeZone.newBuilder().setName(timeZone));
       }
-      if (lateness != null) {
-        definition.setLatenessMillis(DurationText.parse("--lateness", lateness).toMillis());
-      }
-      if (!retention.isEmpty()) {
-        definition.setRetention(retention());
-      }
-      if (eventIdHorizon != null) {
-        definition.setEventIdHorizonMillis(
-            DurationText.parse("--event-id-horizon", eventIdHorizon).toMillis());
-      }
+      Namespaces.update(definition, durations.update());
       NamespaceLimits given = limits.limits();
       if (!given.equals(NamespaceLimits.getDefaultInstance())) {
         definition.setLimits(given);
@@ -214,30 +197,25 @@ public final class NamespaceCommand {
           CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
       show(this, output, ask(stub -> stub.createNamespace(request)).getNamespace());
     }
-
-    private Retention retention() {
-      try {
-        return RetentionText.parse(retention);
-      } catch (IllegalArgumentException bad) {
-        throw CliException.usage("--retention: " + bad.getMessage());
-      }
-    }
   }
 
   @Command(
       name = "set",
       description = {
-        "Sets limits of a namespace; those not given stay as they are.",
-        "One below what is used already holds for what comes."
+        "Changes the durations and limits of a namespace. Those not given stay as they are.",
+        "A limit below the present use applies to new keys, metrics and watchers."
       },
       footer = {
         "",
         "Examples:",
         "  tally namespace set shop --max-rate 50000 --max-keys 1000000",
-        "  tally namespace set shop --max-rate none"
+        "  tally namespace set shop --max-rate none",
+        "  tally namespace set shop --retention day=1000d --key-ttl 90d"
       })
   private static final class Set extends AdminCommand {
+    @Mixin private Confirmation confirmation = new Confirmation();
     @Mixin private OutputOption output = new OutputOption();
+    @Mixin private DurationOptions durations = new DurationOptions();
     @Mixin private LimitOptions limits = new LimitOptions();
 
     @Parameters(paramLabel = "NAME", description = "Its name.")
@@ -255,11 +233,43 @@ public final class NamespaceCommand {
               .setLimits(limits.limits())
               .addAllRemoved(limits.removed())
               .build();
-      if (request.getRemovedCount() == 0
-          && request.getLimits().equals(NamespaceLimits.getDefaultInstance())) {
-        throw CliException.usage("limits", "none", "at least one, such as --max-rate 50000");
+      boolean hasLimits =
+          request.getRemovedCount() > 0
+              || !request.getLimits().equals(NamespaceLimits.getDefaultInstance());
+      UpdateNamespaceRequest.Builder update = durations.update();
+      boolean hasDurations = !update.build().equals(UpdateNamespaceRequest.getDefaultInstance());
+      if (!hasLimits && !hasDurations) {
+        throw CliException.usage("settings", "none", "at least one, such as --max-rate 50000");
       }
-      show(this, output, ask(stub -> stub.setNamespaceLimits(request)).getNamespace());
+      if (hasLimits && confirmation.isDryRun()) {
+        throw CliException.usage("--dry-run cannot be used with limits");
+      }
+      NamespaceDefinition changed = NamespaceDefinition.getDefaultInstance();
+      if (hasDurations) {
+        changed = update(update.setNamespace(name));
+      }
+      if (hasLimits) {
+        changed = ask(stub -> stub.setNamespaceLimits(request)).getNamespace();
+      }
+      show(this, output, changed);
+    }
+
+    private NamespaceDefinition update(UpdateNamespaceRequest.Builder update) {
+      UpdateNamespaceRequest trial = update.clone().setDryRun(true).build();
+      if (confirmation.isDryRun()) {
+        console.note(
+            "dry run. " + Objects.requireNonNullElse(loss(trial), "The change deletes nothing."));
+      }
+      confirmation.require(console, () -> loss(trial));
+      update.setDryRun(confirmation.isDryRun());
+      return ask(stub -> stub.updateNamespace(update.build())).getNamespace();
+    }
+
+    private @Nullable String loss(UpdateNamespaceRequest trial) {
+      GetNamespaceRequest present = GetNamespaceRequest.newBuilder().setName(name).build();
+      return DurationOptions.loss(
+          ask(stub -> stub.getNamespace(present)).getNamespace(),
+          ask(stub -> stub.updateNamespace(trial)).getNamespace());
     }
   }
 

@@ -3,6 +3,7 @@ package org.tallyring.proto.namespace;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Retention;
+import org.tallyring.proto.v1.UpdateNamespaceRequestOrBuilder;
 import org.tallyring.proto.window.Calendars;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
@@ -40,6 +41,25 @@ public final class Namespaces {
   /** How long after its end a window of the namespace waits for late events. */
   public static long latenessMillis(NamespaceDefinition namespace) {
     return namespace.hasLatenessMillis() ? namespace.getLatenessMillis() : LATENESS_MILLIS;
+  }
+
+  /** Sets the durations that a request has, without validating them. */
+  public static void update(
+      NamespaceDefinition.Builder definition, UpdateNamespaceRequestOrBuilder request) {
+    if (request.hasLatenessMillis()) {
+      definition.setLatenessMillis(request.getLatenessMillis());
+    }
+    if (request.hasRetention()) {
+      definition.mergeRetention(request.getRetention());
+    }
+    if (request.hasEventIdHorizonMillis()) {
+      definition.setEventIdHorizonMillis(request.getEventIdHorizonMillis());
+    }
+    if (request.getKeyTtlMillis() != 0) {
+      definition.setKeyTtlMillis(request.getKeyTtlMillis());
+    } else if (request.hasKeyTtlMillis()) {
+      definition.clearKeyTtlMillis();
+    }
   }
 
   /** For how long an event id is known, in journal time. */

@@ -11,6 +11,7 @@ import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePart;
@@ -44,6 +45,8 @@ import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.KeyRemoval;
+import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.MetricStats;
@@ -77,12 +80,14 @@ public final class RangeEngine {
 
   private final EngineState state;
   private final EngineHistory history;
+  private final KeyRemoval removal;
   private final RankingPublisher publisher = new RankingPublisher();
   private final BatchColumns columns = new BatchColumns();
   private final RowBlock rows = new RowBlock();
 
   private final BitSet duplicates = new BitSet();
   private final List<int[]> duplicateRows = new ArrayList<>();
+  private KeyMatches lastDeleted = KeyMatches.NONE;
 
   /** Scratch for the counts of several buckets, all 0 between questions. */
   private final CountSum sum = new CountSum();
@@ -106,6 +111,7 @@ public final class RangeEngine {
   private RangeEngine(EngineState state) {
     this.state = state;
     this.history = new EngineHistory(state);
+    this.removal = new KeyRemoval(state, () -> ++batches);
     state.events.journalTime(state.journalTimeMillis);
   }
 
@@ -156,6 +162,7 @@ public final class RangeEngine {
           state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
         }
       }
+      case KEYS_DELETED -> delete(entry.getKeysDeleted());
       case CONTENT_NOT_SET ->
           throw new IllegalStateException("the journal holds an entry of a kind not known here");
     }
@@ -168,11 +175,44 @@ public final class RangeEngine {
       NamespaceCounts namespace =
           state.namespaces.computeIfAbsent(
               uid, absent -> new NamespaceCounts(absent, definition.getName(), state.history));
+      int expiryDay = KeyRemoval.expiryDay(namespace);
       if (namespace.define(definition, state.events)) {
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
+        removal.expire(namespace, expiryDay);
         nextSealMillis = Long.MIN_VALUE;
       }
     }
+  }
+
+  private void delete(KeysDeleted entry) {
+    state.journalTimeMillis = Math.max(state.journalTimeMillis, entry.getAcceptedAtMillis());
+    state.events.journalTime(state.journalTimeMillis);
+    logSealed();
+    lastDeleted = KeyMatches.NONE;
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    if (namespace != null) {
+      KeySelection keys = KeySelection.of(namespace, entry);
+      lastDeleted = KeyMatches.of(namespace, keys);
+      removal.delete(namespace, keys);
+    }
+  }
+
+  /** The keys that an entry would delete now. */
+  public KeyMatches matches(KeysDeleted entry) {
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    return namespace == null
+        ? KeyMatches.NONE
+        : KeyMatches.of(namespace, KeySelection.of(namespace, entry));
+  }
+
+  /** The keys that the last such entry deleted. */
+  public KeyMatches lastDeleted() {
+    return lastDeleted;
+  }
+
+  /** Rises whenever keys are deleted or expire. */
+  public long deletions() {
+    return removal.deletions();
   }
 
   /** The one place in the journal at which a restored namespace takes another one's. */
@@ -218,6 +258,7 @@ public final class RangeEngine {
     logSealed();
     batches++;
     duplicates.clear();
+    int expiryDay = KeyRemoval.expiryDay(namespace);
     long added =
         namespace.add(
             accepted,
@@ -237,6 +278,7 @@ public final class RangeEngine {
         .sample(accepted, columns, state.increments + 1, state.journalTimeMillis, duplicates);
     // A row with an event id, hence a duplicate, is one increment.
     state.increments += columns.increments() - duplicates.cardinality();
+    removal.expire(namespace, expiryDay);
   }
 
   private void read(AcceptedBatch accepted) {
@@ -331,7 +373,7 @@ public final class RangeEngine {
   /** How many distinct keys a namespace has. */
   public long keys(long namespaceUid) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
-    return namespace == null ? 0 : namespace.keys().size();
+    return namespace == null ? 0 : namespace.keys().keyCount();
   }
 
   /**
@@ -688,7 +730,7 @@ public final class RangeEngine {
   public long keys() {
     long keys = 0;
     for (NamespaceCounts namespace : state.namespaces.values()) {
-      keys += namespace.keys().size();
+      keys += namespace.keys().keyCount();
     }
     return keys;
   }

@@ -3,7 +3,11 @@ package org.tallyring.shardserver.grpc;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.UnaryOperator;
 import org.tallyring.proto.call.WholeAnswers;
+import org.tallyring.proto.v1.AddLabelRequest;
+import org.tallyring.proto.v1.AddLabelResponse;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceImplBase;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateMetricResponse;
@@ -11,6 +15,10 @@ import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.CreateNamespaceResponse;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
+import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.proto.v1.DeleteMetricRequest;
+import org.tallyring.proto.v1.DeleteMetricResponse;
 import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
@@ -41,6 +49,7 @@ import org.tallyring.proto.v1.ListSnapshotsRequest;
 import org.tallyring.proto.v1.ListSnapshotsResponse;
 import org.tallyring.proto.v1.ListWebhooksRequest;
 import org.tallyring.proto.v1.ListWebhooksResponse;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import org.tallyring.proto.v1.RebalanceRequest;
@@ -57,6 +66,8 @@ import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.SetWebhookResponse;
 import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.SwapMetricResponse;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
+import org.tallyring.proto.v1.UpdateNamespaceResponse;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.proto.v1.WatchEventsRequest;
@@ -64,7 +75,9 @@ import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
 import org.tallyring.shardserver.grpc.audit.RangeVerifications;
+import org.tallyring.shardserver.grpc.correction.Corrections;
 import org.tallyring.shardserver.grpc.event.EventWatches;
+import org.tallyring.shardserver.grpc.namespace.DefinitionEdits;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.grpc.namespace.NamespaceUsageReader;
@@ -82,6 +95,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   private final ClusterWatch watch;
   private final NamespaceDirectory namespaces;
   private final NamespaceEditor editor;
+  private final Corrections corrections;
   private final WebhookEditor webhooks;
   private final RangeListing listing;
   private final PlacementEndpoint placement;
@@ -101,6 +115,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
       ClusterWatch watch,
       NamespaceDirectory namespaces,
       NamespaceEditor editor,
+      Corrections corrections,
       WebhookEditor webhooks,
       ShardRanges ranges,
       PeerChannels peers,
@@ -115,6 +130,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
     this.guard = guard;
     this.namespaces = namespaces;
     this.editor = editor;
+    this.corrections = corrections;
     this.webhooks = webhooks;
     this.events = events;
     this.listing = listing;
@@ -165,6 +181,53 @@ final class AdminEndpoint extends AdminServiceImplBase {
         editor
             .delete(request.getName())
             .thenApply(deleted -> DeleteNamespaceResponse.getDefaultInstance()));
+  }
+
+  @Override
+  public void updateNamespace(
+      UpdateNamespaceRequest request, StreamObserver<UpdateNamespaceResponse> call) {
+    Calls.answer(
+        call,
+        edit(
+                request.getNamespace(),
+                request.getDryRun(),
+                stored -> DefinitionEdits.update(stored, request))
+            .thenApply(
+                stored -> UpdateNamespaceResponse.newBuilder().setNamespace(stored).build()));
+  }
+
+  @Override
+  public void deleteKeys(DeleteKeysRequest request, StreamObserver<DeleteKeysResponse> call) {
+    guard.check();
+    Calls.answer(call, corrections.deleteKeys(request));
+  }
+
+  @Override
+  public void deleteMetric(DeleteMetricRequest request, StreamObserver<DeleteMetricResponse> call) {
+    Calls.answer(
+        call,
+        edit(
+                request.getNamespace(),
+                request.getDryRun(),
+                stored -> DefinitionEdits.deleteMetric(stored, request.getMetric()))
+            .thenApply(stored -> DeleteMetricResponse.newBuilder().setNamespace(stored).build()));
+  }
+
+  @Override
+  public void addLabel(AddLabelRequest request, StreamObserver<AddLabelResponse> call) {
+    Calls.answer(
+        call,
+        edit(
+                request.getNamespace(),
+                false,
+                stored -> DefinitionEdits.addLabel(stored, request.getMetric(), request.getLabel()))
+            .thenApply(stored -> AddLabelResponse.newBuilder().setNamespace(stored).build()));
+  }
+
+  private CompletableFuture<NamespaceDefinition> edit(
+      String namespace, boolean dryRun, UnaryOperator<NamespaceDefinition> edit) {
+    CompletableFuture<NamespaceDefinition> edited = editor.edit(namespace, dryRun, edit);
+    return dryRun ? edited : edited.thenCompose(corrections::rollOut);
   }
 
   @Override

@@ -15,6 +15,8 @@ import org.tallyring.proto.internal.v1.CollectTopKRequest;
 import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.CutNamespaceRequest;
 import org.tallyring.proto.internal.v1.CutNamespaceResponse;
+import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
+import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
 import org.tallyring.proto.internal.v1.HandOffRangeRequest;
 import org.tallyring.proto.internal.v1.HandOffRangeResponse;
 import org.tallyring.proto.internal.v1.QueryBreakdownRequest;
@@ -45,6 +47,7 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
+import org.tallyring.shardserver.grpc.correction.RangeKeyDeletions;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
@@ -72,6 +75,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
   private final RangeSnapshots snapshots;
+  private final RangeKeyDeletions deletions;
   private final InstantSource clock;
   private final Executor executor;
   private final Set<ForwardedBatches> forwarded = ConcurrentHashMap.newKeySet();
@@ -86,6 +90,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       NamespaceDirectory namespaces,
       ReadGuard guard,
       RangeSnapshots snapshots,
+      RangeKeyDeletions deletions,
       InstantSource clock,
       Executor executor) {
     this.ranges = ranges;
@@ -97,6 +102,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
     this.namespaces = namespaces;
     this.guard = guard;
     this.snapshots = snapshots;
+    this.deletions = deletions;
     this.clock = clock;
     this.executor = executor;
   }
@@ -138,6 +144,12 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void settleNamespace(
       SettleNamespaceRequest request, StreamObserver<SettleNamespaceResponse> call) {
     Calls.answer(call, snapshots.settle(request));
+  }
+
+  @Override
+  public void deleteRangeKeys(
+      DeleteRangeKeysRequest request, StreamObserver<DeleteRangeKeysResponse> call) {
+    Calls.answer(call, deletions.delete(request));
   }
 
   @Override

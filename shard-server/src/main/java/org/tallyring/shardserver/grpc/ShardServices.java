@@ -26,6 +26,8 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.grpc.correction.Corrections;
+import org.tallyring.shardserver.grpc.correction.RangeKeyDeletions;
 import org.tallyring.shardserver.grpc.event.EventWatches;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
@@ -134,6 +136,7 @@ final class ShardServices implements AutoCloseable {
             namespaces,
             guard,
             new RangeSnapshots(ranges, owners, archive),
+            new RangeKeyDeletions(ranges, owners, clock),
             clock,
             scheduler);
     audit =
@@ -163,6 +166,7 @@ final class ShardServices implements AutoCloseable {
                 coordination.watch(),
                 namespaces,
                 editor,
+                new Corrections(table, namespaces, formats, ownerCalls, snapshotCalls),
                 new WebhookEditor(editor, namespaces, coordination.deliveries(), clock),
                 ranges,
                 peers,

@@ -115,7 +115,8 @@ final class MetricMeters {
     for (int i = 0; i < counters.size(); i++) {
       ToLongFunction<MetricTally> figure = COUNTED.get(i).of();
       long growth = figure.applyAsLong(now) - (before == null ? 0 : figure.applyAsLong(before));
-      counters.get(i).increment(growth);
+      // A metric that was deleted and created again starts at 0.
+      counters.get(i).increment(growth < 0 ? figure.applyAsLong(now) : growth);
     }
   }
 

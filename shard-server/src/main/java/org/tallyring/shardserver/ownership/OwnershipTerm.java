@@ -316,7 +316,7 @@ final class OwnershipTerm {
     ServedRange open = Objects.requireNonNull(served, "served");
     RangeEngine engine = open.engine();
     open.applied(position);
-    if (entry.hasNamespaceRestored()) {
+    if (entry.hasNamespaceRestored() || entry.hasKeysDeleted()) {
       held.look(engine, clock.millis());
     } else {
       held.applied(engine, clock.millis());

@@ -25,7 +25,7 @@ final class PendingDefinitions {
   }
 
   /** Notes a definition that is on its way into the journal, if it replaces another namespace. */
-  void noteSuccessor(NamespaceDefinition namespace) {
+  private void noteSuccessor(NamespaceDefinition namespace) {
     if (namespace.getReplacesUid() != 0) {
       successors.put(namespace.getReplacesUid(), namespace);
     }

@@ -157,7 +157,8 @@ final class RangeIntake {
       return applied;
     }
     if (control.hasNamespaceDefined()) {
-      definitions.noteSuccessor(control.getNamespaceDefined().getDefinition());
+      // Later batches are validated by it, even if they come with an older definition.
+      definitions.takeIfNewer(control.getNamespaceDefined().getDefinition());
     }
     enqueue(PendingWrite.control(control, applied));
     flush();

@@ -28,7 +28,8 @@ import org.tallyring.topology.window.Elapsed;
  * again and again where entries are many and producers and readers need the cores: then a start has
  * the entries of a quarter of a minute more to go through, or the bytes that are a reason alone.
  *
- * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one.
+ * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one, and
+ * after keys were deleted, since it rewrites the files that have their counts.
  */
 final class SnapshotSchedule {
 
@@ -51,6 +52,9 @@ final class SnapshotSchedule {
 
   /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
   private boolean unflushed;
+
+  /** What {@link RangeEngine#deletions} was at the last cut. */
+  private long deletions;
 
   private boolean underWay;
   private @Nullable Runnable queuedFlush;
@@ -134,7 +138,8 @@ final class SnapshotSchedule {
       underWay = true;
       queuedFlush = () -> loop.execute(() -> flush(range));
       turns.queue(queuedFlush);
-    } else if (isDue(range.journal().bytesSinceSnapshot()) && turns.take()) {
+    } else if ((isDue(range.journal().bytesSinceSnapshot()) || followsDeletion(range))
+        && turns.take()) {
       underWay = true;
       take(range);
     }
@@ -172,6 +177,11 @@ final class SnapshotSchedule {
     return engine.history().checkpoint(journal.maxEntryBytes(), journal::createHistoryFile);
   }
 
+  private boolean followsDeletion(ServedRange range) {
+    return range.engine().deletions() != deletions
+        && Elapsed.atLeast(BY_NUMBER_EVERY_MILLIS, begunAtMillis, clock.millis());
+  }
+
   private boolean isDue(long journalBytes) {
     long now = clock.millis();
 
@@ -186,6 +196,7 @@ final class SnapshotSchedule {
       ServedRange range, Checkpoint checkpoint, CompletableFuture<List<byte[]>> written) {
     Position position = range.applied();
     entries = 0;
+    deletions = range.engine().deletions();
     begunAtMillis = clock.millis();
     Timer.Sample begun = meters.begin();
     written

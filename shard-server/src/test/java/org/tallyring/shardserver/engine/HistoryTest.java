@@ -136,7 +136,7 @@ class HistoryTest {
     return new Row(metric, "k" + random.nextInt(30), now - age, delta, labels, id);
   }
 
-  private static Interval interval(Random random, long now) {
+  static Interval interval(Random random, long now) {
     long end = now / HOUR * HOUR + HOUR - random.nextInt(3) * HOUR;
     return random.nextInt(4) == 0
         ? ALL
@@ -144,7 +144,7 @@ class HistoryTest {
             WindowLevel.HOUR, BucketWidth.MINUTE, end - (1 + random.nextInt(100)) * HOUR, end);
   }
 
-  private static void assertEqualSums(
+  static void assertEqualSums(
       FlushingEngine flushing, List<Row> counted, Interval interval, String key) {
     List<Row> rows =
         counted.stream()
@@ -166,11 +166,13 @@ class HistoryTest {
     assertThat(
             Scans.of(flushing.engine)
                 .breakdown(UID, "sales", interval, "country", device, new byte[0]))
-        .isEqualTo(new Breakdown(sums(ofDevice, row -> row.labels().get("country")), 0));
+        .isEqualTo(
+            new Breakdown(sums(ofDevice, row -> row.labels().getOrDefault("country", "none")), 0));
     assertThat(
             Scans.of(flushing.engine)
                 .breakdown(UID, "sales", interval, "country", Map.of(), bytes(key)))
-        .isEqualTo(new Breakdown(sums(ofKey, row -> row.labels().get("country")), 0));
+        .isEqualTo(
+            new Breakdown(sums(ofKey, row -> row.labels().getOrDefault("country", "none")), 0));
     Ranking ranking = flushing.deferred(engine -> engine.ranking(UID, "sales", interval, 100));
     Map<String, Long> ranked = new HashMap<>();
     for (int i = 0; i < ranking.size(); i++) {
@@ -433,7 +435,7 @@ class HistoryTest {
     }
   }
 
-  private static JournalEntry restored(JournalEntry defined, long sequence, SnapshotPiece piece) {
+  static JournalEntry restored(JournalEntry defined, long sequence, SnapshotPiece piece) {
     ByteString.Output bytes = ByteString.newOutput();
     try {
       piece.writeDelimitedTo(bytes);

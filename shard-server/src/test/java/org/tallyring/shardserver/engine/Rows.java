@@ -6,6 +6,7 @@ import java.util.Map;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.KeysDeleted;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -20,6 +21,7 @@ final class Rows {
   /**
    * One increment.
    *
+   * @param delta also names the user
    * @param id 0 for no event id
    */
   record Row(
@@ -34,6 +36,15 @@ final class Rows {
         .build();
   }
 
+  static JournalEntry deleted(long acceptedAtMillis, String key, boolean asPrefix) {
+    KeysDeleted.Builder keys =
+        KeysDeleted.newBuilder().setNamespaceUid(UID).setAcceptedAtMillis(acceptedAtMillis);
+    ByteString bytes = ByteString.copyFromUtf8(key);
+    return JournalEntry.newBuilder()
+        .setKeysDeleted(asPrefix ? keys.setPrefix(bytes) : keys.addKeys(bytes))
+        .build();
+  }
+
   static JournalEntry entry(long acceptedAtMillis, List<Row> rows) {
     List<String> metrics = rows.stream().map(Row::metric).distinct().toList();
     RecordBatch.Builder batch =
@@ -43,20 +54,25 @@ final class Rows {
             .setBaseTimeMillis(0);
     StringBuilder keys = new StringBuilder();
     StringBuilder ids = new StringBuilder();
+    StringBuilder users = new StringBuilder();
     for (Row row : rows) {
       String id = row.id == 0 ? "" : Integer.toString(row.id);
       keys.append(row.key);
       ids.append(id);
+      String user = "u" + row.delta;
+      users.append(user);
       batch
           .addKeyLengths(row.key.length())
           .addMetricIndexes(metrics.indexOf(row.metric))
           .addDeltas(row.delta)
           .addTimeOffsetsMillis(row.timeMillis)
           .addEventIdLengths(id.length())
+          .addUserLengths(user.length())
           .addLabelSets(LabelSet.newBuilder().putAllLabels(row.labels))
           .addLabelSetIndexes(batch.getLabelSetsCount());
     }
     batch.setKeys(ByteString.copyFromUtf8(keys.toString()));
+    batch.setUsers(ByteString.copyFromUtf8(users.toString()));
     batch.setEventIds(ByteString.copyFromUtf8(ids.toString()));
     return JournalEntry.newBuilder()
         .setBatches(

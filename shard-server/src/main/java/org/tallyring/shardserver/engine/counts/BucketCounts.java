@@ -3,18 +3,23 @@ package org.tallyring.shardserver.engine.counts;
 import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
 
 import com.google.protobuf.ByteString;
+import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.Layer;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
 import org.tallyring.shardserver.engine.layer.LayerSum;
+import org.tallyring.shardserver.engine.layer.PrunedLayer;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
 import org.tallyring.shardserver.engine.strategy.Coins;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
@@ -60,6 +65,8 @@ public final class BucketCounts {
 
   /** Exact counts that add to {@link #counts}, the head. Only an exact head has layers. */
   private List<Layer> layers = List.of();
+
+  private boolean sharesLayers;
 
   /** Set with the first layer. */
   private @Nullable History history;
@@ -223,6 +230,7 @@ public final class BucketCounts {
     revision += other.revision;
     lastBatch = Math.max(lastBatch, other.lastBatch);
     other.counts.forEachRising(this::addOne);
+    sharesLayers |= other.sharesLayers;
     if (other.history != null) {
       other.layers.forEach(layer -> addLayer(layer, Objects.requireNonNull(other.history)));
     }
@@ -317,6 +325,67 @@ public final class BucketCounts {
   /** Replaces layers with what a flush has made of them. */
   void install(LayerFlush flush) {
     layers = flush.apply(layers);
+  }
+
+  /**
+   * Removes the counts of some slots from the head, and hides the latest deletion in the layers.
+   *
+   * @param listed the same slots
+   */
+  void remove(BitSet slots, int[] listed, Deletions deletions) {
+    layers =
+        layers.stream()
+            .map(layer -> PrunedLayer.of(layer, deletions.count() - 1, deletions))
+            .toList();
+    if (counts instanceof DistinctCounts distinct) {
+      distinct.remove(slots, listed);
+    } else if (counts instanceof MorrisCounts morris) {
+      Arrays.stream(listed)
+          .filter(slot -> morris.exponent(slot) != 0)
+          .forEach(slot -> morris.restore(slot, (char) 0));
+    } else if (counts != CompressedCounts.EMPTY) {
+      for (int slot : listed) {
+        long count = counts.get(slot);
+        if (count != 0) {
+          addOne(slot, -count);
+        }
+      }
+      if (counts instanceof PagedCounts pages) {
+        pages.forgetLeaders();
+      }
+    }
+  }
+
+  /** Removes heavy hitters. */
+  public void removeFrequent(Predicate<ByteString> keys) {
+    if (frequent != null) {
+      frequent = frequent.without(keys);
+    }
+  }
+
+  /**
+   * Adds another bucket's counts as layers, without reading or copying those that are exact. The
+   * layers keep their identity, so that a flush in progress replaces them in both buckets.
+   */
+  public void shareCountsOf(BucketCounts other, History owner) {
+    other.layers.forEach(layer -> restoreLayer(layer, owner));
+    sharesLayers = true;
+    BucketCounts exact = other;
+    if (!(other.counts instanceof ExactCounts)) {
+      exact = new BucketCounts(interval);
+      other.counts.forEachRising(exact::addOne);
+    }
+    if (exact.counts != CompressedCounts.EMPTY) {
+      restoreLayer(exact.frozenHead(null), owner);
+    }
+  }
+
+  /** Gives shared layers identities of their own, which the next flush needs to merge them. */
+  public void unshareLayers() {
+    if (sharesLayers) {
+      layers = layers.stream().map(Layer::copy).toList();
+      sharesLayers = false;
+    }
   }
 
   /**

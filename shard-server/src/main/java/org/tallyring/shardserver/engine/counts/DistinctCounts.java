@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.counts;
 
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.strategy.FreezableTree;
@@ -64,6 +67,25 @@ public final class DistinctCounts implements SlotCounts {
     UserSketch before = sketches.get(slot);
     sketchBytes += sketch.bytes() - (before == null ? 0 : before.bytes());
     sketches.put(slot, sketch);
+  }
+
+  /**
+   * Removes the sketches of some slots.
+   *
+   * @param listed the same slots
+   */
+  void remove(BitSet slots, int[] listed) {
+    IntStream.Builder present = IntStream.builder();
+    if (listed.length > sketches.size()) {
+      sketches.forEach((slot, sketch) -> present.add(slot));
+    } else {
+      Arrays.stream(listed).forEach(present);
+    }
+    for (int slot : present.build().filter(slots::get).toArray()) {
+      UserSketch sketch = sketches.get(slot);
+      sketchBytes -= sketch == null ? 0 : sketch.bytes();
+      sketches.remove(slot);
+    }
   }
 
   @Override

@@ -2,18 +2,20 @@ package org.tallyring.shardserver.engine.counts;
 
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.NavigableMap;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.LayerFlush;
-import org.tallyring.shardserver.engine.layer.StoredLayer;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
@@ -245,15 +247,33 @@ public final class MetricBuckets {
     byLevel.forEach(ofLevel -> ofLevel.values().forEach(bucket -> bucket.install(flush)));
   }
 
+  /**
+   * Removes the counts of some slots from all heads. The caller must drop its cursor.
+   *
+   * @param deletions the latest of which layers must hide from now on
+   */
+  public void remove(BitSet slots, Deletions deletions) {
+    int[] listed = slots.stream().toArray();
+    for (BucketCounts bucket : sorted()) {
+      boolean wasSealed = bucket.isSealed();
+      bucket.remove(slots, listed, deletions);
+      if (wasSealed && !bucket.isSealed()) {
+        unsealed.addAgain(bucket);
+      }
+    }
+  }
+
+  /** Drops all buckets, which takes them out of the namespace's queue too. */
+  public void discard() {
+    unsealed.remove(Set.copyOf(sorted()));
+    byLevel.forEach(NavigableMap::clear);
+  }
+
   /** Where the layers in files are. */
   public Stream<LayerReference> storedLayers() {
     return sorted().stream()
         .flatMap(bucket -> bucket.layers().stream())
-        .flatMap(
-            layer ->
-                layer instanceof StoredLayer stored
-                    ? Stream.of(stored.reference())
-                    : Stream.empty());
+        .flatMap(layer -> Stream.ofNullable(layer.reference()));
   }
 
   /** All buckets, by level and start. */

@@ -110,6 +110,11 @@ final class PagedCounts implements ExactCounts {
     return leaders;
   }
 
+  /** The candidates are ordered by key, so they are void when slots get other keys. */
+  void forgetLeaders() {
+    leaders = null;
+  }
+
   /** The page of an index, or null where nothing was counted. */
   @Nullable CountPage page(int index) {
     return index < pages.length ? pages[index] : null;

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.counts;
 
 import java.util.Comparator;
 import java.util.PriorityQueue;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -92,5 +93,10 @@ public final class UncompressedBuckets {
   /** Forgets the buckets that a flush has sealed. */
   public void removeSealed() {
     buckets.removeIf(unsealed -> unsealed.bucket.isSealed());
+  }
+
+  /** Forgets some buckets. */
+  void remove(Set<BucketCounts> discarded) {
+    buckets.removeIf(unsealed -> discarded.contains(unsealed.bucket));
   }
 }

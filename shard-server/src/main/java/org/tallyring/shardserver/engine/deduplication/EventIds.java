@@ -11,6 +11,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable.Verdict;
+import org.tallyring.shardserver.engine.key.Tombstone;
 import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
@@ -39,19 +40,27 @@ public final class EventIds {
   private boolean keyless;
 
   static EventId keyless(EventId id, byte[] bytes, int keyStart, int keyLength) {
+    return keyless(id, Tombstone.of(bytes, keyStart, keyLength));
+  }
+
+  /** The form of an id under {@link #KEYLESS}. It needs only the hash that a deleted key leaves. */
+  public static EventId keyless(EventId id, byte[] tombstone) {
     HashValue128 hash =
         KEYLESS_HASH
             .hashStream()
             .putLong(id.high())
             .putLong(id.low())
             .putInt(id.length())
-            .putBytes(bytes, keyStart, keyLength)
+            .putBytes(tombstone)
             .get();
     return new EventId(
         hash.getMostSignificantBits(), hash.getLeastSignificantBits(), EventId.MAX_LENGTH);
   }
 
-  boolean hasKeyless() {
+  /**
+   * Whether some id is stored without a slot: one of heavy hitters, or a restored deleted key's.
+   */
+  public boolean hasKeyless() {
     return keyless;
   }
 

@@ -72,6 +72,18 @@ public final class SourcePositions {
     }
   }
 
+  /** Forgets the positions of a deleted metric, so that a new one of its name starts at 0. */
+  public void remove(String metric) {
+    boolean wasLastSharer = sharedBy.remove(metric) && sharedBy.isEmpty();
+    for (SortedMap<String, PartPosition> byMetric : parts.values()) {
+      byMetric.remove(metric);
+      if (wasLastSharer) {
+        byMetric.remove(SHARED);
+      }
+    }
+    parts.values().removeIf(Map::isEmpty);
+  }
+
   /**
    * The positions of a source that hold for all keys of the range.
    *

@@ -4,10 +4,12 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 import org.tallyring.proto.v1.MetricsUpdated;
@@ -191,6 +193,18 @@ public final class EventLog {
         event(EventKind.EVENT_KIND_SNAPSHOT_RESTORED, namespace)
             .setSnapshotRestored(
                 SnapshotRestored.newBuilder().setSnapshot(snapshot).setKeys(keys)));
+  }
+
+  /** Removes the threshold events of deleted keys, which snapshots would otherwise retain. */
+  public void removeThresholdEvents(String namespace, Predicate<ByteString> keys) {
+    for (Iterator<Event> events = thresholds.events.iterator(); events.hasNext(); ) {
+      Event event = events.next();
+      if (event.getNamespace().equals(namespace) && keys.test(event.getKey())) {
+        events.remove();
+        thresholds.bytes -= event.getSerializedSize();
+        kept.remove(event.getNumber());
+      }
+    }
   }
 
   /** The sample of the increments. */

@@ -4,9 +4,10 @@ import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 import java.util.Arrays;
+import java.util.BitSet;
 
 /**
- * The bytes of keys by slot. Append-only.
+ * The bytes of keys by slot.
  *
  * <p>A key of up to {@value #MAX_SHORT} bytes, as most are, is three {@code long}s in a page of
  * {@value #PAGE_SLOTS} slots: its bytes from the most significant on, zeros, and its length in the
@@ -37,6 +38,12 @@ public final class KeyStore {
   private final KeySlab longKeys;
   private long[][] pages;
 
+  /** The pages that no view shares, so that their keys may be replaced in place. */
+  private final BitSet owned = new BitSet();
+
+  /** The bytes of long keys that were replaced, and still take room in the slab. */
+  private long replacedBytes;
+
   /** Keeps the compiler from leaving out reads whose values nobody needs. */
   @SuppressWarnings("UnusedVariable")
   private long touched;
@@ -56,6 +63,7 @@ public final class KeyStore {
    * thread.
    */
   KeyStore frozen() {
+    owned.clear();
     return new KeyStore(longKeys.frozen(), pages.clone());
   }
 
@@ -90,6 +98,41 @@ public final class KeyStore {
       page[at + 1] = longKeys.append(bytes, offset, length);
       page[at + 2] = LONG_KEY;
     }
+  }
+
+  /** Gives a slot another key. Views keep the old one. */
+  void replace(int slot, byte[] bytes, int offset, int length) {
+    int index = slot >>> PAGE_BITS;
+    if (!owned.get(index)) {
+      pages[index] = pages[index].clone();
+      owned.set(index);
+    }
+    int before = length(slot);
+    replacedBytes += before > MAX_SHORT ? before : 0;
+    append(slot, bytes, offset, length);
+  }
+
+  /** This store, or a copy without the replaced keys if those take a quarter of the slab. */
+  KeyStore compacted(int size) {
+    if (replacedBytes * 4 < longKeys.bytes()) {
+      return this;
+    }
+    KeyStore copy = new KeyStore();
+    for (int slot = 0; slot < size; slot++) {
+      byte[] key = get(slot);
+      copy.append(slot, key, 0, key.length);
+    }
+    return copy;
+  }
+
+  /** Whether the key of a slot starts with some bytes. */
+  boolean startsWith(int slot, byte[] prefix) {
+    int inWord = Math.min(prefix.length, Long.BYTES);
+    long differing =
+        pages[slot >>> PAGE_BITS][(slot & PAGE_MASK) * WORDS] ^ word(prefix, 0, inWord, 0);
+    return Long.numberOfLeadingZeros(differing) >= inWord * Byte.SIZE
+        && length(slot) >= prefix.length
+        && Arrays.equals(get(slot), 0, prefix.length, prefix, 0, prefix.length);
   }
 
   private void makeRoom(int index, int at) {

@@ -100,6 +100,27 @@ public final class SlotIndex {
     setSize(segment, sizes[segment] + 1);
   }
 
+  /** Removes a slot, which must be here under this tag. */
+  void remove(int tag, int slot) {
+    int segment = segmentOf(tag);
+    long[] entries = segments[segment];
+    int mask = entries.length - 1;
+    int hole = tag & mask;
+    while ((int) entries[hole] != slot + 1) {
+      hole = (hole + 1) & mask;
+    }
+    // A probe ends at a free entry, so the entries that probed past this one move up.
+    for (int next = (hole + 1) & mask; entries[next] != 0; next = (next + 1) & mask) {
+      int home = (int) (entries[next] >>> 32) & mask;
+      if (((next - home) & mask) >= ((next - hole) & mask)) {
+        entries[hole] = entries[next];
+        hole = next;
+      }
+    }
+    entries[hole] = 0;
+    setSize(segment, sizes[segment] - 1);
+  }
+
   /**
    * As {@link KeyStore#touch}.
    *

@@ -1,5 +1,8 @@
 package org.tallyring.shardserver.engine.layer;
 
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.LayerReference;
+
 /**
  * An immutable part of a bucket's counts, in memory or in a file. A cell is the count of a key's
  * slot and a combination of label values; the combination is 0 for a metric's own counts.
@@ -22,6 +25,12 @@ public interface Layer {
 
   /** The bytes that the layer takes on the heap, approximately. */
   long heapBytes();
+
+  /** Where the layer is stored; null if it is on the heap. */
+  @Nullable LayerReference reference();
+
+  /** The same cells under another identity, for another bucket. */
+  Layer copy();
 
   /** Visits all cells in any order. */
   void forEach(CellConsumer consumer);

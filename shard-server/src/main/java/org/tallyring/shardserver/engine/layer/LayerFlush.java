@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.history.HistoryFileWriter;
@@ -22,7 +23,7 @@ import org.tallyring.topology.window.WindowLevel;
  * <p>A new layer absorbs those layers of its bucket that are at most twice as large, so a bucket
  * has a logarithmic number of layers. A file is rewritten when half of it is dead, or when enough
  * files of its size exist. Buckets of similar lifetime share files, so that retention mostly frees
- * whole files.
+ * whole files. A layer with cells of deleted keys is rewritten without them.
  *
  * <p>The writer calls {@link #add}, another thread calls {@link #write}, and then either may call
  * {@link #apply}.
@@ -44,6 +45,14 @@ public final class LayerFlush {
   /** What replaces each input layer: one layer, or none if it was merged into another. */
   private final IdentityHashMap<Layer, List<Layer>> replacements = new IdentityHashMap<>();
 
+  /** For the base of each pruned input, the number of deletions that its replacement reflects. */
+  private final IdentityHashMap<Layer, Integer> reflected = new IdentityHashMap<>();
+
+  private record Hidden(Deletions deletions, int before) {}
+
+  /** Thousands of layers hide the same slots. */
+  private final Map<Hidden, int[]> hiddenSlots = new HashMap<>();
+
   /** Adds the layers of a bucket. */
   public void add(WindowLevel level, List<Layer> layers) {
     if (!layers.isEmpty()) {
@@ -57,7 +66,8 @@ public final class LayerFlush {
     for (List<List<Layer>> group : buckets.values()) {
       Output output = new Output(files, newFile);
       List<StoredLayer> unmerged = new ArrayList<>();
-      for (List<Layer> layers : group) {
+      for (List<Layer> ofBucket : group) {
+        List<Layer> layers = ofBucket.stream().map(this::unwrappedIfClean).toList();
         List<Layer> inputs = toMerge(layers);
         output.merge(inputs);
         for (Layer layer : layers) {
@@ -74,13 +84,41 @@ public final class LayerFlush {
     }
   }
 
+  /** Most layers have no cell of a deleted key, and need no rewrite. */
+  private Layer unwrappedIfClean(Layer layer) {
+    if (!(layer instanceof PrunedLayer pruned)) {
+      return layer;
+    }
+    reflected.put(pruned.base(), pruned.deletions().count());
+    int[] slots =
+        hiddenSlots.computeIfAbsent(
+            new Hidden(pruned.deletions(), pruned.before()),
+            hidden -> hidden.deletions.slotsAfter(hidden.before));
+    return pruned.hidesAny(slots) ? pruned : pruned.base();
+  }
+
+  private static Layer baseOf(Layer layer) {
+    return layer instanceof PrunedLayer pruned ? pruned.base() : layer;
+  }
+
   /** The layers of a bucket after this flush. Their sum is the same. */
   public List<Layer> apply(List<Layer> layers) {
-    return layers.stream().noneMatch(replacements::containsKey)
+    return layers.stream()
+            .map(LayerFlush::baseOf)
+            .noneMatch(base -> replacements.containsKey(base) || reflected.containsKey(base))
         ? layers
-        : layers.stream()
-            .flatMap(layer -> replacements.getOrDefault(layer, List.of(layer)).stream())
-            .toList();
+        : layers.stream().flatMap(this::replaced).toList();
+  }
+
+  private Stream<Layer> replaced(Layer layer) {
+    Layer base = baseOf(layer);
+    Stream<Layer> outputs = replacements.getOrDefault(base, List.of(base)).stream();
+    if (layer instanceof PrunedLayer pruned) {
+      // Keys may have been deleted while the files were written.
+      int before = reflected.getOrDefault(base, pruned.before());
+      return outputs.map(output -> PrunedLayer.of(output, before, pruned.deletions()));
+    }
+    return outputs;
   }
 
   private static List<Layer> toMerge(List<Layer> layers) {
@@ -149,11 +187,11 @@ public final class LayerFlush {
     }
 
     void merge(List<Layer> inputs) {
-      inputs.forEach(input -> replacements.put(input, List.of()));
+      inputs.forEach(input -> replacements.put(baseOf(input), List.of()));
       CellCursor cells = CellCursor.sumOf(inputs);
       if (cells.next()) {
         HistoryFileWriter open = open();
-        written.put(inputs.get(0), StoredLayer.write(cells, block, open));
+        written.put(baseOf(inputs.get(0)), StoredLayer.write(cells, block, open));
       }
     }
 

@@ -77,9 +77,14 @@ public final class StoredLayer implements Layer {
     return reference.toBuilder().setFile(file.id()).setOffset(start);
   }
 
-  /** Where the layer is stored. */
+  @Override
   public LayerReference reference() {
     return reference;
+  }
+
+  @Override
+  public Layer copy() {
+    return new StoredLayer(files, reference);
   }
 
   @Override

@@ -16,13 +16,12 @@ import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
-import org.tallyring.shardserver.engine.layer.StoredLayer;
 
 /** The exact counts of one bucket, frozen, as pieces of a snapshot. */
 final class BucketPieces {
 
   private static final int COUNT_BYTES = 5 + 10;
-  private static final int REFERENCE_BYTES = 64;
+  private static final int REFERENCE_BYTES = 72;
 
   private final SnapshotBucket header;
   private final Layer head;
@@ -110,7 +109,7 @@ final class BucketPieces {
 
   private List<Layer> inline() {
     List<Layer> inline = new ArrayList<>(checkpoint == null ? layers : checkpoint.flushed(layers));
-    inline.removeIf(layer -> checkpoint != null && layer instanceof StoredLayer);
+    inline.removeIf(layer -> checkpoint != null && layer.reference() != null);
     inline.add(head);
     return inline;
   }
@@ -121,9 +120,10 @@ final class BucketPieces {
     }
     List<LayerReference> references = new ArrayList<>();
     for (Layer layer : checkpoint.flushed(layers)) {
-      if (layer instanceof StoredLayer stored) {
-        references.add(stored.reference());
-        checkpoint.name(stored.reference().getFile());
+      LayerReference reference = layer.reference();
+      if (reference != null) {
+        references.add(reference);
+        checkpoint.name(reference.getFile());
       }
     }
     for (List<LayerReference> some :

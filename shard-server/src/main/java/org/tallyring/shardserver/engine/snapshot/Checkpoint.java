@@ -42,6 +42,7 @@ public final class Checkpoint {
     this.state = state;
     SnapshotCut.Parts parts = new SnapshotCut.Parts();
     if (newFile != null) {
+      state.buckets().forEach(buckets -> buckets.sorted().forEach(BucketCounts::unshareLayers));
       HistoryFiles stored = state.history.files();
       parts.later(
           pieces -> {

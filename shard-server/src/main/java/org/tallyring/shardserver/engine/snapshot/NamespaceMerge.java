@@ -64,7 +64,7 @@ public final class NamespaceMerge {
   void add(SnapshotPiece piece) {
     switch (piece.getContentCase()) {
       case NAMESPACE -> addHead(piece.getNamespace());
-      case KEYS -> SnapshotReader.readKeys(namespace, piece.getKeys());
+      case KEYS -> KeyPieces.read(namespace, piece.getKeys());
       case EVENT_IDS -> addEventIds(piece.getEventIds());
       case SOURCES -> piece.getSources().getPositionsList().forEach(namespace.sources()::restore);
       case BUCKET -> addBucket(piece.getBucket());

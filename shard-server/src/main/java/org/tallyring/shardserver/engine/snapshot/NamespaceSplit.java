@@ -189,16 +189,25 @@ public final class NamespaceSplit {
   }
 
   private void addKeys(SnapshotKeys piece) {
+    KeyPieces.checkColumns(piece);
     byte[] bytes = piece.getKeys().toByteArray();
     ByRange<SnapshotKeys.Builder> keys = new ByRange<>(table, SnapshotKeys::newBuilder);
     ByRange<ByteString.Output> texts = new ByRange<>(table, ByteString::newOutput);
     int start = 0;
-    for (int length : piece.getKeyLengthsList()) {
+    for (int i = 0; i < piece.getKeyLengthsCount(); i++) {
+      int length = piece.getKeyLengths(i);
       require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are cut off");
+      labels.addKey(bytes, start, length);
+      if (length == 0) {
+        targets.addFree();
+        continue;
+      }
       int range = table.rangeOf(hash.hash(bytes, start, length));
       targets.add(range, keyCounts[range]++);
-      labels.addKey(bytes, start, length);
       keys.of(range).addKeyLengths(length);
+      if (piece.getLastDaysCount() > 0) {
+        keys.of(range).addLastDays(piece.getLastDays(i));
+      }
       texts.of(range).write(bytes, start, length);
       start += length;
     }

@@ -7,6 +7,8 @@ import java.util.Arrays;
  */
 final class SlotTargets {
 
+  private static final int NOWHERE = -1;
+
   private int[] ranges = new int[64];
   private int[] slots = new int[64];
   private int size;
@@ -20,6 +22,11 @@ final class SlotTargets {
     ranges[size] = range;
     slots[size] = slot;
     size++;
+  }
+
+  /** Says that the next slot has no key. */
+  void addFree() {
+    add(NOWHERE, 0);
   }
 
   /**
@@ -37,7 +44,7 @@ final class SlotTargets {
   }
 
   private int checked(int slot) {
-    if (slot < 0 || slot >= size) {
+    if (slot < 0 || slot >= size || ranges[slot] == NOWHERE) {
       throw new IllegalArgumentException("the snapshot has counts of an unknown key");
     }
     return slot;

@@ -13,7 +13,6 @@ import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotHead;
-import org.tallyring.proto.internal.v1.SnapshotKeys;
 import org.tallyring.proto.internal.v1.SnapshotLayers;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
@@ -28,6 +27,9 @@ import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
+import org.tallyring.shardserver.engine.layer.Deletions;
+import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.shardserver.engine.layer.PrunedLayer;
 import org.tallyring.shardserver.engine.layer.StoredLayer;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.MetricCounts;
@@ -86,7 +88,7 @@ public final class SnapshotReader {
       case HEAD -> readHead(piece.getHead());
       case SESSIONS -> readSessions(piece.getSessions());
       case NAMESPACE -> namespace = readNamespace(piece.getNamespace());
-      case KEYS -> readKeys(begun(), piece.getKeys());
+      case KEYS -> KeyPieces.read(begun(), piece.getKeys());
       case EVENT_IDS -> readEventIds(begun(), piece.getEventIds());
       case SOURCES -> piece.getSources().getPositionsList().forEach(begun().sources()::restore);
       case BUCKET -> readBucket(begun(), piece.getBucket());
@@ -170,20 +172,6 @@ public final class SnapshotReader {
     return restored;
   }
 
-  /** Adds keys to those of a namespace. */
-  static void readKeys(NamespaceCounts namespace, SnapshotKeys piece) {
-    byte[] bytes = piece.getKeys().toByteArray();
-    int start = 0;
-    for (int length : piece.getKeyLengthsList()) {
-      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are cut off");
-      int expected = namespace.keys().size();
-      int slot = namespace.keys().slotOfAdded(bytes, start, length);
-      require(slot == expected, "the snapshot has a key twice");
-      start += length;
-    }
-    requireEqual("keys", start, bytes.length);
-  }
-
   private static void readEventIds(NamespaceCounts namespace, SnapshotEventIds piece) {
     int count = piece.getSlotsCount();
     requireEqual("idLengths", piece.getIdLengthsCount(), count);
@@ -259,8 +247,15 @@ public final class SnapshotReader {
     if (bucket == null) {
       throw new IllegalArgumentException("the snapshot has layers of an unknown bucket");
     }
-    for (LayerReference layer : piece.getLayersList()) {
-      bucket.restoreLayer(new StoredLayer(state.history.files(), layer), state.history);
+    Deletions deletions = namespace.deletedKeys().frozen().deletions();
+    for (LayerReference reference : piece.getLayersList()) {
+      int before =
+          reference.hasDeletionsBefore() ? reference.getDeletionsBefore() : deletions.count();
+      require(before >= 0 && before <= deletions.count(), "the snapshot has an unknown deletion");
+      Layer stored =
+          new StoredLayer(
+              state.history.files(), reference.toBuilder().clearDeletionsBefore().build());
+      bucket.restoreLayer(PrunedLayer.of(stored, before, deletions), state.history);
     }
   }
 

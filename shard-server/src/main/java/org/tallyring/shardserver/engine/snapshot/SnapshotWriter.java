@@ -8,7 +8,6 @@ import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
 import org.tallyring.proto.internal.v1.SnapshotHead;
-import org.tallyring.proto.internal.v1.SnapshotKeys;
 import org.tallyring.proto.internal.v1.SnapshotNamespace;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.internal.v1.SnapshotRestore;
@@ -23,14 +22,12 @@ import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.deduplication.FrozenEventIds;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
-import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.Strategy;
-import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -188,16 +185,15 @@ public final class SnapshotWriter {
     }
     parts.now(SnapshotPiece.newBuilder().setNamespace(begin).build());
     writeSources(namespace.sources().stored());
-    KeyStore keys = namespace.keys().frozenKeys();
-    int keyCount = namespace.keys().size();
-    parts.later(pieces -> writeKeys(keys, keyCount, pieces));
+    KeyPieces keys = new KeyPieces(namespace, !ofRange);
+    parts.later(pieces -> keys.write(maxContentBytes, pieces));
     EventIds eventIds = namespace.eventIds();
     if (eventIds != null) {
       FrozenEventIds frozenIds = eventIds.frozen();
       if (checkpoint != null) {
         checkpoint.add(frozenIds);
       }
-      parts.later(pieces -> writeEventIds(frozenIds, pieces));
+      parts.later(pieces -> writeEventIds(frozenIds, keys, pieces));
     }
     for (int i = 0; i < namespace.metrics().size(); i++) {
       MetricCounts metric = namespace.metrics().get(i);
@@ -264,36 +260,8 @@ public final class SnapshotWriter {
     }
   }
 
-  private void writeKeys(KeyStore keys, int keyCount, Consumer<SnapshotPiece> pieces) {
-    ByteString.Output bytes = ByteString.newOutput();
-    SnapshotKeys.Builder piece = SnapshotKeys.newBuilder();
-    byte[] key = new byte[KeyRules.MAX_LENGTH];
-    int contentBytes = 0;
-    for (int slot = 0; slot < keyCount; slot++) {
-      int length = keys.copy(slot, key, 0);
-      int needed = length + KEY_LENGTH_BYTES;
-      if (contentBytes + needed > maxContentBytes && contentBytes > 0) {
-        writeKeys(piece, bytes, pieces);
-        contentBytes = 0;
-      }
-      bytes.write(key, 0, length);
-      piece.addKeyLengths(length);
-      contentBytes += needed;
-    }
-    if (contentBytes > 0) {
-      writeKeys(piece, bytes, pieces);
-    }
-  }
-
-  private void writeKeys(
-      SnapshotKeys.Builder piece, ByteString.Output bytes, Consumer<SnapshotPiece> pieces) {
-    pieces.accept(SnapshotPiece.newBuilder().setKeys(piece.setKeys(bytes.toByteString())).build());
-    piece.clear();
-    bytes.reset();
-  }
-
   /** Writes at least one piece, since what is forgotten is part of the state. */
-  private void writeEventIds(FrozenEventIds table, Consumer<SnapshotPiece> pieces) {
+  private void writeEventIds(FrozenEventIds table, KeyPieces keys, Consumer<SnapshotPiece> pieces) {
     if (checkpoint != null) {
       for (EventIdRunReference run : table.references()) {
         checkpoint.name(run.getFile());
@@ -308,9 +276,14 @@ public final class SnapshotWriter {
           if ((piece.getSlotsCount() + 1) * EVENT_ID_BYTES > maxContentBytes) {
             writeEventIds(table, piece, ids, pieces);
           }
-          ByteString bytes = id.bytes();
+          byte[] tombstone = keys.omittedTombstone(slot);
+          ByteString bytes = (tombstone == null ? id : EventIds.keyless(id, tombstone)).bytes();
           ids.write(bytes.toByteArray(), 0, bytes.size());
-          piece.addIdLengths(bytes.size()).addSlots(slot).addPayloads(payload).addAcceptedAt(tick);
+          piece
+              .addIdLengths(bytes.size())
+              .addSlots(tombstone == null ? slot : EventIds.KEYLESS)
+              .addPayloads(payload)
+              .addAcceptedAt(tick);
         });
     writeEventIds(table, piece, ids, pieces);
   }

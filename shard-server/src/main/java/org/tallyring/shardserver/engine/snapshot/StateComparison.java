@@ -171,13 +171,13 @@ public final class StateComparison {
   private void compareKeys(NamespaceCounts namespace, NamespaceCounts other) {
     for (int slot = 0; slot < namespace.keys().size(); slot++) {
       byte[] key = namespace.keys().key(slot);
-      if (other.keys().slotOf(key) < 0) {
+      if (namespace.keys().isLive(slot) && other.keys().slotOf(key) < 0) {
         compare("key", namespace.name(), "", ByteString.copyFrom(key), null, 0, 1, 0);
       }
     }
     for (int slot = 0; slot < other.keys().size(); slot++) {
       byte[] key = other.keys().key(slot);
-      if (namespace.keys().slotOf(key) < 0) {
+      if (other.keys().isLive(slot) && namespace.keys().slotOf(key) < 0) {
         compare("key", namespace.name(), "", ByteString.copyFrom(key), null, 0, 0, 1);
       }
     }

@@ -15,7 +15,7 @@ public final class DailyLabelLimits {
 
   private static final int[] NONE = {};
 
-  private final int labels;
+  private int labels;
 
   /** By the start of a day and by label, the sorted numbers of its values. Copied on write. */
   private final NavigableMap<Long, int[][]> days = new TreeMap<>();
@@ -29,6 +29,17 @@ public final class DailyLabelLimits {
 
   DailyLabelLimits(int labels) {
     this.labels = labels;
+  }
+
+  /** Appends a label without values. */
+  void addLabel() {
+    labels++;
+    days.replaceAll(
+        (start, day) -> {
+          int[][] longer = Arrays.copyOf(day, labels);
+          longer[labels - 1] = NONE;
+          return longer;
+        });
   }
 
   /** The values of a day, to pass to the methods below. */

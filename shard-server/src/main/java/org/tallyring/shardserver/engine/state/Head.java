@@ -49,15 +49,20 @@ public final class Head {
       if (ids != null) {
         ids.freeze();
       }
-      for (MetricCounts metric : namespace.metrics()) {
-        metric.freeze(cutoffs(namespace, metric), state.history, null);
-        LabelledCounts labelled = freezableLabels(namespace, metric);
-        if (labelled != null) {
-          labelled.freeze();
-        }
-      }
-      namespace.frozen();
+      freezeCounts(namespace);
     }
+  }
+
+  /** The same for the counts of one namespace. */
+  void freezeCounts(NamespaceCounts namespace) {
+    for (MetricCounts metric : namespace.metrics()) {
+      metric.freeze(cutoffs(namespace, metric), state.history, null);
+      LabelledCounts labelled = freezableLabels(namespace, metric);
+      if (labelled != null) {
+        labelled.freeze();
+      }
+    }
+    namespace.frozen();
   }
 
   private @Nullable LabelledCounts freezableLabels(NamespaceCounts namespace, MetricCounts metric) {

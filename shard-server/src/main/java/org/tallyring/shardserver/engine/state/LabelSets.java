@@ -2,7 +2,9 @@ package org.tallyring.shardserver.engine.state;
 
 import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
 
+import com.google.common.primitives.Bytes;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -38,7 +40,7 @@ public final class LabelSets {
   private final KeyTable keys;
 
   /** What comes behind the key in a set; only such combinations as some set has. */
-  private final KeyTable combinations = new KeyTable("");
+  private KeyTable combinations = new KeyTable("");
 
   private final List<LabelValues> labels;
   private LabelSetStore store = new LabelSetStore();
@@ -63,7 +65,7 @@ public final class LabelSets {
    */
   LabelSets(KeyTable keys, int labels) {
     this.keys = keys;
-    this.labels = Stream.generate(LabelValues::new).limit(labels).toList();
+    this.labels = new ArrayList<>(Stream.generate(LabelValues::new).limit(labels).toList());
   }
 
   /** How many sets there are; their slots are below. */
@@ -198,6 +200,16 @@ public final class LabelSets {
   public int restoreCombination(byte[] values) {
     int known = combinationOf(values);
     return known == KeyTable.NO_SLOT ? addCombination(values) : known;
+  }
+
+  /** Appends a label, for which no combination has a value. Combinations keep their numbers. */
+  void addLabel() {
+    KeyTable shorter = combinations;
+    combinations = new KeyTable("");
+    labels.add(new LabelValues());
+    for (int number = 0; number < shorter.size(); number++) {
+      addCombination(Bytes.concat(shorter.key(number), new byte[] {SEPARATOR}));
+    }
   }
 
   /** Whether a day has had all values of a combination. */

@@ -3,19 +3,23 @@ package org.tallyring.shardserver.engine.state;
 import java.io.ByteArrayOutputStream;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.ReceivedLabels;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.DistinctCounts;
 import org.tallyring.shardserver.engine.counts.LayeredCounts;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.StateSize;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.LayerSum;
 import org.tallyring.topology.name.LabelRules;
@@ -36,7 +40,7 @@ public final class LabelledCounts {
 
   private record ByCombination(LayerSum layers, int keySlot) {}
 
-  private final List<String> labels;
+  private List<String> labels;
   private final LabelSets sets;
 
   private final MetricCounts counts;
@@ -114,6 +118,45 @@ public final class LabelledCounts {
    */
   void freeze() {
     counts.freeze(level -> Long.MAX_VALUE, history, sets.clear());
+  }
+
+  /** Removes the counts of some keys. Exact counts must be frozen. */
+  void remove(BitSet keySlots, Deletions deletions) {
+    BitSet ofKeys = new BitSet();
+    keySlots.stream().flatMap(sets::setsOf).forEach(ofKeys::set);
+    counts.remove(ofKeys, deletions);
+  }
+
+  /** Takes a list of labels that continues the present one. Old counts have no new value. */
+  void extend(List<String> longer) {
+    for (int label = labels.size(); label < longer.size(); label++) {
+      sets.addLabel();
+      limits.addLabel();
+    }
+    labels = List.copyOf(longer);
+    received = null;
+    combinations = new int[0];
+    values = new byte[0][];
+  }
+
+  /** Starts with the counts of a metric that had no labels, all without values. */
+  void adopt(MetricCounts plain) {
+    byte[] noValues = new byte[labels.size()];
+    Arrays.fill(noValues, LabelSets.SEPARATOR);
+    // The first combination gets the number 0, which the cells of a metric's own layers have.
+    int combination = sets.restoreCombination(noValues);
+    counts.buckets().restoreFinestFrom(plain.buckets().finestFromMillis());
+    for (BucketCounts from : plain.buckets().sorted()) {
+      BucketCounts to =
+          Objects.requireNonNull(counts.buckets().forWriting(from.level(), from.startMillis()));
+      if (from.counts() instanceof DistinctCounts users) {
+        DistinctCounts sketches = to.distinct(users.log2Registers());
+        users.forEachSketch(
+            (slot, sketch) -> sketches.restore(sets.add(slot, combination), sketch.copy()));
+      } else {
+        to.shareCountsOf(from, history);
+      }
+    }
   }
 
   /** The count of a set, as {@link #setOf} returns it, in a bucket. Blocks. */

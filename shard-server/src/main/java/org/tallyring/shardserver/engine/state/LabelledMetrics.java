@@ -34,13 +34,15 @@ final class LabelledMetrics {
   }
 
   /** Counts a metric by labels from here on. */
-  void add(
+  LabelledCounts add(
       List<String> labels,
       KeyTable keys,
       MetricCounts metric,
       MetricBuckets buckets,
       History history) {
-    byName.put(metric.name(), new LabelledCounts(labels, keys, metric, buckets, history));
+    LabelledCounts counts = new LabelledCounts(labels, keys, metric, buckets, history);
+    byName.put(metric.name(), counts);
+    return counts;
   }
 
   /** Adds rows of a metric, if it has labels. */
@@ -63,6 +65,14 @@ final class LabelledMetrics {
     LabelledCounts counts = byName.get(metric);
     if (counts != null) {
       counts.counts().swap(to, watermarkMillis, unread);
+    }
+  }
+
+  /** Drops the counts of a metric. */
+  void remove(String metric) {
+    LabelledCounts counts = byName.remove(metric);
+    if (counts != null) {
+      counts.counts().buckets().discard();
     }
   }
 

@@ -3,6 +3,7 @@ package org.tallyring.shardserver.engine.state;
 import static org.tallyring.shardserver.engine.counts.CountQuality.NOTHING_MISSING;
 
 import com.google.protobuf.ByteString;
+import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
 import java.util.OptionalLong;
@@ -31,6 +32,7 @@ import org.tallyring.shardserver.engine.counts.StrategySwap.CountedSince;
 import org.tallyring.shardserver.engine.counts.TotalCount;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.layer.RunningTotal;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
@@ -62,7 +64,7 @@ public final class MetricCounts {
 
   private CountedSince since = CountedSince.EVER;
 
-  /** Tells what was counted before a swap from what is counted now; not part of the state. */
+  /** Tells counts from before a swap or a deletion from the present ones; not part of the state. */
   private int swaps;
 
   private long hits;
@@ -204,6 +206,38 @@ public final class MetricCounts {
       // It would keep the pages of the frozen heads alive.
       openWindows = new OpenWindows();
     }
+  }
+
+  /** See {@link MetricBuckets#remove}. */
+  void remove(BitSet slots, Deletions deletions) {
+    buckets.remove(slots, deletions);
+    cursor.drop();
+    if (log != null) {
+      slots.stream().forEach(log::remove);
+    }
+  }
+
+  /**
+   * Marks the buckets that start before a time as changed, as a late batch does. Which of them had
+   * a deleted key is not known without reading files.
+   *
+   * @param batch a new number among those of the batches
+   */
+  void revise(long batch, long beforeMillis, long nowMillis, long latenessMillis, EventLog events) {
+    for (BucketCounts bucket : buckets.sorted()) {
+      if ((bucket.level() == WindowLevel.ALL || bucket.startMillis() < beforeMillis)
+          && bucket.touch(batch, nowMillis, latenessMillis)
+          && bucket.level().isWindow()) {
+        events.windowCorrected(namespace, name, bucket.interval(), bucket.revision());
+      }
+    }
+    invalidateResults();
+  }
+
+  /** Makes aggregators drop their cached results of final windows. */
+  void invalidateResults() {
+    lateCorrections++;
+    swaps++;
   }
 
   /** The size of its layers in history files. */

@@ -69,12 +69,18 @@ public final class NamespaceCounts {
   /** Null until the first increment with an event id. */
   private @Nullable EventIds eventIds;
 
+  private final DeletedKeys deletedKeys;
+
+  /** Null without a key TTL. */
+  private @Nullable KeyActivity activity;
+
   /** A namespace without keys. */
   public NamespaceCounts(long uid, String name, History history) {
     this.history = history;
     this.uid = uid;
     this.name = name;
     this.keys = new KeyTable(name);
+    this.deletedKeys = new DeletedKeys(keys);
   }
 
   public long uid() {
@@ -87,6 +93,16 @@ public final class NamespaceCounts {
 
   public KeyTable keys() {
     return keys;
+  }
+
+  /** What is remembered of deleted keys. */
+  public DeletedKeys deletedKeys() {
+    return deletedKeys;
+  }
+
+  /** When each key was last active; null without a key TTL. */
+  public @Nullable KeyActivity activity() {
+    return activity;
   }
 
   /** The highest event time seen. */
@@ -137,8 +153,10 @@ public final class NamespaceCounts {
     if (history.isEnabled()) {
       sources.limitSharedTo(metricNames(definition == null ? candidate : definition));
     }
+    dropDeletedMetrics(candidate);
     definition = candidate;
     calendar = Namespaces.calendar(candidate);
+    trackActivity();
     retire();
     for (MetricCounts metric : metrics) {
       Strategy strategy = strategyOf(metric.name());
@@ -146,9 +164,65 @@ public final class NamespaceCounts {
       if (labelled != null) {
         labelled.swap(metric.name(), strategy, watermarkMillis);
       }
+      addLabels(metric);
     }
     thresholds.define(candidate.getRulesList(), this);
     return true;
+  }
+
+  /** A range can skip definitions, so the newer one may have a new metric of the same name. */
+  private void dropDeletedMetrics(NamespaceDefinition newer) {
+    newer
+        .getDeletedMetricsMap()
+        .forEach(
+            (metric, times) -> {
+              if (times != definition().getDeletedMetricsOrDefault(metric, 0)) {
+                dropMetric(metric);
+              }
+            });
+  }
+
+  private void dropMetric(String metric) {
+    sources.remove(metric);
+    thresholds.drop(metric);
+    MetricCounts counts = metricsByName.remove(metric);
+    if (counts != null) {
+      metrics.remove(counts);
+      counts.buckets().discard();
+    }
+    if (labelled != null) {
+      labelled.remove(metric);
+    }
+  }
+
+  /** Gives a metric the labels that the definition has added. */
+  private void addLabels(MetricCounts metric) {
+    List<String> labels = labelsOf(metric.name());
+    LabelledCounts counts = labelled(metric.name());
+    if (labels.size() > (counts == null ? 0 : counts.labels().size())) {
+      // Labels can be added only when every shard reads this format.
+      history.enable();
+      metric.invalidateResults();
+      if (counts == null) {
+        countByLabels(metric).adopt(metric);
+      } else {
+        counts.extend(labels);
+      }
+    }
+  }
+
+  /** When a TTL is set, the keys that exist count as active at the watermark. */
+  private void trackActivity() {
+    if (!definition().hasKeyTtlMillis()) {
+      activity = null;
+    } else if (activity == null) {
+      activity = new KeyActivity();
+      for (int slot = 0; slot < keys.size(); slot++) {
+        if (keys.isLive(slot)) {
+          activity.note(slot, KeyActivity.dayOf(watermarkMillis));
+        }
+      }
+    }
   }
 
   /**
@@ -175,6 +249,7 @@ public final class NamespaceCounts {
   public void restore(@Nullable NamespaceDefinition restoredDefinition, long restoredWatermark) {
     definition = restoredDefinition;
     calendar = Namespaces.calendar(definition());
+    trackActivity();
     thresholds.define(definition().getRulesList(), this);
     watermarkMillis = restoredWatermark;
   }
@@ -238,7 +313,8 @@ public final class NamespaceCounts {
     }
     int forgottenThen =
         ids.forgottenBefore(acceptedAtMillis, Namespaces.eventIdHorizonMillis(definition()));
-    return ids.verdict(id, keys.slotOf(key), key, payload, forgottenThen, lookup);
+    return ids.verdict(
+        id, keys.slotOfEventIds(key, 0, key.length), key, payload, forgottenThen, lookup);
   }
 
   /** Prepares the lookup of a batch's event ids in history files; null if there are none. */
@@ -251,7 +327,8 @@ public final class NamespaceCounts {
         if (id != null) {
           int start = columns.keyStart(row);
           int length = columns.keyLength(row);
-          lookup.add(id, keys.slotOf(columns.bytes, start, length), columns.bytes, start, length);
+          lookup.add(
+              id, keys.slotOfEventIds(columns.bytes, start, length), columns.bytes, start, length);
         }
       }
     }
@@ -271,7 +348,8 @@ public final class NamespaceCounts {
   /** What keys, counts and event ids take in memory, about. */
   public StateSize size() {
     long idBytes = eventIds == null ? 0 : eventIds.bytes();
-    StateSize size = new StateSize(keys.bytes() + idBytes + sources.bytes(), 0);
+    long keyBytes = keys.bytes() + deletedKeys.bytes() + (activity == null ? 0 : activity.bytes());
+    StateSize size = new StateSize(keyBytes + idBytes + sources.bytes(), 0);
     for (MetricCounts metric : metrics) {
       size = size.plus(metric.size());
     }
@@ -296,15 +374,19 @@ public final class NamespaceCounts {
       counts = new MetricCounts(name, metric, keys, newBuckets(strategy), strategy);
       metricsByName.put(metric, counts);
       metrics.add(counts);
-      List<String> labels = labelsOf(metric);
-      if (!labels.isEmpty()) {
-        if (labelled == null) {
-          labelled = new LabelledMetrics();
-        }
-        labelled.add(labels, keys, counts, newBuckets(strategy), history);
+      if (!labelsOf(metric).isEmpty()) {
+        countByLabels(counts);
       }
     }
     return counts;
+  }
+
+  private LabelledCounts countByLabels(MetricCounts metric) {
+    if (labelled == null) {
+      labelled = new LabelledMetrics();
+    }
+    return labelled.add(
+        labelsOf(metric.name()), keys, metric, newBuckets(metric.strategy()), history);
   }
 
   private MetricBuckets newBuckets(Strategy strategy) {
@@ -373,6 +455,7 @@ public final class NamespaceCounts {
       if (columns.rows() == 0) {
         eventIds.sweepOn();
       }
+      deletedKeys.release(eventIds.forgottenBefore());
     }
     // Only metrics that rows refer to come to be, hence the look-up at the row.
     @Nullable MetricCounts[] batchMetrics = new MetricCounts[columns.metricCount()];
@@ -386,11 +469,16 @@ public final class NamespaceCounts {
       rows.load(columns, baseTimeMillis, row, userOffset);
       loaded = rows.size;
       userOffset += rows.userBytes();
-      // Before storage format 3, an event id needs the slot of its key.
-      resolve(rows, ids == null || history.isEnabled() ? slotless : NONE);
-      if (ids != null || positions != null) {
+      if (ids == null && positions == null) {
+        resolve(rows, slotless);
+      } else {
         int tick = EventIdTable.tickOf(journalTimeMillis);
-        dropDuplicates(ids, positions, tick, rows, row, duplicates, lookup);
+        // Before storage format 3, an event id needs the slot of its key.
+        boolean[] withoutSlots = ids == null || history.isEnabled() ? slotless : NONE;
+        resolveOriginals(ids, positions, withoutSlots, tick, rows, row, duplicates, lookup);
+      }
+      if (activity != null) {
+        activity.note(rows, keys);
       }
       rows.firstIncrement = counted;
       counted += rows.size;
@@ -426,41 +514,61 @@ public final class NamespaceCounts {
     }
   }
 
-  private void dropDuplicates(
+  /** Drops the rows that were counted before, and finds the slots of the others. */
+  private void resolveOriginals(
       @Nullable EventIdColumn ids,
       @Nullable PositionColumn positions,
+      boolean[] slotless,
       int tick,
       RowBlock rows,
       int firstRow,
       BitSet duplicates,
       @Nullable EventIdLookup lookup) {
+    // Resolving a whole block is faster, but would let a duplicate bring a deleted key back.
+    boolean oneByOne = deletedKeys.count() > 0 || (eventIds != null && eventIds.hasKeyless());
+    if (!oneByOne) {
+      resolve(rows, slotless);
+    }
     int kept = 0;
     for (int i = 0; i < rows.size; i++) {
-      boolean counted =
-          positions != null
-              && positions.nextIsCounted(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
-      if (ids != null) {
-        EventId id = ids.next();
-        if (id != null && !counted) {
-          int row = i;
-          counted =
-              !eventIdsForWriting()
-                  .add(
-                      id,
-                      rows.slots[i],
-                      () -> rows.key(row).toByteArray(),
-                      ids.payload(),
-                      tick,
-                      lookup);
+      byte[] bytes = rows.keys.bytes;
+      int start = rows.keys.start(i);
+      int length = rows.keys.length(i);
+      boolean counted = positions != null && positions.nextIsCounted(bytes, start, length);
+      EventId id = ids == null ? null : ids.next();
+      long payload = ids == null || id == null ? 0 : ids.payload();
+      if (oneByOne && !counted) {
+        rows.slots[i] = keys.slotOf(bytes, start, length);
+        if (rows.slots[i] == KeyTable.NO_SLOT && id != null) {
+          counted = isRepeatOfDeletedKey(rows.key(i).toByteArray(), id, payload, lookup);
+        }
+        if (slotless.length > 0 && slotless[rows.metricIndexes[i]]) {
+          rows.slots[i] = KeyTable.NO_SLOT;
+        } else if (rows.slots[i] == KeyTable.NO_SLOT && !counted) {
+          rows.slots[i] = keys.slotOfAdded(bytes, start, length);
         }
       }
-      if (!counted) {
-        rows.move(i, kept++);
-      } else {
+      if (id != null && !counted) {
+        int row = i;
+        counted =
+            !eventIdsForWriting()
+                .add(id, rows.slots[i], () -> rows.key(row).toByteArray(), payload, tick, lookup);
+      }
+      if (counted) {
         duplicates.set(firstRow + i);
+      } else {
+        rows.move(i, kept++);
       }
     }
     rows.size = kept;
+  }
+
+  private boolean isRepeatOfDeletedKey(
+      byte[] key, EventId id, long payload, @Nullable EventIdLookup lookup) {
+    EventIds known = eventIdsForWriting();
+    int slot = keys.slotOfEventIds(key, 0, key.length);
+    return known.verdict(id, slot, key, payload, known.forgottenBefore(), lookup)
+        == EventIdTable.Verdict.REPEAT;
   }
 
   /**

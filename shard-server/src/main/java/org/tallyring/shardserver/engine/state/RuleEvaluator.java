@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.util.BitSet;
 import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ThresholdRule;
@@ -22,8 +23,8 @@ public abstract class RuleEvaluator {
   /** The slot of the only key that the rule is about, once that has one. */
   private int slot = KeyTable.NO_SLOT;
 
-  /** How many keys there were when that was looked for last. */
-  private int keysSearched;
+  /** The version of the keys in which that was looked for last. */
+  private long keysSearched = -1;
 
   RuleEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
     this.rule = rule;
@@ -60,8 +61,8 @@ public abstract class RuleEvaluator {
     if (key == null) {
       return true;
     }
-    if (slot == KeyTable.NO_SLOT && keysSearched != keys.size()) {
-      keysSearched = keys.size();
+    if (slot == KeyTable.NO_SLOT && keysSearched != keys.version()) {
+      keysSearched = keys.version();
       slot = keys.slotOf(key);
     }
     return slot == otherSlot;
@@ -111,4 +112,10 @@ public abstract class RuleEvaluator {
 
   /** Forgets what is about time that is not kept any more, where nothing is told. */
   abstract void retire(MetricCounts metric);
+
+  /** Forgets deleted keys, so that the rule can fire for the next keys in their slots. */
+  void forget(BitSet slots) {
+    slot = KeyTable.NO_SLOT;
+    keysSearched = -1;
+  }
 }

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -120,5 +121,11 @@ public final class SpanEvaluator extends RuleEvaluator {
           }
         });
     outlived.forEach(told::remove);
+  }
+
+  @Override
+  void forget(BitSet slots) {
+    super.forget(slots);
+    slots.stream().forEach(told::remove);
   }
 }

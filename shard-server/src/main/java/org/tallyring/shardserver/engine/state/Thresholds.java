@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.state;
 
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -108,6 +109,16 @@ public final class Thresholds {
         watch.retire(metric);
       }
     }
+  }
+
+  /** Forgets deleted keys. */
+  void forget(BitSet slots) {
+    watches.forEach(watch -> watch.forget(slots));
+  }
+
+  /** Forgets the rules of a deleted metric. {@link #define} must follow. */
+  void drop(String metric) {
+    watches = watches.stream().filter(watch -> !watch.rule().getMetric().equals(metric)).toList();
   }
 
   /** The rules about windows. */

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.state;
 
+import java.util.BitSet;
 import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
@@ -103,5 +104,12 @@ public class WindowEvaluator extends RuleEvaluator {
   void retire(MetricCounts metric) {
     BucketWidth width = metric.buckets().width();
     fired.keySet().removeIf(start -> !metric.keeps(width.window(level, start)));
+  }
+
+  @Override
+  void forget(BitSet slots) {
+    super.forget(slots);
+    fired.values().forEach(ofWindow -> ofWindow.removeIf(slots::get));
+    fired.values().removeIf(TreeSet::isEmpty);
   }
 }

@@ -4,8 +4,12 @@ import com.google.protobuf.ByteString;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * The heavy hitters of a stream in bounded memory, with a bound on the error: the counters of Misra
@@ -143,6 +147,31 @@ public final class FrequentKeys {
   public void merge(FrequentKeys other) {
     other.entries().forEach(entry -> add(entry.key, entry.count));
     maxError += other.maxError;
+  }
+
+  /** Gives each held key that matches. */
+  public void forEachKey(Predicate<ByteString> matches, Consumer<ByteString> consumer) {
+    forEach(
+        (key, count) -> {
+          if (matches.test(key)) {
+            consumer.accept(key);
+          }
+        });
+  }
+
+  /** These counts without some keys; this object if it holds none of them. */
+  public FrequentKeys without(Predicate<ByteString> keys) {
+    Set<ByteString> removed = new HashSet<>();
+    forEachKey(keys, removed::add);
+    if (removed.isEmpty()) {
+      return this;
+    }
+    FrequentKeys rest = new FrequentKeys(mapSize);
+    rest.maxError = maxError;
+    entries().stream()
+        .filter(entry -> !removed.contains(entry.key))
+        .forEach(entry -> rest.add(entry.key, entry.count));
+    return rest;
   }
 
   /** The largest count that a key can have; 0 if it is not held. */

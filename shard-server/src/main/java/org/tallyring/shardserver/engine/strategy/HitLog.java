@@ -118,6 +118,16 @@ public final class HitLog {
     }
   }
 
+  /** Removes the hits of a slot. */
+  public void remove(int slot) {
+    HitRun run = runs.get(slot);
+    if (run != null) {
+      run.forEach((timeMillis, delta) -> entries--);
+      runBytes -= run.bytes();
+      runs.remove(slot);
+    }
+  }
+
   /** The sum of a slot's hits in {@code [startMillis, endMillis)}, of those held. */
   public long sum(int slot, long startMillis, long endMillis) {
     HitRun run = runs.get(slot);

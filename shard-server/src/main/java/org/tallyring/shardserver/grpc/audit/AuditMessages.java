@@ -10,6 +10,7 @@ import org.tallyring.proto.v1.LoggedBatch;
 import org.tallyring.proto.v1.LoggedBatches;
 import org.tallyring.proto.v1.LoggedDefinition;
 import org.tallyring.proto.v1.LoggedDeletion;
+import org.tallyring.proto.v1.LoggedKeyDeletion;
 import org.tallyring.proto.v1.LoggedRestore;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Mismatch;
@@ -97,6 +98,12 @@ final class AuditMessages {
                   .setSnapshot(entry.getNamespaceRestored().getSnapshot())
                   .setSequence(entry.getNamespaceRestored().getSequence())
                   .setByteSize(entry.getNamespaceRestored().getPieces().size()));
+      case KEYS_DELETED ->
+          message.setKeysDeleted(
+              LoggedKeyDeletion.newBuilder()
+                  .setNamespaceUid(entry.getKeysDeleted().getNamespaceUid())
+                  .addAllKeys(entry.getKeysDeleted().getKeysList())
+                  .setPrefix(entry.getKeysDeleted().getPrefix()));
       // Of a later version: its place still tells something.
       case CONTENT_NOT_SET -> {}
     }

@@ -223,6 +223,7 @@ final class LogFeed {
               entry.getNamespaceDefined().getDefinition().getName(),
               entry.getNamespaceDefined().getDefinition().getUid());
       case NAMESPACE_DELETED -> uids.contains(entry.getNamespaceDeleted().getNamespaceUid());
+      case KEYS_DELETED -> uids.contains(entry.getKeysDeleted().getNamespaceUid());
       // Only the first piece has the name.
       case NAMESPACE_RESTORED ->
           isNamed(

@@ -19,6 +19,9 @@ final class DurationChecks {
   private static final long MIN_EVENT_ID_HORIZON_MILLIS = 60_000L;
   private static final long MAX_EVENT_ID_HORIZON_MILLIS = 30 * 24 * HOUR_MILLIS;
 
+  /** Keys expire by whole days. */
+  private static final long MIN_KEY_TTL_MILLIS = 24 * HOUR_MILLIS;
+
   private DurationChecks() {}
 
   /** Checks the durations of a definition, those left unsaid by their defaults. */
@@ -30,6 +33,10 @@ final class DurationChecks {
         Namespaces.eventIdHorizonMillis(definition),
         MIN_EVENT_ID_HORIZON_MILLIS,
         MAX_EVENT_ID_HORIZON_MILLIS);
+    if (definition.hasKeyTtlMillis()) {
+      checkMillis(
+          "key_ttl_millis", definition.getKeyTtlMillis(), MIN_KEY_TTL_MILLIS, MAX_RETENTION_MILLIS);
+    }
   }
 
   /** A finer level must not outlive a coarser one: spans are answered from both together. */

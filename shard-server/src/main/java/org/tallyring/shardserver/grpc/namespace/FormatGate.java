@@ -30,7 +30,18 @@ public final class FormatGate {
     if (readableByAll.getAsBoolean()) {
       return;
     }
+    if (changed.hasKeyTtlMillis() && !stored.hasKeyTtlMillis()) {
+      require("a key TTL");
+    }
+    if (!stored.getMetricsList().isEmpty()
+        && !changed.getDeletedMetricsMap().equals(stored.getDeletedMetricsMap())) {
+      require("deleting a metric");
+    }
     for (MetricDefinition metric : changed.getMetricsList()) {
+      int index = NamespaceEditor.placeOf(stored, metric.getName());
+      if (index >= 0 && stored.getMetrics(index).getLabelsCount() < metric.getLabelsCount()) {
+        require("adding a label");
+      }
       if (metric.hasDistinct()
           && metric.getLabelsCount() > 0
           && !stored.getMetricsList().contains(metric)) {
@@ -44,6 +55,17 @@ public final class FormatGate {
         throw rejection(
             ErrorReason.ERROR_REASON_BAD_RULE, "the label filters of rule " + rule.getName());
       }
+    }
+  }
+
+  /** Rejects an operation unless every live shard reads the format. */
+  public void require(String operation) {
+    if (!readableByAll.getAsBoolean()) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          operation
+              + " needs storage format 3, which some live shard cannot read. Upgrade every shard, then retry");
     }
   }
 

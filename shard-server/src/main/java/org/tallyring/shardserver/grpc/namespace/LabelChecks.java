@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.grpc.namespace;
 
 import io.grpc.Status.Code;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
@@ -53,9 +54,9 @@ final class LabelChecks {
     }
   }
 
-  /** Refuses other labels for a metric that is there. Who names none takes those that it has. */
+  /** Rejects other labels for an existing metric. It may have got more since the caller made it. */
   static void checkSame(MetricDefinition stored, MetricDefinition wanted) {
-    if (wanted.getLabelsCount() > 0 && !stored.getLabelsList().equals(wanted.getLabelsList())) {
+    if (Collections.indexOfSubList(stored.getLabelsList(), wanted.getLabelsList()) != 0) {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
@@ -65,7 +66,7 @@ final class LabelChecks {
               + (stored.getLabelsCount() == 0
                   ? "no labels"
                   : "the labels " + String.join(", ", stored.getLabelsList()))
-              + " (expected: a new name; a metric keeps the labels that it was created with)");
+              + " (expected: a new name; `tally metric add-label` adds a label)");
     }
   }
 

@@ -48,6 +48,7 @@ public final class NamespaceEditor {
             .setUid(random.nextLong(Long.MAX_VALUE) + 1)
             .setRevision(1)
             .clearReplacesUid()
+            .clearDeletedMetrics()
             .clearWebhooks()
             .addAllWebhooks(WebhookVersions.created(wanted.getWebhooksList()));
     if (definition.getMetricsCount() == 0) {
@@ -87,17 +88,7 @@ public final class NamespaceEditor {
                 // Deleted since.
                 return create(wanted);
               }
-              // Who does not say a horizon takes that of the time when the namespace was made.
-              NamespaceDefinition present =
-                  wanted.hasEventIdHorizonMillis()
-                      ? stored.value()
-                      : stored.value().toBuilder()
-                          .setEventIdHorizonMillis(completed.getEventIdHorizonMillis())
-                          .build();
-              if (!wanted.hasLimits()) {
-                // They are for whoever runs the cluster; services create what they count in.
-                present = present.toBuilder().clearLimits().build();
-              }
+              NamespaceDefinition present = withoutUnsaid(stored.value(), wanted, completed);
               present = withoutAdditions(TimeZones.inZoneOf(present, completed), completed);
               if (!written(present).equals(written(completed))) {
                 throw Errors.of(
@@ -105,10 +96,35 @@ public final class NamespaceEditor {
                     ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
                     "namespace: "
                         + wanted.getName()
-                        + " exists with another definition (expected: a new name)");
+                        + " exists with another definition (expected: a new name; `tally namespace set` changes its settings)");
               }
               return CompletableFuture.completedFuture(stored.value());
             });
+  }
+
+  /**
+   * A stored definition without the settings that a creation omits. Operators change those, and a
+   * service that creates its namespace at every start must still start afterwards.
+   */
+  private static NamespaceDefinition withoutUnsaid(
+      NamespaceDefinition stored, NamespaceDefinition wanted, NamespaceDefinition completed) {
+    NamespaceDefinition.Builder said = stored.toBuilder();
+    if (!wanted.hasEventIdHorizonMillis()) {
+      said.setEventIdHorizonMillis(completed.getEventIdHorizonMillis());
+    }
+    if (!wanted.hasLatenessMillis()) {
+      said.clearLatenessMillis();
+    }
+    if (!wanted.hasRetention()) {
+      said.clearRetention();
+    }
+    if (!wanted.hasKeyTtlMillis()) {
+      said.clearKeyTtlMillis();
+    }
+    if (!wanted.hasLimits()) {
+      said.clearLimits();
+    }
+    return said.build();
   }
 
   /**
@@ -149,6 +165,7 @@ public final class NamespaceEditor {
         .clearUid()
         .clearRevision()
         .clearReplacesUid()
+        .clearDeletedMetrics()
         .clearWebhooks()
         .addAllWebhooks(WebhookVersions.written(definition.getWebhooksList()))
         .build();
@@ -228,6 +245,26 @@ public final class NamespaceEditor {
           RuleChecks.check(changed);
           return changed;
         });
+  }
+
+  /**
+   * Applies one of the {@link DefinitionEdits}.
+   *
+   * @param dryRun whether to return the result without storing it
+   */
+  public CompletableFuture<NamespaceDefinition> edit(
+      String name, boolean dryRun, UnaryOperator<NamespaceDefinition> edit) {
+    String namespace = checkedOrDefault(name);
+    if (!dryRun) {
+      return change(namespace, edit);
+    }
+    return change(namespace, stored -> stored)
+        .thenApply(
+            stored -> {
+              NamespaceDefinition changed = edit.apply(stored);
+              formats.check(stored, changed);
+              return changed;
+            });
   }
 
   /**
@@ -347,7 +384,7 @@ public final class NamespaceEditor {
   }
 
   /** The index of a metric in a definition, or -1. */
-  private static int placeOf(NamespaceDefinition namespace, String metric) {
+  static int placeOf(NamespaceDefinition namespace, String metric) {
     for (int i = 0; i < namespace.getMetricsCount(); i++) {
       if (namespace.getMetrics(i).getName().equals(metric)) {
         return i;

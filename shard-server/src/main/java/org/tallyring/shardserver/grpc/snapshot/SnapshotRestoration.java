@@ -4,9 +4,11 @@ import io.grpc.Status.Code;
 import java.security.SecureRandom;
 import java.time.InstantSource;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
@@ -134,6 +136,15 @@ public final class SnapshotRestoration {
               + strategies(ofSnapshot)
               + ", or a new namespace)");
     }
+    if (!labels(present).equals(labels(ofSnapshot))
+        || !present.getTimeZone().getName().equals(ofSnapshot.getTimeZone().getName())) {
+      throw Errors.of(
+          Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
+          "namespace "
+              + name
+              + " has other labels or another time zone than the snapshot. Restore into a new namespace");
+    }
     return present.toBuilder()
         .setUid(uid)
         .setRevision(present.getRevision() + 1)
@@ -149,6 +160,11 @@ public final class SnapshotRestoration {
       strategies.put(metric.getName(), Strategy.of(metric));
     }
     return strategies;
+  }
+
+  private static Map<String, List<String>> labels(NamespaceDefinition namespace) {
+    return namespace.getMetricsList().stream()
+        .collect(Collectors.toMap(MetricDefinition::getName, MetricDefinition::getLabelsList));
   }
 
   private long stage(

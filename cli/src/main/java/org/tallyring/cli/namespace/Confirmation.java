@@ -1,0 +1,56 @@
+package org.tallyring.cli.namespace;
+
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Locale;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.output.Console;
+import org.tallyring.console.failure.CliException;
+import picocli.CommandLine.Option;
+
+/** The options of a destructive command. */
+final class Confirmation {
+
+  @Option(names = "--dry-run", description = "Show the effect and change nothing.")
+  private boolean dryRun;
+
+  @Option(names = "--yes", description = "Do not prompt for confirmation on a terminal.")
+  private boolean yes;
+
+  boolean isDryRun() {
+    return dryRun;
+  }
+
+  /**
+   * Prompts on a terminal. Scripts are never prompted.
+   *
+   * @param prompt called only if there is a prompt; null if nothing would be lost
+   * @throws CliException unless the reply is yes
+   */
+  void require(Console console, Supplier<@Nullable String> prompt) {
+    String text = dryRun || yes || !console.terminal().err() ? null : prompt.get();
+    if (text == null) {
+      return;
+    }
+    console.err().print(text + " This cannot be undone. Continue? [y/N] ");
+    console.err().flush();
+    if (!List.of("y", "yes").contains(reply(console))) {
+      throw CliException.failed("nothing was changed. Use --yes to skip the prompt");
+    }
+  }
+
+  private static String reply(Console console) {
+    try {
+      String line =
+          new BufferedReader(new InputStreamReader(console.in(), StandardCharsets.UTF_8))
+              .readLine();
+      return line == null ? "" : line.strip().toLowerCase(Locale.ROOT);
+    } catch (IOException e) {
+      throw CliException.failed("cannot read the reply: " + e.getMessage());
+    }
+  }
+}

@@ -1,0 +1,130 @@
+package org.tallyring.cli.namespace;
+
+import com.google.common.collect.ImmutableMap;
+import com.google.protobuf.ByteString;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.JsonLine;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/** Keys: delete. */
+@Command(
+    name = "key",
+    description = "Deletes keys with all their counts.",
+    footer = {"", "Examples:", "  tally key delete spam.example"})
+public final class KeyCommand {
+
+  private KeyCommand() {}
+
+  /** The command with its subcommands. */
+  public static CommandLine commandLine(Console console) {
+    return new CommandLine(new KeyCommand()).addSubcommand(new Delete(console));
+  }
+
+  @Command(
+      name = "delete",
+      description = {
+        "Deletes keys from all metrics, windows, labels and totals.",
+        "If the command is interrupted, run it again."
+      },
+      footer = {
+        "",
+        "Examples:",
+        "  tally key delete spam.example --namespace shop",
+        "  tally key delete --prefix /test/ --dry-run"
+      })
+  private static final class Delete extends AdminCommand {
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    @Parameters(paramLabel = "KEY", arity = "0..*", description = "The keys, at most 100.")
+    private List<String> keys = new ArrayList<>();
+
+    @Option(
+        names = "--prefix",
+        paramLabel = "PREFIX",
+        description = "Delete all keys that start with this.")
+    private @Nullable String prefix;
+
+    Delete(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      if (keys.isEmpty() == (prefix == null)) {
+        throw CliException.usage("name either keys or --prefix");
+      }
+      DeleteKeysRequest.Builder request =
+          DeleteKeysRequest.newBuilder().setNamespace(namespace.name());
+      keys.forEach(key -> request.addKeys(ByteString.copyFrom(NameChecks.key(key))));
+      if (prefix != null) {
+        request.setPrefix(ByteString.copyFrom(NameChecks.key(prefix)));
+      }
+      confirmation.require(
+          console,
+          () -> {
+            DeleteKeysResponse found = delete(request, true);
+            return found.getKeys() == 0 ? null : "Deleting " + describe(found) + ".";
+          });
+      print(delete(request, confirmation.isDryRun()));
+    }
+
+    private DeleteKeysResponse delete(DeleteKeysRequest.Builder request, boolean dryRun) {
+      return ask(stub -> stub.deleteKeys(request.setDryRun(dryRun).build()));
+    }
+
+    private void print(DeleteKeysResponse deleted) {
+      PrintWriter out = console.out();
+      switch (output.format()) {
+        case JSON ->
+            JsonLine.print(
+                out,
+                json ->
+                    JsonLine.writeFields(
+                        json,
+                        ImmutableMap.of(
+                            "dry_run",
+                            confirmation.isDryRun(),
+                            "keys",
+                            deleted.getKeys(),
+                            "examples",
+                            examples(deleted))));
+        case TSV -> out.println(deleted.getKeys());
+        case TABLE ->
+            out.println(
+                (confirmation.isDryRun() ? "would delete " : "deleted ") + describe(deleted));
+      }
+      out.flush();
+    }
+
+    private String describe(DeleteKeysResponse deleted) {
+      long count = deleted.getKeys();
+      return count
+          + (count == 1 ? " key" : " keys")
+          + " of "
+          + namespace.name()
+          + (count == 0 ? "" : ": " + String.join(", ", examples(deleted)))
+          + (count > deleted.getExamplesCount() ? ", …" : "");
+    }
+
+    private static List<String> examples(DeleteKeysResponse deleted) {
+      return deleted.getExamplesList().stream().map(ByteString::toStringUtf8).toList();
+    }
+  }
+}

@@ -1,0 +1,100 @@
+package org.tallyring.cli.namespace;
+
+import java.util.List;
+import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.NameChecks;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.output.Console;
+import org.tallyring.proto.v1.AddLabelRequest;
+import org.tallyring.proto.v1.DeleteMetricRequest;
+import org.tallyring.proto.v1.MetricStats;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Parameters;
+
+/** The subcommands of {@code tally metric} that change what a metric has counted. */
+final class MetricEdits {
+
+  private MetricEdits() {}
+
+  @Command(
+      name = "add-label",
+      description = "Adds a label to a metric. Earlier increments have the value none.",
+      footer = {"", "Examples:", "  tally metric add-label views device --namespace shop"})
+  static final class AddLabel extends AdminCommand {
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private OutputOption output = new OutputOption();
+
+    @Parameters(index = "0", paramLabel = "METRIC", description = "The metric.")
+    private String metric = "";
+
+    @Parameters(index = "1", paramLabel = "LABEL", description = "The label's name.")
+    private String label = "";
+
+    AddLabel(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      AddLabelRequest request =
+          AddLabelRequest.newBuilder()
+              .setNamespace(namespace.name())
+              .setMetric(NameChecks.checked("metric", metric))
+              .setLabel(NameChecks.checked("label", label))
+              .build();
+      NamespaceCommand.print(
+          console, output, List.of(ask(stub -> stub.addLabel(request)).getNamespace()));
+    }
+  }
+
+  @Command(
+      name = "delete",
+      description = "Deletes a metric with all its counts, and shows the namespace without it.",
+      footer = {"", "Examples:", "  tally metric delete trial --namespace shop --dry-run"})
+  static final class Delete extends AdminCommand {
+    @Mixin private NamespaceOption namespace = new NamespaceOption();
+    @Mixin private OutputOption output = new OutputOption();
+    @Mixin private Confirmation confirmation = new Confirmation();
+
+    @Parameters(paramLabel = "NAME", description = "The metric.")
+    private String metric = "";
+
+    Delete(Console console) {
+      super(console);
+    }
+
+    @Override
+    public void run() {
+      NameChecks.checked("name", metric);
+      if (confirmation.isDryRun()) {
+        console.note("dry run. " + loss());
+      }
+      confirmation.require(console, this::loss);
+      NamespaceCommand.print(console, output, List.of(delete(confirmation.isDryRun())));
+    }
+
+    private NamespaceDefinition delete(boolean dryRun) {
+      DeleteMetricRequest request =
+          DeleteMetricRequest.newBuilder()
+              .setNamespace(namespace.name())
+              .setMetric(metric)
+              .setDryRun(dryRun)
+              .build();
+      return ask(stub -> stub.deleteMetric(request)).getNamespace();
+    }
+
+    /** Fails as the deletion would. */
+    private String loss() {
+      String name = delete(true).getName();
+      long increments =
+          MetricCommand.stats(this, name).getMetricsList().stream()
+              .filter(stats -> stats.getMetric().getName().equals(metric))
+              .mapToLong(MetricStats::getHits)
+              .sum();
+      return "Metric " + metric + " of " + name + " has " + increments + " increments.";
+    }
+  }
+}

@@ -1,0 +1,61 @@
+package org.tallyring.client;
+
+import java.time.Duration;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.Retention;
+import org.tallyring.proto.v1.UpdateNamespaceRequest;
+import org.tallyring.topology.name.NameRules;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Settings for {@link Namespaces#update}. Those that are not given stay as they are. Immutable:
+ * each method returns a new update.
+ */
+public final class NamespaceUpdate {
+
+  private final UpdateNamespaceRequest request;
+
+  private NamespaceUpdate(UpdateNamespaceRequest.Builder request) {
+    this.request = request.build();
+  }
+
+  /** An update of a namespace that changes nothing yet. */
+  public static NamespaceUpdate of(String namespace) {
+    Refusals.refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
+    return new NamespaceUpdate(UpdateNamespaceRequest.newBuilder().setNamespace(namespace));
+  }
+
+  /** Sets how long a window waits for late events. */
+  public NamespaceUpdate lateness(Duration lateness) {
+    return new NamespaceUpdate(request.toBuilder().setLatenessMillis(lateness.toMillis()));
+  }
+
+  /** Sets how long minutes, hours or days are retained. A shorter time drops older ones at once. */
+  public NamespaceUpdate retention(WindowLevel level, Duration retention) {
+    Retention.Builder levels = request.getRetention().toBuilder();
+    switch (level) {
+      case MINUTE -> levels.setMinuteMillis(retention.toMillis());
+      case HOUR -> levels.setHourMillis(retention.toMillis());
+      case DAY -> levels.setDayMillis(retention.toMillis());
+      case MONTH, ALL ->
+          Refusals.refuse(
+              ErrorReason.ERROR_REASON_BAD_PARAMETER,
+              "level: " + level + " (expected: MINUTE, HOUR or DAY; the others never expire)");
+    }
+    return new NamespaceUpdate(request.toBuilder().setRetention(levels));
+  }
+
+  /** Sets how long event ids are deduplicated. */
+  public NamespaceUpdate eventIdHorizon(Duration horizon) {
+    return new NamespaceUpdate(request.toBuilder().setEventIdHorizonMillis(horizon.toMillis()));
+  }
+
+  /** Deletes keys that are idle for this long: at least a day, or zero for never. */
+  public NamespaceUpdate keyTtl(Duration ttl) {
+    return new NamespaceUpdate(request.toBuilder().setKeyTtlMillis(ttl.toMillis()));
+  }
+
+  UpdateNamespaceRequest toProto() {
+    return request;
+  }
+}

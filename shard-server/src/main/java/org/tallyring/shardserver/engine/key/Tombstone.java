@@ -1,0 +1,33 @@
+package org.tallyring.shardserver.engine.key;
+
+import com.dynatrace.hash4j.hashing.HashValue128;
+import com.dynatrace.hash4j.hashing.Hasher128;
+import com.dynatrace.hash4j.hashing.Hashing;
+import java.nio.ByteBuffer;
+
+/**
+ * What stands for a deleted key while its event ids are still known: a zero byte, which no key has,
+ * and a 128-bit hash of the key.
+ */
+public final class Tombstone {
+
+  private static final Hasher128 HASH = Hashing.xxh3_128();
+  private static final int LENGTH = 1 + 2 * Long.BYTES;
+
+  private Tombstone() {}
+
+  /** The tombstone of the key in a part of an array. */
+  public static byte[] of(byte[] bytes, int offset, int length) {
+    HashValue128 hash = HASH.hashBytesTo128Bits(bytes, offset, length);
+    return ByteBuffer.allocate(LENGTH)
+        .put((byte) 0)
+        .putLong(hash.getMostSignificantBits())
+        .putLong(hash.getLeastSignificantBits())
+        .array();
+  }
+
+  /** Whether a part of an array is a tombstone. */
+  public static boolean is(byte[] bytes, int offset, int length) {
+    return length == LENGTH && bytes[offset] == 0;
+  }
+}

@@ -1,0 +1,135 @@
+package org.tallyring.shardserver.engine.layer;
+
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.LayerReference;
+
+/**
+ * A layer without the cells of keys that were deleted after it was written. A deletion so reads no
+ * file. The next flush replaces this with a layer that lacks the cells.
+ */
+public final class PrunedLayer implements Layer {
+
+  /** A lookup decodes a whole block, so more than this many cost more than a scan. */
+  private static final int MAX_LOOKUPS = 16;
+
+  private final Layer base;
+  private final int before;
+  private final Deletions deletions;
+
+  private PrunedLayer(Layer base, int before, Deletions deletions) {
+    this.base = base;
+    this.before = before;
+    this.deletions = deletions;
+  }
+
+  /**
+   * A layer as it reads after some deletions.
+   *
+   * @param before how many of them it already reflects
+   */
+  public static Layer of(Layer layer, int before, Deletions deletions) {
+    if (layer instanceof PrunedLayer pruned) {
+      return new PrunedLayer(pruned.base, pruned.before, deletions);
+    }
+    return before == deletions.count() ? layer : new PrunedLayer(layer, before, deletions);
+  }
+
+  Layer base() {
+    return base;
+  }
+
+  int before() {
+    return before;
+  }
+
+  Deletions deletions() {
+    return deletions;
+  }
+
+  private boolean hides(int slot) {
+    return deletions.of(slot) > before;
+  }
+
+  /**
+   * Whether the base has a cell of a deleted key. Blocks.
+   *
+   * @param slots those that this layer hides
+   */
+  boolean hidesAny(int[] slots) {
+    if (slots.length <= MAX_LOOKUPS) {
+      boolean[] found = {false};
+      for (int i = 0; i < slots.length && !found[0]; i++) {
+        base.forEachOf(slots[i], (slot, combination, count) -> found[0] = true);
+      }
+      return found[0];
+    }
+    for (CellCursor cells = base.cursor(); cells.next(); ) {
+      if (hides(cells.slot())) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  /** An upper bound. */
+  @Override
+  public long cells() {
+    return base.cells();
+  }
+
+  @Override
+  public long total() {
+    return RunningTotal.UNKNOWN;
+  }
+
+  @Override
+  public long heapBytes() {
+    return base.heapBytes() + 24;
+  }
+
+  @Override
+  public @Nullable LayerReference reference() {
+    LayerReference stored = base.reference();
+    return stored == null ? null : stored.toBuilder().setDeletionsBefore(before).build();
+  }
+
+  @Override
+  public Layer copy() {
+    return new PrunedLayer(base.copy(), before, deletions);
+  }
+
+  @Override
+  public void forEach(CellConsumer consumer) {
+    base.forEach(
+        (slot, combination, count) -> {
+          if (!hides(slot)) {
+            consumer.accept(slot, combination, count);
+          }
+        });
+  }
+
+  @Override
+  public void forEachOf(int slot, CellConsumer consumer) {
+    if (!hides(slot)) {
+      base.forEachOf(slot, consumer);
+    }
+  }
+
+  @Override
+  public CellCursor cursor() {
+    CellCursor all = base.cursor();
+    return new CellCursor() {
+      @Override
+      public boolean next() {
+        while (all.next()) {
+          if (!hides(all.slot())) {
+            cell = all.cell;
+            count = all.count;
+            return true;
+          }
+        }
+        return false;
+      }
+    };
+  }
+}

@@ -1,0 +1,144 @@
+package org.tallyring.shardserver.engine.snapshot;
+
+import static org.tallyring.shardserver.engine.state.SnapshotChecks.require;
+
+import com.google.protobuf.ByteString;
+import java.util.function.Consumer;
+import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.SnapshotKeys;
+import org.tallyring.proto.internal.v1.SnapshotPiece;
+import org.tallyring.shardserver.engine.key.KeyStore;
+import org.tallyring.shardserver.engine.key.Tombstone;
+import org.tallyring.shardserver.engine.state.DeletedKeys;
+import org.tallyring.shardserver.engine.state.KeyActivity;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.topology.name.KeyRules;
+
+/** The slots of a namespace, frozen, as pieces of a snapshot. */
+final class KeyPieces {
+
+  /** What the columns of a slot take at most, besides its key. */
+  private static final int LENGTH_BYTES = 3;
+
+  private static final int NUMBER_BYTES = 5;
+
+  private final KeyStore keys;
+  private final int slots;
+  private final DeletedKeys.Frozen deleted;
+  private final @Nullable IntUnaryOperator lastDays;
+  private final boolean portable;
+
+  /**
+   * Freezes the slots.
+   *
+   * @param portable whether they will be dealt out to other ranges. A tombstone does not say where
+   *     its key belongs, so its slot is written as a free one
+   */
+  KeyPieces(NamespaceCounts namespace, boolean portable) {
+    KeyActivity activity = namespace.activity();
+    this.keys = namespace.keys().frozenKeys();
+    this.slots = namespace.keys().size();
+    this.deleted = namespace.deletedKeys().frozen();
+    this.lastDays = activity == null ? null : activity.frozen();
+    this.portable = portable;
+  }
+
+  /** The tombstone of a slot that is written as a free one; null for any other. */
+  byte @Nullable [] omittedTombstone(int slot) {
+    if (!portable || deleted.deletions().of(slot) == 0) {
+      return null;
+    }
+    byte[] content = keys.get(slot);
+    return Tombstone.is(content, 0, content.length) ? content : null;
+  }
+
+  void write(int maxContentBytes, Consumer<SnapshotPiece> pieces) {
+    boolean withDeletions = !portable && deleted.deletions().count() > 0;
+    int columnBytes =
+        LENGTH_BYTES
+            + (withDeletions ? 2 * NUMBER_BYTES : 0)
+            + (lastDays == null ? 0 : NUMBER_BYTES);
+    ByteString.Output bytes = ByteString.newOutput();
+    SnapshotKeys.Builder piece = SnapshotKeys.newBuilder();
+    byte[] key = new byte[KeyRules.MAX_LENGTH];
+    int contentBytes = 0;
+    for (int slot = 0; slot < slots; slot++) {
+      int length = omittedTombstone(slot) == null ? keys.copy(slot, key, 0) : 0;
+      if (contentBytes + length + columnBytes > maxContentBytes && contentBytes > 0) {
+        emit(piece, bytes, pieces);
+        contentBytes = 0;
+      }
+      contentBytes += length + columnBytes;
+      bytes.write(key, 0, length);
+      piece.addKeyLengths(length);
+      if (withDeletions) {
+        piece.addDeletedIn(deleted.deletions().of(slot));
+      }
+      if (Tombstone.is(key, 0, length)) {
+        piece.addDeletedAt(deleted.tickOf().applyAsInt(slot));
+      }
+      if (lastDays != null) {
+        piece.addLastDays(lastDays.applyAsInt(slot));
+      }
+    }
+    if (contentBytes > 0) {
+      emit(piece, bytes, pieces);
+    }
+  }
+
+  private static void emit(
+      SnapshotKeys.Builder piece, ByteString.Output bytes, Consumer<SnapshotPiece> pieces) {
+    pieces.accept(SnapshotPiece.newBuilder().setKeys(piece.setKeys(bytes.toByteString())).build());
+    piece.clear();
+    bytes.reset();
+  }
+
+  /**
+   * Appends slots to those of a namespace.
+   *
+   * @throws IllegalArgumentException if the piece is damaged
+   */
+  static void read(NamespaceCounts namespace, SnapshotKeys piece) {
+    checkColumns(piece);
+    byte[] bytes = piece.getKeys().toByteArray();
+    KeyActivity activity = namespace.activity();
+    int start = 0;
+    int tombstones = 0;
+    for (int i = 0; i < piece.getKeyLengthsCount(); i++) {
+      int length = piece.getKeyLengths(i);
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are cut off");
+      int slot = namespace.keys().size();
+      require(namespace.keys().restoreSlot(bytes, start, length), "the snapshot has a key twice");
+      int deletedIn = piece.getDeletedInCount() == 0 ? 0 : piece.getDeletedIn(i);
+      if (deletedIn > 0) {
+        namespace.deletedKeys().restore(slot, deletedIn);
+      }
+      if (Tombstone.is(bytes, start, length)) {
+        require(
+            deletedIn > 0 && tombstones < piece.getDeletedAtCount(),
+            "the snapshot has a tombstone without a deletion");
+        namespace.deletedKeys().restoreTick(slot, piece.getDeletedAt(tombstones++));
+      }
+      if (activity != null) {
+        // A snapshot from before the TTL does not say when its keys were active.
+        activity.note(
+            slot,
+            piece.getLastDaysCount() == 0
+                ? KeyActivity.dayOf(namespace.watermarkMillis())
+                : piece.getLastDays(i));
+      }
+      start += length;
+    }
+    require(start == bytes.length, "the snapshot's keys are cut off");
+  }
+
+  /** Rejects a piece whose columns do not fit each other. */
+  static void checkColumns(SnapshotKeys piece) {
+    int count = piece.getKeyLengthsCount();
+    require(
+        (piece.getDeletedInCount() == 0 || piece.getDeletedInCount() == count)
+            && (piece.getLastDaysCount() == 0 || piece.getLastDaysCount() == count),
+        "the snapshot's keys are incomplete");
+  }
+}

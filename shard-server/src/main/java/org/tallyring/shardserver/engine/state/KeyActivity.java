@@ -1,0 +1,72 @@
+package org.tallyring.shardserver.engine.state;
+
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.function.IntUnaryOperator;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.key.KeyTable;
+
+/** The UTC day of each key's latest event time, in a namespace with a key TTL. */
+public final class KeyActivity {
+
+  static final long DAY_MILLIS = 86_400_000;
+
+  private static final int NEVER = Integer.MIN_VALUE;
+
+  private int[] days = {};
+
+  KeyActivity() {}
+
+  /** The day that contains a time, counted from 1970-01-01. */
+  public static int dayOf(long timeMillis) {
+    return timeMillis == Long.MIN_VALUE ? NEVER : (int) Math.floorDiv(timeMillis, DAY_MILLIS);
+  }
+
+  /** Notes that a key was active on a day. */
+  public void note(int slot, int day) {
+    if (slot >= days.length) {
+      int known = days.length;
+      days = Arrays.copyOf(days, slot + slot / 4 + 1);
+      Arrays.fill(days, known, days.length, NEVER);
+    }
+    days[slot] = Math.max(days[slot], day);
+  }
+
+  /** Notes the rows of a block. Those of heavy hitters keep a key alive, too. */
+  void note(RowBlock rows, KeyTable keys) {
+    for (int row = 0; row < rows.size; row++) {
+      int slot =
+          rows.slots[row] == KeyTable.NO_SLOT
+              ? keys.slotOf(rows.key(row).toByteArray())
+              : rows.slots[row];
+      if (slot != KeyTable.NO_SLOT) {
+        note(slot, dayOf(rows.timesMillis[row]));
+      }
+    }
+  }
+
+  /** The keys whose last day is before some day. */
+  BitSet idleBefore(int day, KeyTable keys) {
+    BitSet idle = new BitSet();
+    for (int slot = 0; slot < keys.size(); slot++) {
+      if ((slot >= days.length || days[slot] < day) && keys.isLive(slot)) {
+        idle.set(slot);
+      }
+    }
+    return idle;
+  }
+
+  void forget(BitSet slots) {
+    slots.stream().filter(slot -> slot < days.length).forEach(slot -> days[slot] = NEVER);
+  }
+
+  /** The day of each slot as it is now, to be read on any thread. */
+  public IntUnaryOperator frozen() {
+    int[] copy = days.clone();
+    return slot -> slot < copy.length ? copy[slot] : NEVER;
+  }
+
+  long bytes() {
+    return (long) Integer.BYTES * days.length;
+  }
+}

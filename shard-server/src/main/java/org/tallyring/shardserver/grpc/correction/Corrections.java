@@ -1,0 +1,151 @@
+package org.tallyring.shardserver.grpc.correction;
+
+import com.google.protobuf.ByteString;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.stream.Collectors;
+import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
+import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.DeleteKeysRequest;
+import org.tallyring.proto.v1.DeleteKeysResponse;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.engine.KeyMatches;
+import org.tallyring.shardserver.grpc.namespace.FormatGate;
+import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
+import org.tallyring.shardserver.grpc.peer.OwnerCalls;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.name.KeyRules;
+import org.tallyring.topology.range.RangeTable;
+
+/**
+ * Carries a correction to the owners of all ranges that it concerns, and follows ranges that move.
+ * A call completes when each of them has journaled and applied it.
+ */
+public final class Corrections {
+
+  /** Their journal entry must fit the smallest limit on entries. */
+  private static final int MAX_KEYS = 100;
+
+  private final RangeTable table;
+  private final NamespaceDirectory namespaces;
+  private final FormatGate formats;
+  private final OwnerCalls owners;
+  private final Executor executor;
+
+  /**
+   * Calls through some owners.
+   *
+   * @param executor has a thread for each call
+   */
+  public Corrections(
+      RangeTable table,
+      NamespaceDirectory namespaces,
+      FormatGate formats,
+      OwnerCalls owners,
+      Executor executor) {
+    this.table = table;
+    this.namespaces = namespaces;
+    this.formats = formats;
+    this.owners = owners;
+    this.executor = executor;
+  }
+
+  /** Deletes keys. */
+  public CompletableFuture<DeleteKeysResponse> deleteKeys(DeleteKeysRequest request) {
+    check(request);
+    formats.require("deleting keys");
+    // Read past the cache: after a restore, a stale uid would match no key.
+    return namespaces
+        .findStored(request.getNamespace().isEmpty() ? Namespaces.DEFAULT : request.getNamespace())
+        .thenApplyAsync(stored -> deleteKeys(stored.value(), request), executor);
+  }
+
+  private static void check(DeleteKeysRequest request) {
+    if ((request.getKeysCount() == 0) == request.getPrefix().isEmpty()) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          "keys",
+          "a deletion needs either keys or a prefix that is not empty");
+    }
+    if (request.getKeysCount() > MAX_KEYS) {
+      throw Errors.invalid(
+          ErrorReason.ERROR_REASON_BAD_SIZE,
+          "keys",
+          "keys: " + request.getKeysCount() + " (expected: at most " + MAX_KEYS + ")");
+    }
+    request.getKeysList().forEach(key -> checkKey("keys", key));
+    if (!request.getPrefix().isEmpty()) {
+      checkKey("prefix", request.getPrefix());
+    }
+  }
+
+  private static void checkKey(String field, ByteString key) {
+    String violation = KeyRules.violation(field, key.toByteArray(), 0, key.size());
+    if (violation != null) {
+      throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_KEY, field, violation);
+    }
+  }
+
+  private DeleteKeysResponse deleteKeys(NamespaceDefinition namespace, DeleteKeysRequest request) {
+    KeyHash hash = new KeyHash(namespace.getName());
+    Map<Integer, List<ByteString>> byRange =
+        request.getKeysList().stream()
+            .collect(Collectors.groupingBy(key -> table.rangeOf(hash.hash(key.toByteArray()))));
+    Map<Integer, DeleteKeysResponse> results = new ConcurrentHashMap<>();
+    owners.forEach(
+        table.rangeCount(),
+        rangeId -> {
+          if (byRange.isEmpty() || byRange.containsKey(rangeId)) {
+            DeleteRangeKeysRequest part =
+                DeleteRangeKeysRequest.newBuilder()
+                    .setRangeId(rangeId)
+                    .setNamespaceUid(namespace.getUid())
+                    .setKeys(
+                        request.toBuilder()
+                            .clearKeys()
+                            .addAllKeys(byRange.getOrDefault(rangeId, List.of())))
+                    .build();
+            results.put(
+                rangeId, owners.call(rangeId, stub -> stub.deleteRangeKeys(part)).getDeleted());
+          }
+        });
+    return DeleteKeysResponse.newBuilder()
+        .setKeys(results.values().stream().mapToLong(DeleteKeysResponse::getKeys).sum())
+        .addAllExamples(
+            results.values().stream()
+                .flatMap(result -> result.getExamplesList().stream())
+                .sorted(ByteString.unsignedLexicographicalComparator())
+                .limit(KeyMatches.EXAMPLES)
+                .toList())
+        .build();
+  }
+
+  /**
+   * Waits until every range has applied a stored definition. Each would do so a moment later
+   * anyway, but the caller's next query must not see the counts from before the change.
+   */
+  public CompletableFuture<NamespaceDefinition> rollOut(NamespaceDefinition stored) {
+    return CompletableFuture.supplyAsync(
+        () -> {
+          owners.forEach(
+              table.rangeCount(),
+              rangeId ->
+                  owners.call(
+                      rangeId,
+                      stub ->
+                          stub.settleNamespace(
+                              SettleNamespaceRequest.newBuilder()
+                                  .setRangeId(rangeId)
+                                  .setNamespace(stored)
+                                  .build())));
+          return stored;
+        },
+        executor);
+  }
+}
