@@ -64,7 +64,13 @@ final class DifferentialIT {
     Random random = new Random(SEED);
     for (Shop shop : Shop.values()) {
       List<Fact> facts = shop.facts(random);
-      clients.put(shop, record(shop.namespace(), shop.definition(), facts));
+      if (shop == Shop.BERLIN) {
+        TallyringClient client = create(shop.namespace(), Corrections.definition(shop));
+        clients.put(shop, client);
+        facts = Corrections.load(shop, facts, client.namespaces(), some -> record(client, some));
+      } else {
+        clients.put(shop, record(create(shop.namespace(), shop.definition()), facts));
+      }
       warehouse.load(shop.namespace(), shop.zone(), facts);
     }
     // One moment for all metrics: an idle ranking advances its as_of only every few seconds.
@@ -91,20 +97,21 @@ final class DifferentialIT {
     }
   }
 
-  private static TallyringClient record(
-      String namespace, Map<String, Object> definition, List<Fact> facts) {
+  private static TallyringClient create(String namespace, Map<String, Object> definition) {
     JsonNode created =
         cluster
             .api()
             .post("/v1/namespaces", Documents.JSON.valueToTree(definition).toString())
             .body();
     assertThat(created.has("reason")).as("%s", created).isFalse();
-    TallyringClient client =
-        TallyringClient.builder()
-            .servers(cluster.address())
-            .namespace(namespace)
-            .deadline(LIMIT)
-            .build();
+    return TallyringClient.builder()
+        .servers(cluster.address())
+        .namespace(namespace)
+        .deadline(LIMIT)
+        .build();
+  }
+
+  private static TallyringClient record(TallyringClient client, List<Fact> facts) {
     // Several batches, so that a bucket is spread over history files and the head.
     for (List<Fact> batch : Lists.partition(facts, facts.size() / 4)) {
       List<CompletableFuture<RecordResult>> results =
@@ -200,7 +207,7 @@ final class DifferentialIT {
   void cohortsAndFunnelsOfDeskdropEqualSql() throws IOException, SQLException {
     PublicDataSet.assumePresent();
     List<Fact> facts = Deskdrop.facts().stream().sorted(Comparator.comparing(Fact::time)).toList();
-    record("desk", Map.of("name", "desk", "metrics", Deskdrop.METRICS), facts).close();
+    record(create("desk", Map.of("name", "desk", "metrics", Deskdrop.METRICS)), facts).close();
     warehouse.load("desk", ZoneOffset.UTC, facts);
     ZonedDateTime end = LocalDate.of(2017, 3, 1).atStartOfDay(ZoneOffset.UTC);
 
