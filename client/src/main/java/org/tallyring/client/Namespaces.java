@@ -65,12 +65,22 @@ public final class Namespaces {
    *     (NAMESPACE_EXISTS), or there is no answer before the deadline
    */
   public void createMetric(String namespace, String metric, String... labels) {
+    createMetric(namespace, metric, MetricOptions.defaults().labels(labels));
+  }
+
+  /**
+   * As {@link #createMetric(String, String, String...)}, with a scale or a minimum.
+   *
+   * @throws TallyringException also if an option is out of bounds or some shard is too old for it
+   *     (BAD_PARAMETER), or the metric exists with another scale or minimum (NAMESPACE_EXISTS)
+   */
+  public void createMetric(String namespace, String metric, MetricOptions options) {
     Refusals.refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
     Refusals.checkMetric(metric);
     CreateMetricRequest request =
         CreateMetricRequest.newBuilder()
             .setNamespace(namespace)
-            .setMetric(MetricDefinition.newBuilder().setName(metric).addAllLabels(List.of(labels)))
+            .setMetric(options.toProto(metric))
             .build();
     reader.ask(
         new Question<>(

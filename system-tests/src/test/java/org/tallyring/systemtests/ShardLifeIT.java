@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.google.protobuf.ByteString;
 import com.microsoft.playwright.Page;
 import io.grpc.StatusRuntimeException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -19,6 +20,8 @@ import org.junit.jupiter.api.Order;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.client.MetricOptions;
+import org.tallyring.client.TallyringClient;
 import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RecordRequest;
@@ -32,6 +35,8 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.WriteProbes;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
 
 /**
  * Shards of a cluster show what they count; they are emptied, stopped and started again while their
@@ -225,6 +230,45 @@ final class ShardLifeIT {
 
   @Test
   @Order(4)
+  void stockIsSoldExactlyOnceDuringAFailover() {
+    TallyringClient.Builder clients =
+        TallyringClient.builder()
+            .servers(cluster.shardAddresses())
+            .namespace("sale")
+            .deadline(LIMIT);
+    try (TallyringClient shop = clients.build()) {
+      shop.namespaces().create("sale", List.of("views"));
+      shop.namespaces().createMetric("sale", "stock", MetricOptions.defaults().minimum(0));
+      var lamps = org.tallyring.client.Increment.builder("stock", "lamp");
+      shop.recordAsync(lamps.delta(1_000).build()).join();
+      int range =
+          new RangeTable(ProcessCluster.RANGES)
+              .rangeOf(new KeyHash("sale").hash("lamp".getBytes(StandardCharsets.UTF_8)));
+      TallyProcess owner = cluster.role(cluster.api().topology().getRanges(range).getOwner());
+
+      int sold =
+          FlashSale.run(
+              clients,
+              50,
+              lamps.delta(-1).build(),
+              units -> {
+                // No buyer can be done yet, and each has a purchase in flight.
+                if (units == 300) {
+                  owner.kill9();
+                }
+                // Bounds the sale if the minimum does not hold.
+                assertThat(units).isLessThanOrEqualTo(1_000);
+              });
+
+      assertThat(owner.isAlive()).isFalse();
+      assertThat(sold).isEqualTo(1_000);
+      assertThat(shop.count("stock", "lamp")).isZero();
+    }
+    cluster.startAll();
+  }
+
+  @Test
+  @Order(5)
   void thePageSaysWhatIsMissingUntilItIsBack() {
     Optional<Chromium> found = Chromium.find();
     assumeTrue(found.isPresent(), "chromium is not on the PATH");

@@ -7,8 +7,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.namespace.RetentionText;
@@ -55,7 +57,9 @@ final class DefinitionDocument {
 
   /** The fields of a metric. */
   static final List<String> METRIC =
-      Stream.of(List.of("name"), STRATEGY, List.of("labels")).flatMap(List::stream).toList();
+      Stream.of(List.of("name"), STRATEGY, List.of("labels", "scale", "minimum"))
+          .flatMap(List::stream)
+          .toList();
 
   private static final String STRATEGIES =
       "fixed_window, sliding_window, morris, heavy_hitters or distinct";
@@ -157,6 +161,12 @@ final class DefinitionDocument {
     if (metric.getLabelsCount() > 0) {
       metric.getLabelsList().forEach(document.putArray("labels")::add);
     }
+    if (metric.getScale() > 0) {
+      document.put("scale", metric.getScale());
+    }
+    if (metric.hasMinimum()) {
+      document.putPOJO("minimum", Decimals.of(metric.getMinimum(), metric.getScale()));
+    }
   }
 
   /** The namespace that a body defines. */
@@ -214,9 +224,18 @@ final class DefinitionDocument {
 
   /** The metric that a body defines, name included. */
   static MetricDefinition metric(RequestBody body) {
-    return metric(body, body.required("name"), body.text("strategy")).toBuilder()
-        .addAllLabels(labels(body))
-        .build();
+    MetricDefinition.Builder metric =
+        metric(body, body.required("name"), body.text("strategy")).toBuilder()
+            .addAllLabels(labels(body));
+    int scale = Objects.requireNonNullElse(body.smallNumber("scale"), 0);
+    if (scale < 0 || scale > Decimals.MAX_SCALE) {
+      throw RequestBody.bad("scale", scale + " (expected: 0 to " + Decimals.MAX_SCALE + ")");
+    }
+    Long minimum = body.amount("minimum", scale);
+    if (minimum != null) {
+      metric.setMinimum(minimum);
+    }
+    return metric.setScale(scale).build();
   }
 
   /** The names of a metric's labels: an array, or a text with commas as on the command line. */

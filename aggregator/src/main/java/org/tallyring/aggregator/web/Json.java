@@ -3,13 +3,16 @@ package org.tallyring.aggregator.web;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonStreamContext;
 import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
+import com.fasterxml.jackson.databind.node.ValueNode;
 import com.google.protobuf.Timestamp;
 import com.linecorp.armeria.common.HttpData;
 import com.linecorp.armeria.common.HttpResponse;
@@ -18,6 +21,7 @@ import com.linecorp.armeria.common.MediaType;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.math.BigDecimal;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,7 +38,27 @@ final class Json {
           .enable(DeserializationFeature.USE_BIG_INTEGER_FOR_INTS)
           .build();
 
+  private static final ObjectReader READER =
+      MAPPER
+          .reader()
+          .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+          .with(new ExactNodes());
+
   private Json() {}
+
+  /** Makes a number a double, unless that would round it. */
+  private static final class ExactNodes extends JsonNodeFactory {
+
+    private static final long serialVersionUID = 1;
+
+    @Override
+    public ValueNode numberNode(BigDecimal number) {
+      double nearest = number.doubleValue();
+      return Double.isFinite(nearest) && BigDecimal.valueOf(nearest).compareTo(number) == 0
+          ? numberNode(nearest)
+          : super.numberNode(number);
+    }
+  }
 
   static ObjectNode object() {
     return MAPPER.createObjectNode();
@@ -60,7 +84,7 @@ final class Json {
    * @throws IOException if it is not well-formed
    */
   static JsonNode read(byte[] document) throws IOException {
-    return MAPPER.readTree(PercentDecoder.text(document));
+    return READER.readTree(PercentDecoder.text(document));
   }
 
   /**
@@ -69,7 +93,7 @@ final class Json {
    * @throws IOException if one is not well-formed
    */
   static List<JsonNode> readAll(byte[] documents) throws IOException {
-    ObjectReader reader = MAPPER.reader().without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
+    ObjectReader reader = READER.without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
     List<JsonNode> all = new ArrayList<>();
     try (JsonParser parser = MAPPER.createParser(PercentDecoder.text(documents))) {
       while (parser.nextToken() != null) {
@@ -91,7 +115,9 @@ final class Json {
     }
   }
 
-  /** The same, with every whole number of 64 bits as a text. Ranks and the like have 32. */
+  /**
+   * The same, with every count as a string: integers of 64 bits, and decimals other than scores.
+   */
   static byte[] bytesWithTexts(JsonNode document) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator json =
@@ -99,6 +125,18 @@ final class Json {
           @Override
           public void writeNumber(long number) throws IOException {
             writeString(Long.toString(number));
+          }
+
+          @Override
+          public void writeNumber(BigDecimal number) throws IOException {
+            JsonStreamContext field = getOutputContext();
+            // An included metric may be named "score".
+            if ("score".equals(field.getCurrentName())
+                && !"included".equals(field.getParent().getCurrentName())) {
+              super.writeNumber(number);
+            } else {
+              writeString(number.toPlainString());
+            }
           }
         }) {
       MAPPER.writeTree(json, document);

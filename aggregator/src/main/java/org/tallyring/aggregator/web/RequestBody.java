@@ -8,6 +8,7 @@ import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
 
@@ -95,6 +96,18 @@ final class RequestBody {
       throw bad(name, value + " (expected: a whole number of 32 bits)");
     }
     return value == null ? null : value.intValue();
+  }
+
+  /**
+   * A count of a metric, converted to minor units; null if not given. A decimal may be a string.
+   */
+  @Nullable Long amount(String name, int scale) {
+    JsonNode value = value(name);
+    if (value == null || scale == 0) {
+      return number(name);
+    }
+    return Decimals.minorUnits(value.asText(), scale)
+        .orElseThrow(() -> bad(name, value + " (expected: " + Decimals.rule(scale) + ")"));
   }
 
   /** Any number; null if not given. */

@@ -2,16 +2,20 @@ package org.tallyring.cli.namespace;
 
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Amounts;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.Listing;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.GetMetricStatsRequest;
 import org.tallyring.proto.v1.GetMetricStatsResponse;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.MetricStats;
 import org.tallyring.proto.v1.SwapMetricRequest;
 import picocli.CommandLine;
@@ -56,7 +60,9 @@ public final class MetricCommand {
         "  tally metric create visitors --strategy distinct",
         "  tally metric create pings --strategy fixed_window --bucket 10s",
         "  tally metric create hits --strategy sliding_window --horizon 30m",
-        "  tally metric create views --labels country,device"
+        "  tally metric create views --labels country,device",
+        "  tally metric create revenue --scale 2",
+        "  tally metric create stock --minimum 0"
       })
   private static final class Create extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -74,6 +80,20 @@ public final class MetricCommand {
         })
     private List<String> labels = new ArrayList<>();
 
+    @Option(
+        names = "--scale",
+        paramLabel = "N",
+        description =
+            "Digits after the decimal point, 0 to 6: 2 stores 19.99 exactly. Only with fixed_window and sliding_window. Default: 0.")
+    private int scale;
+
+    @Option(
+        names = "--minimum",
+        paramLabel = "N",
+        description =
+            "Reject increments that would take a key's all-time count below N, which is at most 0. Only with fixed_window. Default: no minimum.")
+    private @Nullable String minimum;
+
     @Parameters(paramLabel = "NAME", description = "Its name.")
     private String name = "";
 
@@ -83,11 +103,16 @@ public final class MetricCommand {
 
     @Override
     public void run() {
+      if (scale < 0 || scale > Decimals.MAX_SCALE) {
+        throw CliException.usage("--scale", scale, "0 to " + Decimals.MAX_SCALE);
+      }
+      MetricDefinition.Builder metric =
+          strategy.definition(name).toBuilder().addAllLabels(labels).setScale(scale);
+      if (minimum != null) {
+        metric.setMinimum(Amounts.minorUnits("--minimum", minimum, scale));
+      }
       CreateMetricRequest request =
-          CreateMetricRequest.newBuilder()
-              .setNamespace(namespace.name())
-              .setMetric(strategy.definition(name).toBuilder().addAllLabels(labels))
-              .build();
+          CreateMetricRequest.newBuilder().setNamespace(namespace.name()).setMetric(metric).build();
       NamespaceCommand.print(
           console, output, List.of(ask(stub -> stub.createMetric(request)).getNamespace()));
     }

@@ -6,6 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.Distinct;
 import org.tallyring.proto.v1.FixedWindow;
 import org.tallyring.proto.v1.HeavyHitters;
@@ -137,11 +138,16 @@ final class StrategyOptions {
     }
   }
 
-  /** How a metric counts, for example "morris 1.02" or "fixed_window by country, device". */
+  /**
+   * How a metric counts, for example "morris 1.02" or "fixed_window scale 2 by country, device".
+   */
   static String text(MetricDefinition metric) {
-    return metric.getLabelsCount() == 0
-        ? strategy(metric)
-        : strategy(metric) + " by " + String.join(", ", metric.getLabelsList());
+    return strategy(metric)
+        + (metric.getScale() == 0 ? "" : " scale " + metric.getScale())
+        + (metric.hasMinimum()
+            ? " minimum " + Decimals.of(metric.getMinimum(), metric.getScale())
+            : "")
+        + (metric.getLabelsCount() == 0 ? "" : " by " + String.join(", ", metric.getLabelsList()));
   }
 
   private static String strategy(MetricDefinition metric) {

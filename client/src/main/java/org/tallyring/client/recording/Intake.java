@@ -89,7 +89,10 @@ final class Intake {
     }
     // Of a popular key there are as many rows as it has sets of labels: each is looked for apart.
     long rowHash = keyHash + labels.hashCode() * HASH_SPREAD;
-    boolean canRepeat = future == null && eventId == null && user.length == 0 && place == null;
+    // A metric with a minimum rejects a merged row whole, and the client does not know which have
+    // one.
+    boolean canRepeat =
+        delta > 0 && future == null && eventId == null && user.length == 0 && place == null;
     if (canRepeat && open != null && repeat(open, metric, key, rowHash, delta, time, labels)) {
       return Taken.REPEATED;
     }

@@ -86,6 +86,16 @@ public final class Namespaces {
     };
   }
 
+  /** The scale of a metric; 0 if the namespace has no such metric. */
+  public static int scale(NamespaceDefinition namespace, String metric) {
+    for (MetricDefinition each : namespace.getMetricsList()) {
+      if (each.getName().equals(metric)) {
+        return each.getScale();
+      }
+    }
+    return 0;
+  }
+
   /** Where its hours, days and months begin. */
   public static Calendar calendar(NamespaceDefinition namespace) {
     return Calendars.fromProto(namespace.getTimeZone());

@@ -463,6 +463,11 @@ public final class RangeEngine {
     return new OverflowCheck(state, columns).overflowingRows(batch);
   }
 
+  /** The check of a batch against the minimums of its metrics; null if they have none. */
+  public @Nullable MinimumCheck minimumCheck(NamespaceDefinition namespace, BatchColumns columns) {
+    return MinimumCheck.of(state, namespace, columns);
+  }
+
   /**
    * The count of a key in an interval, 0 if there is none.
    *

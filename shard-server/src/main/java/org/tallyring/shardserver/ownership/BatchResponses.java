@@ -275,6 +275,7 @@ public final class BatchResponses {
   private static Code codeOf(ErrorReason reason) {
     return switch (reason) {
       case ERROR_REASON_COUNT_OVERFLOW -> Code.OUT_OF_RANGE;
+      case ERROR_REASON_BELOW_MINIMUM -> Code.FAILED_PRECONDITION;
       case ERROR_REASON_TOO_MANY_KEYS, ERROR_REASON_NAMESPACE_FULL -> Code.RESOURCE_EXHAUSTED;
       case ERROR_REASON_EVENT_ID_CONFLICT -> Code.ALREADY_EXISTS;
       case ERROR_REASON_METRIC_NOT_FOUND, ERROR_REASON_NAMESPACE_NOT_FOUND -> Code.NOT_FOUND;

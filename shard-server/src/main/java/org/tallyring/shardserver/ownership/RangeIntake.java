@@ -6,6 +6,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
@@ -18,6 +19,7 @@ import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse;
+import org.tallyring.shardserver.engine.MinimumCheck;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
@@ -44,6 +46,11 @@ import org.tallyring.topology.window.Elapsed;
  * answered after it, by standing behind it in the queue. Only when a 64-bit overflow is possible at
  * all (the sum of all absolute deltas ever nears 2^63) does a batch wait until nothing is in flight
  * and is then checked row by row; later ones wait behind it.
+ *
+ * <p><b>Minimums</b> work alike. A batch that passes even if every decrement in flight counts is
+ * admitted at once ({@link AdmittedDecrements}). Any other is checked row by row against the
+ * applied state, after waiting if something in flight affects it. So no rejection depends on a
+ * write that may still be lost.
  *
  * <p><b>Event ids in history files</b> are looked up on another thread before a batch is admitted,
  * and later batches wait so that the order stays.
@@ -80,6 +87,7 @@ final class RangeIntake {
   private final ArrayDeque<Submission> waitingForQuiet = new ArrayDeque<>();
   private final AdmittedSessions admitted;
   private final AdmittedEventIds admittedEventIds = new AdmittedEventIds();
+  private final AdmittedDecrements admittedDecrements = new AdmittedDecrements();
 
   /** Scratch: the batch that is being looked at. */
   private final BatchColumns columns = new BatchColumns();
@@ -369,6 +377,21 @@ final class RangeIntake {
             .setAcceptedAtMillis(Math.max(now, engine.journalTimeMillis()))
             .setBatch(submission.batch().bytes())
             .build();
+    NamespaceDefinition inEffect = definitions.inEffect(namespace);
+    MinimumCheck minimums = engine.minimumCheck(inEffect, columns);
+    Map<MinimumCheck.Counter, Long> decrements =
+        minimums == null ? Map.of() : minimums.decrements();
+    if (minimums != null && !admittedDecrements.surelyPasses(minimums, decrements)) {
+      if (!groupAppend.isQuiet() && admittedDecrements.affects(minimums, decrements)) {
+        waitingForQuiet.add(submission);
+        return;
+      }
+      List<RowViolation> below = minimums.violations(accepted.getAcceptedAtMillis(), lookup);
+      if (!below.isEmpty()) {
+        submission.answer(BatchResponses.invalid(BatchViolation.of(below)));
+        return;
+      }
+    }
     long absoluteSum = columns.absoluteSum();
     long underWay = AbsoluteSum.add(absoluteSumPending, absoluteSum);
     // A saturated sum is no bound any more.
@@ -391,7 +414,6 @@ final class RangeIntake {
       submission.answer(BatchResponses.invalid(BatchViolation.of(conflicts)));
       return;
     }
-    NamespaceDefinition inEffect = definitions.inEffect(namespace);
     int[] tooMany = limits.takeKeys(inEffect, submission, columns);
     if (tooMany.length > 0) {
       if (submission.batch().hasEventIds()) {
@@ -405,12 +427,16 @@ final class RangeIntake {
       engine.history().expect(accepted, lookup);
     }
     admitted.admit(submission);
+    admittedDecrements.admit(accepted, decrements);
     enqueue(
         new PendingWrite(
             submission, accepted, null, null, submission.bytes() + ENVELOPE_BYTES, absoluteSum));
   }
 
   private void enqueue(PendingWrite pending) {
+    if (pending.control() != null) {
+      admittedDecrements.admitControl();
+    }
     groupAppend.add(pending);
     absoluteSumPending = AbsoluteSum.add(absoluteSumPending, pending.absoluteSum());
   }
@@ -423,6 +449,7 @@ final class RangeIntake {
   private void becomeQuiet() {
     absoluteSumPending = 0;
     newKeysUnderWay = false;
+    admittedDecrements.quiet();
     List<Submission> waiting = List.copyOf(waitingForQuiet);
     waitingForQuiet.clear();
     waiting.forEach(this::submit);
@@ -445,6 +472,7 @@ final class RangeIntake {
     Submission submission = pending.submission();
     if (submission != null) {
       admitted.applied(submission);
+      admittedDecrements.applied(batch);
       if (submission.batch().hasEventIds()) {
         admittedEventIds.release(batch);
       }

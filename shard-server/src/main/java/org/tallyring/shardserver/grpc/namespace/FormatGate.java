@@ -11,6 +11,7 @@ import org.tallyring.proto.v1.ThresholdRule;
 /**
  * Rejects definitions that need storage format 3 while some live shard cannot read it. Such a shard
  * would replay the journal to another state: without sketches by label, and with unfiltered rules.
+ * It would also ignore a scale and a minimum.
  */
 public final class FormatGate {
 
@@ -48,6 +49,12 @@ public final class FormatGate {
         throw rejection(
             ErrorReason.ERROR_REASON_BAD_LABEL,
             "the labels of distinct metric " + metric.getName());
+      }
+      if ((metric.getScale() > 0 || metric.hasMinimum())
+          && !stored.getMetricsList().contains(metric)) {
+        throw rejection(
+            ErrorReason.ERROR_REASON_BAD_PARAMETER,
+            "the scale and minimum of metric " + metric.getName());
       }
     }
     for (ThresholdRule rule : changed.getRulesList()) {

@@ -23,6 +23,7 @@ final class MetricChecks {
     for (MetricDefinition metric : metrics) {
       NameChecks.check("metrics.name", metric.getName());
       checkStrategy(metric);
+      AmountChecks.check(metric);
       if (!names.add(metric.getName())) {
         throw Errors.invalid(
             ErrorReason.ERROR_REASON_BAD_NAME,
@@ -69,5 +70,6 @@ final class MetricChecks {
               + " exists with another strategy (expected: a new name; a swap changes strategies)");
     }
     LabelChecks.checkSame(stored, wanted);
+    AmountChecks.checkSame(stored, wanted);
   }
 }

@@ -235,7 +235,7 @@ public final class NamespaceEditor {
             return stored;
           }
           MetricDefinition swapped =
-              metric.toBuilder()
+              AmountChecks.carryOver(stored.getMetrics(place), metric).toBuilder()
                   .clearLabels()
                   .addAllLabels(stored.getMetrics(place).getLabelsList())
                   .build();

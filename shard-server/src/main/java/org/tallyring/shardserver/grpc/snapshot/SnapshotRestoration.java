@@ -15,6 +15,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -144,6 +145,16 @@ public final class SnapshotRestoration {
           "namespace "
               + name
               + " has other labels or another time zone than the snapshot. Restore into a new namespace");
+    }
+    for (MetricDefinition metric : ofSnapshot.getMetricsList()) {
+      int scale = Namespaces.scale(present, metric.getName());
+      if (scale != metric.getScale()) {
+        throw Errors.of(
+            Code.FAILED_PRECONDITION,
+            ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
+            "metric %s has scale %d in namespace %s and scale %d in the snapshot. Restore into a new namespace"
+                .formatted(metric.getName(), scale, name, metric.getScale()));
+      }
     }
     return present.toBuilder()
         .setUid(uid)

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.UnknownFieldSet;
 import io.grpc.StatusRuntimeException;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -179,6 +180,54 @@ class NamespaceEditorTest {
     events.getFixedWindowBuilder();
     assertThatThrownBy(() -> editor.swapMetric("shop", events.build()).join())
         .hasMessageContaining("cannot be swapped from distinct to fixed_window");
+  }
+
+  @Test
+  void aScaleAndAMinimumWaitUntilEveryShardIsUpgraded() {
+    editor.create(shop().build()).join();
+    upgraded = false;
+
+    for (MetricDefinition.Builder metric :
+        List.of(metric("m").setScale(2), metric("m").setMinimum(0))) {
+      assertThatThrownBy(() -> editor.addMetric("shop", metric.build()).join())
+          .hasMessageContaining("the scale and minimum of metric m need storage format 3");
+    }
+  }
+
+  @Test
+  void aSwapKeepsTheScaleAndTheMinimum() {
+    editor.create(shop().addMetrics(metric("credit").setScale(2).setMinimum(-500)).build()).join();
+    MetricDefinition.Builder finer = metric("credit");
+    finer.getFixedWindowBuilder().setBucketMillis(10_000);
+    MetricDefinition.Builder sliding = metric("credit");
+    sliding.getSlidingWindowBuilder().setHorizonMillis(HOUR);
+
+    assertThat(editor.swapMetric("shop", finer.build()).join().getMetrics(0))
+        .isEqualTo(finer.setScale(2).setMinimum(-500).build());
+    assertThatThrownBy(() -> editor.swapMetric("shop", sliding.build()).join())
+        .hasMessageContaining(
+            "strategy: sliding_window (expected: fixed_window, because credit has a minimum)");
+    assertThatThrownBy(() -> editor.addMetric("shop", metric("credit").setScale(3).build()).join())
+        .hasMessageContaining("metric credit exists with scale 2");
+    assertThatThrownBy(
+            () ->
+                editor.addMetric("shop", metric("credit").setScale(2).setMinimum(0).build()).join())
+        .hasMessageContaining("metric credit exists with minimum -5.00");
+  }
+
+  @Test
+  void rejectsAScaleOrMinimumThatCannotHold() {
+    MetricDefinition.Builder morris = metric("m").setScale(2);
+    morris.getMorrisBuilder();
+
+    Map.of(
+            morris.build(), "strategy: morris (expected: fixed_window or sliding_window,",
+            metric("m").setScale(7).build(), "scale: 7 (expected: 0 to 6)",
+            metric("m").setMinimum(1).build(), "minimum: 1 (expected: at most 0,")
+        .forEach(
+            (metric, message) ->
+                assertThatThrownBy(() -> editor.create(shop().addMetrics(metric).build()))
+                    .hasMessageContaining(message));
   }
 
   @ParameterizedTest

@@ -1,0 +1,38 @@
+package org.tallyring.client.recording;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.tallyring.client.recording.Intake.Taken.ADDED;
+import static org.tallyring.client.recording.Intake.Taken.FIRST;
+import static org.tallyring.client.recording.Intake.Taken.REPEATED;
+
+import java.util.List;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
+
+class IntakeMergingTest {
+
+  @Test
+  void mergesEqualIncrementsButNoDecrements() {
+    Intake intake = new Intake(() -> 0, batch -> {});
+
+    List<Intake.Taken> taken =
+        LongStream.of(1, 1, -1, -1)
+            .mapToObj(
+                delta ->
+                    intake.append(
+                        "stock",
+                        new byte[] {'a'},
+                        1,
+                        Recorder.NO_USER,
+                        delta,
+                        Columns.UNTIMED,
+                        null,
+                        Labels.NONE,
+                        1,
+                        null,
+                        null))
+            .toList();
+
+    assertThat(taken).containsExactly(FIRST, REPEATED, ADDED, ADDED);
+  }
+}
