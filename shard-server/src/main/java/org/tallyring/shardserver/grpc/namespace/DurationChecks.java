@@ -4,6 +4,7 @@ import io.grpc.StatusRuntimeException;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /** Refuses to wait for increments, or to keep what they did, for too short or too long a time. */
@@ -33,9 +34,25 @@ final class DurationChecks {
         Namespaces.eventIdHorizonMillis(definition),
         MIN_EVENT_ID_HORIZON_MILLIS,
         MAX_EVENT_ID_HORIZON_MILLIS);
-    if (definition.hasKeyTtlMillis()) {
-      checkMillis(
-          "key_ttl_millis", definition.getKeyTtlMillis(), MIN_KEY_TTL_MILLIS, MAX_RETENTION_MILLIS);
+    checkKeyTtl(definition);
+  }
+
+  /** Stock that is not sold for a while must not vanish, so a TTL excludes a minimum. */
+  static void checkKeyTtl(NamespaceDefinition definition) {
+    if (!definition.hasKeyTtlMillis()) {
+      return;
+    }
+    checkMillis(
+        "key_ttl_millis", definition.getKeyTtlMillis(), MIN_KEY_TTL_MILLIS, MAX_RETENTION_MILLIS);
+    for (MetricDefinition metric : definition.getMetricsList()) {
+      if (metric.hasMinimum()) {
+        throw Errors.invalid(
+            ErrorReason.ERROR_REASON_BAD_PARAMETER,
+            "namespace.key_ttl_millis",
+            "a key TTL cannot be combined with the minimum of metric "
+                + metric.getName()
+                + ". Use separate namespaces");
+      }
     }
   }
 

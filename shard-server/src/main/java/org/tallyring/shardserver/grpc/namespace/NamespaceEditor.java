@@ -210,6 +210,7 @@ public final class NamespaceEditor {
           }
           NamespaceDefinition changed = stored.toBuilder().addMetrics(metric).build();
           MetricChecks.check(changed.getMetricsList());
+          DurationChecks.checkKeyTtl(changed);
           LimitChecks.checkRoom(changed);
           return changed;
         });
