@@ -57,6 +57,7 @@ public final class RpcPermissions {
     put(AdminServiceGrpc.getDeleteKeysMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getDeleteMetricMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getAddLabelMethod(), RequiredPermission.of(Role.ADMIN));
+    put(AdminServiceGrpc.getResetUndoneSourceMethod(), RequiredPermission.of(Role.ADMIN));
     put(AdminServiceGrpc.getGetMetricStatsMethod(), RequiredPermission.of(Role.READ));
     // How much a namespace may take is for who runs the cluster to say, and not for who uses it.
     put(AdminServiceGrpc.getSetNamespaceLimitsMethod(), CHANGE_CLUSTER);

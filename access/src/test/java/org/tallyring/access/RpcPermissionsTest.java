@@ -77,6 +77,7 @@ final class RpcPermissionsTest {
       AdminService/ReadLog: admin:* peer
       AdminService/Rebalance: admin:* peer
       AdminService/RemoveBookie: admin:* peer
+      AdminService/ResetUndoneSource: admin:shop admin:* peer
       AdminService/RestoreSnapshot: admin:* peer
       AdminService/SetNamespaceLimits: admin:* peer
       AdminService/SetThreshold: admin:shop admin:* peer
@@ -103,6 +104,7 @@ final class RpcPermissionsTest {
       RangeService/QuerySeries: peer
       RangeService/QueryTopK: peer
       RangeService/RecordForwarded: peer
+      RangeService/ResetRangeSource: peer
       RangeService/SettleNamespace: peer
       RangeService/StageNamespace: peer
       RangeService/TellTime: peer

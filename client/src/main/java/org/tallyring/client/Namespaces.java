@@ -162,7 +162,7 @@ public final class Namespaces {
     return namespace;
   }
 
-  private <Q, R> R call(String name, Question.Method<AdminServiceStub, Q, R> method, Q request) {
+  <Q, R> R call(String name, Question.Method<AdminServiceStub, Q, R> method, Q request) {
     return reader.ask(
         new Question<R, R>(
             name,

@@ -228,6 +228,15 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws IllegalStateException if this or the client is closed
    */
   public void record(String part, long position, Increment increment) {
+    record(part, position, increment, increment.delta());
+  }
+
+  /** Sets how the rows of a part are sent. */
+  void replace(String part, SourceSection section) {
+    parts.put(part, section);
+  }
+
+  void record(String part, long position, Increment increment, long delta) {
     requireUnbroken();
     Labels labels = check.apply(increment);
     if (position < 0) {
@@ -245,7 +254,7 @@ public final class SourceRecorder implements AutoCloseable {
         increment.metric(),
         increment.sharedKey(),
         increment.sharedUser(),
-        increment.delta(),
+        delta,
         TallyringClient.timeOf(increment),
         increment.sharedEventId(),
         labels);

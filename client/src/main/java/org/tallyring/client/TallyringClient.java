@@ -332,6 +332,16 @@ public final class TallyringClient implements AutoCloseable {
     return source(source, true);
   }
 
+  /**
+   * Starts to take back what was counted from a {@linkplain #source(String) source}.
+   *
+   * @throws TallyringException if the name is not valid, or there is no response before the
+   *     deadline
+   */
+  public SourceUndo undo(String source) {
+    return new SourceUndo(source, reader, source(source));
+  }
+
   private SourceRecorder source(String source, boolean assignedTimes) {
     return SourceRecorder.open(
         source,

@@ -16,6 +16,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -24,6 +25,8 @@ import org.tallyring.client.NamespaceUpdate;
 import org.tallyring.client.Namespaces;
 import org.tallyring.client.Query;
 import org.tallyring.client.QueryResult;
+import org.tallyring.client.SourceRecorder;
+import org.tallyring.client.SourceUndo;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.client.WindowSelection;
@@ -125,8 +128,18 @@ final class CorrectionsIT {
     Namespaces admin = client.namespaces();
     admin.createMetric("shop", metric);
     client.recordAsync(Increment.builder(metric, "rug").eventTime(FIRST).build()).join();
+    List<Increment> mistake =
+        IntStream.range(0, 2_000)
+            .mapToObj(i -> Increment.builder("sales", "lamp-" + i % 100).eventTime(FIRST).build())
+            .toList();
+    try (SourceRecorder source = client.source(metric)) {
+      IntStream.range(0, mistake.size())
+          .forEach(row -> source.record("file", row, mistake.get(row)));
+      source.flush();
+    }
     return CompletableFuture.allOf(
             Stream.<Runnable>of(
+                    () -> undo(client, metric, mistake),
                     () -> admin.deleteKeysWithPrefix("shop", prefix),
                     () -> admin.addLabel("shop", "sales", label),
                     () -> admin.update(NamespaceUpdate.of("shop").keyTtl(Duration.ofDays(ttlDays))),
@@ -141,6 +154,15 @@ final class CorrectionsIT {
       admin.deleteMetric("shop", metric);
     } catch (TallyringException retried) {
       assertThat(retried.reason()).isEqualTo(ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
+    }
+  }
+
+  private static void undo(TallyringClient client, String source, List<Increment> rows) {
+    try (SourceUndo undo = client.undo(source)) {
+      IntStream.range(0, rows.size()).forEach(row -> undo.check("file", row, rows.get(row)));
+      undo.verify();
+      IntStream.range(0, rows.size()).forEach(row -> undo.takeBack("file", row, rows.get(row)));
+      undo.finish();
     }
   }
 

@@ -64,6 +64,8 @@ import org.tallyring.proto.v1.RebalanceRequest;
 import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.RemoveBookieResponse;
+import org.tallyring.proto.v1.ResetUndoneSourceRequest;
+import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
@@ -201,6 +203,12 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
   @Override
   public void deleteKeys(DeleteKeysRequest request, StreamObserver<DeleteKeysResponse> observer) {
     UnaryReply.of(forward(AdminServiceGrpc.getDeleteKeysMethod(), request), observer);
+  }
+
+  @Override
+  public void resetUndoneSource(
+      ResetUndoneSourceRequest request, StreamObserver<ResetUndoneSourceResponse> observer) {
+    UnaryReply.of(forward(AdminServiceGrpc.getResetUndoneSourceMethod(), request), observer);
   }
 
   @Override

@@ -19,6 +19,7 @@ import org.tallyring.proto.v1.LoggedBatch;
 import org.tallyring.proto.v1.LoggedDefinition;
 import org.tallyring.proto.v1.LoggedKeyDeletion;
 import org.tallyring.proto.v1.LoggedRestore;
+import org.tallyring.proto.v1.LoggedSourceReset;
 import org.tallyring.proto.v1.RecordBatch;
 
 /** Shows entries of a journal, each part of them on a line of its own as soon as it comes. */
@@ -90,6 +91,7 @@ final class LogPrinter {
       case NAMESPACE_DEFINED -> List.of(line(entry.getNamespaceDefined()));
       case NAMESPACE_RESTORED -> List.of(line(entry.getNamespaceRestored()));
       case KEYS_DELETED -> List.of(line(entry.getKeysDeleted()));
+      case SOURCE_RESET -> List.of(line(entry.getSourceReset()));
       // Of a later version: place and owner still tell something.
       case CONTENT_NOT_SET -> List.of(line("unknown", "", Map.of()));
     };
@@ -120,6 +122,14 @@ final class LogPrinter {
       details.put("prefix", deletion.getPrefix().toStringUtf8());
     }
     return line("keys_deleted", "", details);
+  }
+
+  private static Line line(LoggedSourceReset reset) {
+    Map<String, Object> details = new LinkedHashMap<>();
+    details.put("uid", reset.getNamespaceUid());
+    details.put("source", reset.getSource());
+    details.put("part", reset.getPart());
+    return line("source_reset", "", details);
   }
 
   private static Line line(LoggedRestore restored) {

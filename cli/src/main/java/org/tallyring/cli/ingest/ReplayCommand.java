@@ -1,5 +1,7 @@
 package org.tallyring.cli.ingest;
 
+import java.io.PrintWriter;
+import java.io.Writer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
@@ -8,12 +10,15 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.Callable;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
+import org.tallyring.cli.output.JsonLine;
 import org.tallyring.cli.process.Foreground;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
@@ -25,6 +30,7 @@ import org.tallyring.files.Rejections;
 import org.tallyring.files.Replay;
 import org.tallyring.files.ReplayPlan;
 import org.tallyring.files.ReplayTarget;
+import org.tallyring.files.ReplayUndo;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -50,6 +56,7 @@ import picocli.CommandLine.Parameters;
       "  tally replay --create access.log",
       "  tally replay --create --where status=200 --skip-bots --skip-static --drop-query access.log",
       "  tally replay --create --source web --follow /var/log/nginx/access.log",
+      "  tally replay --undo --source shop --key product --time time orders.csv",
       "  zcat sessions.gz | tally replay --format items -"
     })
 public final class ReplayCommand implements Callable<Integer> {
@@ -63,6 +70,7 @@ public final class ReplayCommand implements Callable<Integer> {
   @Mixin private NamespaceOption namespace = new NamespaceOption();
   @Mixin private ReplayOptions options = new ReplayOptions();
   @Mixin private OutputOption output = new OutputOption();
+  @Mixin private Confirmation confirmation = new Confirmation();
 
   @Parameters(
       paramLabel = "FILE",
@@ -99,6 +107,12 @@ public final class ReplayCommand implements Callable<Integer> {
   private boolean follow;
 
   @Option(
+      names = "--undo",
+      description =
+          "Take back an import, given the same files, --source and options. The files can then be imported again.")
+  private boolean undo;
+
+  @Option(
       names = "--deadline",
       paramLabel = "SPAN",
       defaultValue = "10m",
@@ -129,10 +143,17 @@ public final class ReplayCommand implements Callable<Integer> {
             server.login(),
             namespaceName,
             source,
-            create,
+            create && !undo,
             List.copyOf(plan.columns().labels().keySet()),
             limit,
             this::note);
+    if (undo) {
+      return undo(plan, inputs, target);
+    }
+    if (confirmation.isGiven()) {
+      throw CliException.usage(
+          "--dry-run and --yes need --undo; --preview shows what an import would count");
+    }
     if (follow) {
       return follow(plan, rejections, target);
     }
@@ -169,6 +190,48 @@ public final class ReplayCommand implements Callable<Integer> {
         },
         followed.end());
     return ExitCode.DONE;
+  }
+
+  private int undo(ReplayPlan plan, List<InputFile> inputs, ReplayTarget target) {
+    if (source == null || follow || preview || !inputs.stream().allMatch(InputFile::isRegular)) {
+      throw CliException.usage(
+          "--undo needs --source and regular files, and cannot be used with --follow or --preview");
+    }
+    long undone;
+    try (ReplayUndo importer = new ReplayUndo(target, source)) {
+      long counted = silently(plan, inputs, importer::check);
+      if (counted == 0) {
+        note("nothing from these files is counted under source " + source + " in their metrics");
+      }
+      confirmation.require(
+          console, () -> counted == 0 ? null : "Taking back " + counted + " increments.");
+      undone = confirmation.isDryRun() ? counted : silently(plan, inputs, importer::takeBack);
+    }
+    PrintWriter out = console.out();
+    switch (output.format()) {
+      case JSON ->
+          JsonLine.print(
+              out,
+              json -> {
+                json.writeBooleanField("dry_run", confirmation.isDryRun());
+                json.writeNumberField("undone", undone);
+              });
+      case TSV -> out.println(undone);
+      case TABLE -> out.println((confirmation.isDryRun() ? "would undo " : "undone ") + undone);
+    }
+    out.flush();
+    return ExitCode.DONE;
+  }
+
+  /** Reads the files without the notes and rejected lines that their import has reported. */
+  private long silently(ReplayPlan plan, List<InputFile> inputs, ToLongFunction<Replay> pass) {
+    try (Progress progress =
+        console.terminal().err() ? Progress.bar(inputs, System.err) : Progress.SILENT) {
+      Rejections unreported = new Rejections(new PrintWriter(Writer.nullWriter()), "");
+      Replay replay = new Replay(plan, unreported, progress, Instant.now(), note -> {});
+      replay.check(inputs);
+      return pass.applyAsLong(replay);
+    }
   }
 
   private int report(@Nullable Preview shown, Replay.Totals totals, Rejections rejections) {

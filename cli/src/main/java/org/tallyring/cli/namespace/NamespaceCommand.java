@@ -8,6 +8,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Confirmation;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.OutputOption;
 import org.tallyring.cli.output.Console;

@@ -76,8 +76,10 @@ public final class SourceSection {
     return identity;
   }
 
+  /** Whether a row need not be sent. When rows are taken back, those are the ones not counted. */
   boolean isCounted(int range, String metric, long position) {
-    return range < highest.length && position <= positions(metric)[range];
+    boolean counted = range < highest.length && position <= positions(metric)[range];
+    return counted != identity.getUndo();
   }
 
   private long[] positions(String metric) {

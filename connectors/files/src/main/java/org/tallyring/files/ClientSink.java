@@ -18,8 +18,8 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.connection.Login;
-import org.tallyring.files.follow.LogPart;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 
 /**
  * Records rows through the client library, without waiting for each. The library repeats what is
@@ -39,9 +39,6 @@ final class ClientSink implements IncrementSink {
 
   private static final long SUSPICIOUS_DELTA = 1L << 40;
 
-  /** How many rows a line may have, at most: so many bits of a position tell them apart. */
-  private static final int ROW_BITS = 20;
-
   private final TallyringClient client;
   private final @Nullable String source;
   private final InstantSource clock;
@@ -56,13 +53,7 @@ final class ClientSink implements IncrementSink {
   /** Opened with the first row, since the namespace may be made with its metric. */
   private @Nullable SourceRecorder log;
 
-  private byte[] head = {};
-
-  /** The part that the present file is; null before its first row. */
-  private @Nullable String part;
-
-  private long lineEnd = -1;
-  private long rowOfLine;
+  private final LogPositions positions = new LogPositions();
 
   /**
    * Connects.
@@ -102,10 +93,7 @@ final class ClientSink implements IncrementSink {
 
   @Override
   public boolean begin(byte[] beginning) {
-    head = beginning;
-    part = null;
-    lineEnd = -1;
-    return LogPart.wholeLines(head) > 0;
+    return positions.begin(beginning);
   }
 
   private void recordAsRead(String name, Row row, Increment increment) {
@@ -115,27 +103,14 @@ final class ClientSink implements IncrementSink {
       open = client.source(name);
       log = open;
     }
-    String known = part;
-    if (known == null) {
-      known =
-          LogPart.find(open.parts(), head)
-              .orElseGet(() -> LogPart.name(head, LogPart.wholeLines(head)));
-      part = known;
-    }
-    long position = positionOf(row);
+    String known = positions.part(open::parts);
+    long position = positions.next(row);
     if (open.isCoveredBySharedPosition(known, position, increment.metric())
         && warnedMetrics.add(increment.metric())) {
       notes.accept(
           "source " + name + ": " + SourceRecorder.sharedPositionsWarning(increment.metric()));
     }
     open.record(known, position, increment);
-  }
-
-  /** Where a row is in its file: by the end of its line, and among the rows of the line. */
-  private long positionOf(Row row) {
-    rowOfLine = row.end() == lineEnd ? rowOfLine + 1 : 0;
-    lineEnd = row.end();
-    return (lineEnd << ROW_BITS) + rowOfLine;
   }
 
   @Override

@@ -69,7 +69,7 @@ public record ReplayTarget(
    * @param givenUp called, from any thread, when no more rows are taken
    */
   public Replay.Totals replay(Replay replay, Runnable givenUp) {
-    try (ServerConnection connection = ServerConnection.to(server, patience, login)) {
+    try (ServerConnection connection = connection()) {
       NamespaceMetrics metrics = metrics(connection);
       replay.requireMetric(metrics);
       noteUncountedUsers(replay, metrics.distinct());
@@ -127,13 +127,7 @@ public record ReplayTarget(
   }
 
   private Set<String> partsOf(String log) {
-    try (TallyringClient client =
-            login
-                .applyTo(TallyringClient.builder())
-                .servers(server.toString())
-                .namespace(namespace)
-                .deadline(deadline)
-                .build();
+    try (TallyringClient client = client().build();
         SourceRecorder known = client.source(log)) {
       return known.parts();
     } catch (TallyringException e) {
@@ -142,6 +136,18 @@ public record ReplayTarget(
       }
       throw CliException.failed(String.valueOf(e.getMessage()), e);
     }
+  }
+
+  ServerConnection connection() {
+    return ServerConnection.to(server, patience, login);
+  }
+
+  TallyringClient.Builder client() {
+    return login
+        .applyTo(TallyringClient.builder())
+        .servers(server.toString())
+        .namespace(namespace)
+        .deadline(deadline);
   }
 
   /** The metrics of the namespace, made as they are asked for if that is wanted. */

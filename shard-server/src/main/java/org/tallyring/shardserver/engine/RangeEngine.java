@@ -12,6 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.proto.internal.v1.SourceReset;
+import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePart;
@@ -163,6 +165,7 @@ public final class RangeEngine {
         }
       }
       case KEYS_DELETED -> delete(entry.getKeysDeleted());
+      case SOURCE_RESET -> reset(entry.getSourceReset());
       case CONTENT_NOT_SET ->
           throw new IllegalStateException("the journal holds an entry of a kind not known here");
     }
@@ -213,6 +216,25 @@ public final class RangeEngine {
   /** Rises whenever keys are deleted or expire. */
   public long deletions() {
     return removal.deletions();
+  }
+
+  private void reset(SourceReset entry) {
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    if (namespace != null) {
+      namespace.sources().resetUndone(new SourcePositions.Part(entry.getSource(), entry.getPart()));
+    }
+  }
+
+  /** What each metric has counted from the part of a source that an entry names. */
+  public List<CountedRows> countedRows(SourceReset entry) {
+    NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
+    return namespace == null
+        ? List.of()
+        : namespace
+            .countedRows(new SourcePositions.Part(entry.getSource(), entry.getPart()))
+            .stream()
+            .map(rows -> rows.setRangeId(state.rangeId).build())
+            .toList();
   }
 
   /** The one place in the journal at which a restored namespace takes another one's. */

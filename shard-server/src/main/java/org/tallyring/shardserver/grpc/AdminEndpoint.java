@@ -56,6 +56,8 @@ import org.tallyring.proto.v1.RebalanceRequest;
 import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.RemoveBookieResponse;
+import org.tallyring.proto.v1.ResetUndoneSourceRequest;
+import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
@@ -200,6 +202,13 @@ final class AdminEndpoint extends AdminServiceImplBase {
   public void deleteKeys(DeleteKeysRequest request, StreamObserver<DeleteKeysResponse> call) {
     guard.check();
     Calls.answer(call, corrections.deleteKeys(request));
+  }
+
+  @Override
+  public void resetUndoneSource(
+      ResetUndoneSourceRequest request, StreamObserver<ResetUndoneSourceResponse> call) {
+    guard.check();
+    Calls.answer(call, corrections.reset(request));
   }
 
   @Override

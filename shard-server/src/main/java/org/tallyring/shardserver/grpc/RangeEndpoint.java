@@ -34,6 +34,8 @@ import org.tallyring.proto.internal.v1.QueryTopKResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceImplBase;
 import org.tallyring.proto.internal.v1.RecordForwardedRequest;
 import org.tallyring.proto.internal.v1.RecordForwardedResponse;
+import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
+import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
 import org.tallyring.proto.internal.v1.SettleNamespaceResponse;
 import org.tallyring.proto.internal.v1.StageNamespaceRequest;
@@ -47,7 +49,7 @@ import org.tallyring.proto.internal.v1.WatchRangeEventsResponse;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
-import org.tallyring.shardserver.grpc.correction.RangeKeyDeletions;
+import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
@@ -75,7 +77,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   private final NamespaceDirectory namespaces;
   private final ReadGuard guard;
   private final RangeSnapshots snapshots;
-  private final RangeKeyDeletions deletions;
+  private final RangeCorrections corrections;
   private final InstantSource clock;
   private final Executor executor;
   private final Set<ForwardedBatches> forwarded = ConcurrentHashMap.newKeySet();
@@ -90,7 +92,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
       NamespaceDirectory namespaces,
       ReadGuard guard,
       RangeSnapshots snapshots,
-      RangeKeyDeletions deletions,
+      RangeCorrections corrections,
       InstantSource clock,
       Executor executor) {
     this.ranges = ranges;
@@ -102,7 +104,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
     this.namespaces = namespaces;
     this.guard = guard;
     this.snapshots = snapshots;
-    this.deletions = deletions;
+    this.corrections = corrections;
     this.clock = clock;
     this.executor = executor;
   }
@@ -149,7 +151,13 @@ final class RangeEndpoint extends RangeServiceImplBase {
   @Override
   public void deleteRangeKeys(
       DeleteRangeKeysRequest request, StreamObserver<DeleteRangeKeysResponse> call) {
-    Calls.answer(call, deletions.delete(request));
+    Calls.answer(call, corrections.delete(request));
+  }
+
+  @Override
+  public void resetRangeSource(
+      ResetRangeSourceRequest request, StreamObserver<ResetRangeSourceResponse> call) {
+    Calls.answer(call, corrections.reset(request));
   }
 
   @Override

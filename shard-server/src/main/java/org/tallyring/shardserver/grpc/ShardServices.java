@@ -27,7 +27,7 @@ import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
 import org.tallyring.shardserver.grpc.correction.Corrections;
-import org.tallyring.shardserver.grpc.correction.RangeKeyDeletions;
+import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventWatches;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
@@ -136,7 +136,7 @@ final class ShardServices implements AutoCloseable {
             namespaces,
             guard,
             new RangeSnapshots(ranges, owners, archive),
-            new RangeKeyDeletions(ranges, owners, clock),
+            new RangeCorrections(ranges, owners, clock),
             clock,
             scheduler);
     audit =

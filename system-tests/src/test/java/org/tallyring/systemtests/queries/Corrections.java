@@ -7,7 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.tallyring.client.Increment;
 import org.tallyring.client.Namespaces;
+import org.tallyring.client.SourceRecorder;
+import org.tallyring.client.SourceUndo;
+import org.tallyring.client.TallyringClient;
 
 /** Loads a shop by a detour through every kind of correction. */
 final class Corrections {
@@ -34,7 +38,8 @@ final class Corrections {
    * @return the facts that count afterwards
    */
   static List<Fact> load(
-      Shop shop, List<Fact> facts, Namespaces admin, Consumer<List<Fact>> record) {
+      Shop shop, List<Fact> facts, TallyringClient client, Consumer<List<Fact>> record) {
+    Namespaces admin = client.namespaces();
     String namespace = shop.namespace();
     Instant longAgo = shop.watermark().minusDays(900).toInstant();
     record.accept(
@@ -45,6 +50,13 @@ final class Corrections {
     List<Fact> early =
         facts.subList(0, facts.size() / 2).stream().map(Corrections::withoutDevice).toList();
     record.accept(early);
+    List<Increment> mistake =
+        early.stream().filter(fact -> !fact.metric().equals("sales")).map(Fact::increment).toList();
+    try (SourceRecorder source = client.source("mistake")) {
+      IntStream.range(0, mistake.size())
+          .forEach(row -> source.record("file", row, mistake.get(row)));
+      source.flush();
+    }
     admin.addLabel(namespace, "views", "device");
     admin.deleteMetric(namespace, "sales");
     admin.createMetric(namespace, "sales");
@@ -59,6 +71,13 @@ final class Corrections {
 
     List<Fact> late = facts.subList(facts.size() / 2, facts.size());
     record.accept(late);
+    try (SourceUndo undo = client.undo("mistake")) {
+      IntStream.range(0, mistake.size()).forEach(row -> undo.check("file", row, mistake.get(row)));
+      undo.verify();
+      IntStream.range(0, mistake.size())
+          .forEach(row -> undo.takeBack("file", row, mistake.get(row)));
+      undo.finish();
+    }
     admin.deleteKeysWithPrefix(namespace, "visitor-1");
     remaining.addAll(late);
     remaining.removeIf(fact -> fact.key().startsWith("visitor-1"));

@@ -67,7 +67,7 @@ final class DifferentialIT {
       if (shop == Shop.BERLIN) {
         TallyringClient client = create(shop.namespace(), Corrections.definition(shop));
         clients.put(shop, client);
-        facts = Corrections.load(shop, facts, client.namespaces(), some -> record(client, some));
+        facts = Corrections.load(shop, facts, client, some -> record(client, some));
       } else {
         clients.put(shop, record(create(shop.namespace(), shop.definition()), facts));
       }

@@ -25,7 +25,8 @@ public record IdentifiedRow(int row, ByteString key, EventId id, long payload) {
     EventIdColumn ids = new EventIdColumn(columns);
     for (int row = 0; row < columns.rows(); row++) {
       EventId id = ids.next();
-      if (id != null) {
+      // A row that takes one back has its id with another delta, and contradicts nothing.
+      if (id != null && !PositionColumn.isUndo(columns, row)) {
         rows.add(new IdentifiedRow(row, columns.key(row), id, ids.payload()));
       }
     }

@@ -28,6 +28,9 @@ public final class EventIds {
   /** The slot under which the ids of keys without a slot are stored. */
   public static final int KEYLESS = Integer.MAX_VALUE - 1;
 
+  /** The payload of an id whose increment was taken back. It hides the id in older runs. */
+  private static final long UNDONE = 0;
+
   private static final Hasher128 KEYLESS_HASH = Hashing.xxh3_128();
 
   private EventIdTable head = new EventIdTable();
@@ -118,7 +121,7 @@ public final class EventIds {
   private Verdict verdict(
       EventId id, int slot, long payload, int forgottenThen, @Nullable EventIdLookup lookup) {
     KnownId known = find(id, slot, lookup);
-    if (known == null || known.tick() < forgottenThen) {
+    if (known == null || known.tick() < forgottenThen || known.payload() == UNDONE) {
       return Verdict.NEW;
     }
     return known.payload() == payload ? Verdict.REPEAT : Verdict.CONTRADICTION;
@@ -164,6 +167,15 @@ public final class EventIds {
     return slot >= 0
         ? head.add(id, slot, payload, tick)
         : head.add(keyless(id, bytes, 0, bytes.length), KEYLESS, payload, tick);
+  }
+
+  /** Makes an id new again. It keeps its tick, so that it expires with the entry that it hides. */
+  public void forget(EventId id, int slot, @Nullable EventIdLookup lookup) {
+    KnownId known = find(id, slot, lookup);
+    if (known != null && known.tick() >= forgottenBefore()) {
+      newestTick = Math.max(newestTick, known.tick());
+      head.add(id, slot, UNDONE, known.tick());
+    }
   }
 
   /** Whether any id is held, expired or not. */

@@ -3,7 +3,9 @@ package org.tallyring.shardserver.engine.deduplication;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
+import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
@@ -26,7 +28,42 @@ public final class PartPosition {
   private long position = SourcePositions.NOTHING;
   private final List<Earlier> earlier = new ArrayList<>(0);
 
-  PartPosition() {}
+  /** Null if the counted rows cannot be taken back. */
+  private @Nullable CountedPart counted;
+
+  PartPosition(boolean undoable) {
+    counted = undoable ? new CountedPart() : null;
+  }
+
+  /** Notes a row that counted. See {@link CountedPart#add}. */
+  public void noteCounted(long at, long fingerprint, int deletionsBefore) {
+    if (counted != null && !counted.add(at, fingerprint, deletionsBefore)) {
+      counted = null;
+    }
+  }
+
+  /** Marks a row as taken back; null if it was not counted or is taken back already. */
+  public @Nullable CountedPart undo(long at) {
+    return counted != null && at <= position && counted.undo(at) ? counted : null;
+  }
+
+  /** Whether every counted row was taken back. */
+  boolean isUndone() {
+    return counted != null && counted.isUndoneUpTo(position);
+  }
+
+  /** Notes that the counted rows cannot be taken back. */
+  void forbidUndo() {
+    counted = null;
+  }
+
+  CountedRows.Builder describe(String metric) {
+    CountedRows.Builder rows = CountedRows.newBuilder().setMetric(metric).setPosition(position);
+    if (counted != null) {
+      counted.describe(rows);
+    }
+    return rows;
+  }
 
   /** The highest position that holds for all keys of the range. */
   long ofAllKeys() {
@@ -61,6 +98,9 @@ public final class PartPosition {
 
   /** Completes a template once for each position. */
   void store(SnapshotSourcePosition.Builder template, Consumer<SnapshotSourcePosition> stored) {
+    if (counted != null) {
+      template.setUndo(counted.stored());
+    }
     stored.accept(template.setPosition(position).build());
     for (Earlier each : earlier) {
       stored.accept(
@@ -74,6 +114,7 @@ public final class PartPosition {
   }
 
   void restore(SnapshotSourcePosition stored) {
+    counted = stored.hasUndo() ? CountedPart.restore(stored.getUndo()) : null;
     if (stored.getRangeCount() == 0) {
       advance(stored.getPosition());
     } else if (stored.getPosition() > position) {

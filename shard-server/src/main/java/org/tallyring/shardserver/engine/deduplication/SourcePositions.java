@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.deduplication;
 
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -8,8 +9,10 @@ import java.util.SortedMap;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.SnapshotSourcePosition;
+import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.MetricPosition;
 import org.tallyring.proto.v1.SourcePosition;
 
@@ -32,7 +35,7 @@ public final class SourcePositions {
   public static final int MAX_PARTS = 10_000;
 
   private static final int PART_BYTES = 250;
-  private static final int POSITION_BYTES = 100;
+  private static final int POSITION_BYTES = 200;
 
   /** A part of a source. */
   public record Part(String source, String part) {}
@@ -52,7 +55,7 @@ public final class SourcePositions {
   public PartPosition of(Part part, String metric) {
     return parts
         .computeIfAbsent(part, absent -> new TreeMap<>())
-        .computeIfAbsent(metric, absent -> new PartPosition());
+        .computeIfAbsent(metric, absent -> new PartPosition(!metric.equals(SHARED)));
   }
 
   /** The shared position of a part, if it has one that covers the metric. */
@@ -82,6 +85,37 @@ public final class SourcePositions {
       }
     }
     parts.values().removeIf(Map::isEmpty);
+  }
+
+  /** Notes that the rows of a metric cannot be taken back. */
+  public void forbidUndo(String metric) {
+    parts.values().stream()
+        .flatMap(byMetric -> Stream.ofNullable(byMetric.get(metric)))
+        .forEach(PartPosition::forbidUndo);
+  }
+
+  /** Forgets the positions of a part whose rows were all taken back. */
+  public void resetUndone(Part part) {
+    parts.computeIfPresent(
+        part,
+        (same, byMetric) -> {
+          byMetric.values().removeIf(PartPosition::isUndone);
+          return byMetric.isEmpty() ? null : byMetric;
+        });
+  }
+
+  /** What each of some metrics has counted from a part. */
+  public List<CountedRows.Builder> counted(Part part, List<String> metrics) {
+    List<CountedRows.Builder> counted = new ArrayList<>();
+    for (String metric : metrics) {
+      PartPosition shared = shared(part, metric);
+      PartPosition own = parts.getOrDefault(part, Collections.emptySortedMap()).get(metric);
+      PartPosition position = shared == null ? own : shared;
+      if (position != null) {
+        counted.add(position.describe(metric));
+      }
+    }
+    return counted;
   }
 
   /**

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.key;
 
 import java.util.BitSet;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.hash.KeyHash;
@@ -42,6 +43,7 @@ public final class KeyTable {
   private int lowestFree;
 
   private long version;
+  private IntConsumer onAdded = slot -> {};
 
   /** The last {@link #frozenKeys()}, and its version: all open windows are ranked by it. */
   private @Nullable KeyStore frozen;
@@ -61,6 +63,11 @@ public final class KeyTable {
   /** The number of keys. */
   public int keyCount() {
     return size - freeCount - reservedCount;
+  }
+
+  /** Sets what receives the slot of each key that is added. */
+  public void onAdded(IntConsumer listener) {
+    onAdded = listener;
   }
 
   /** Rises whenever a slot gets or loses a key. */
@@ -194,6 +201,7 @@ public final class KeyTable {
     }
     index.add(tag, slot);
     version++;
+    onAdded.accept(slot);
     return slot;
   }
 

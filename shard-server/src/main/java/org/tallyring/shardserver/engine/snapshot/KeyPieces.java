@@ -13,6 +13,7 @@ import org.tallyring.shardserver.engine.key.Tombstone;
 import org.tallyring.shardserver.engine.state.DeletedKeys;
 import org.tallyring.shardserver.engine.state.KeyActivity;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.SnapshotChecks;
 import org.tallyring.topology.name.KeyRules;
 
 /** The slots of a namespace, frozen, as pieces of a snapshot. */
@@ -27,6 +28,7 @@ final class KeyPieces {
   private final int slots;
   private final DeletedKeys.Frozen deleted;
   private final @Nullable IntUnaryOperator lastDays;
+  private final IntUnaryOperator addedAfter;
   private final boolean portable;
 
   /**
@@ -41,6 +43,7 @@ final class KeyPieces {
     this.slots = namespace.keys().size();
     this.deleted = namespace.deletedKeys().frozen();
     this.lastDays = activity == null ? null : activity.frozen();
+    this.addedAfter = namespace.deletedKeys().frozenAddedAfter();
     this.portable = portable;
   }
 
@@ -57,7 +60,7 @@ final class KeyPieces {
     boolean withDeletions = !portable && deleted.deletions().count() > 0;
     int columnBytes =
         LENGTH_BYTES
-            + (withDeletions ? 2 * NUMBER_BYTES : 0)
+            + (withDeletions ? 3 * NUMBER_BYTES : 0)
             + (lastDays == null ? 0 : NUMBER_BYTES);
     ByteString.Output bytes = ByteString.newOutput();
     SnapshotKeys.Builder piece = SnapshotKeys.newBuilder();
@@ -73,7 +76,7 @@ final class KeyPieces {
       bytes.write(key, 0, length);
       piece.addKeyLengths(length);
       if (withDeletions) {
-        piece.addDeletedIn(deleted.deletions().of(slot));
+        piece.addDeletedIn(deleted.deletions().of(slot)).addAddedAfter(addedAfter.applyAsInt(slot));
       }
       if (Tombstone.is(key, 0, length)) {
         piece.addDeletedAt(deleted.tickOf().applyAsInt(slot));
@@ -114,6 +117,9 @@ final class KeyPieces {
       if (deletedIn > 0) {
         namespace.deletedKeys().restore(slot, deletedIn);
       }
+      if (piece.getAddedAfterCount() > 0) {
+        namespace.deletedKeys().noteAdded(slot, piece.getAddedAfter(i));
+      }
       if (Tombstone.is(bytes, start, length)) {
         require(
             deletedIn > 0 && tombstones < piece.getDeletedAtCount(),
@@ -130,7 +136,7 @@ final class KeyPieces {
       }
       start += length;
     }
-    require(start == bytes.length, "the snapshot's keys are cut off");
+    SnapshotChecks.requireEqual("keys", start, bytes.length);
   }
 
   /** Rejects a piece whose columns do not fit each other. */
@@ -138,6 +144,7 @@ final class KeyPieces {
     int count = piece.getKeyLengthsCount();
     require(
         (piece.getDeletedInCount() == 0 || piece.getDeletedInCount() == count)
+            && piece.getAddedAfterCount() == piece.getDeletedInCount()
             && (piece.getLastDaysCount() == 0 || piece.getLastDaysCount() == count),
         "the snapshot's keys are incomplete");
   }

@@ -245,7 +245,9 @@ public final class SnapshotWriter {
   private void writeSources(List<SnapshotSourcePosition> positions) {
     SnapshotSources.Builder piece = SnapshotSources.newBuilder();
     int contentBytes = 0;
-    for (SnapshotSourcePosition position : positions) {
+    for (SnapshotSourcePosition stored : positions) {
+      // A fingerprint is of one range's rows, and a restore deals those out differently.
+      SnapshotSourcePosition position = ofRange ? stored : stored.toBuilder().clearUndo().build();
       int needed = position.getSerializedSize() + KEY_LENGTH_BYTES + 1;
       if (contentBytes + needed > maxContentBytes && contentBytes > 0) {
         parts.now(SnapshotPiece.newBuilder().setSources(piece).build());

@@ -8,7 +8,8 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 
 /**
  * What a namespace remembers of deleted keys, by slot: the number of the deletion, which layers
- * need, and its time, until which the key's event ids reserve the slot.
+ * need, and its time, until which the key's event ids reserve the slot. Undoing an import also
+ * needs to know which deletions came before the slot's present key.
  */
 public final class DeletedKeys {
 
@@ -21,6 +22,8 @@ public final class DeletedKeys {
   private int[] numbers = NONE;
   private int[] ticks = NONE;
 
+  private int[] addedAfter = NONE;
+
   /** No reserved slot was deleted before this tick. */
   private int oldestTick = Integer.MAX_VALUE;
 
@@ -29,6 +32,28 @@ public final class DeletedKeys {
 
   DeletedKeys(KeyTable keys) {
     this.keys = keys;
+    keys.onAdded(slot -> noteAdded(slot, count));
+  }
+
+  /** Notes the number of deletions before a slot got its key. */
+  public void noteAdded(int slot, int deletions) {
+    if (deletions > 0) {
+      if (slot >= addedAfter.length) {
+        addedAfter = Arrays.copyOf(addedAfter, slot + slot / 4 + 1);
+      }
+      addedAfter[slot] = deletions;
+    }
+  }
+
+  /** The number of deletions before a slot got its key. */
+  int addedAfter(int slot) {
+    return slot < addedAfter.length ? addedAfter[slot] : 0;
+  }
+
+  /** The same of all slots as they are now, to be read on any thread. */
+  public IntUnaryOperator frozenAddedAfter() {
+    int[] copy = addedAfter.clone();
+    return slot -> slot < copy.length ? copy[slot] : 0;
   }
 
   /** The number of deletions so far. */
@@ -96,6 +121,6 @@ public final class DeletedKeys {
   }
 
   long bytes() {
-    return 2L * Integer.BYTES * numbers.length;
+    return Integer.BYTES * (2L * numbers.length + addedAfter.length);
   }
 }

@@ -8,13 +8,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.EventIdColumn;
-import org.tallyring.shardserver.engine.batch.PositionColumn;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.counts.RetentionCutoffs;
@@ -160,6 +160,9 @@ public final class NamespaceCounts {
     retire();
     for (MetricCounts metric : metrics) {
       Strategy strategy = strategyOf(metric.name());
+      if (!strategy.name().equals(metric.strategy().name())) {
+        sources.forbidUndo(metric.name());
+      }
       metric.swap(strategy, watermarkMillis, events);
       if (labelled != null) {
         labelled.swap(metric.name(), strategy, watermarkMillis);
@@ -278,6 +281,11 @@ public final class NamespaceCounts {
   /** Up to where the parts of a source have been counted for all keys. */
   public List<SourcePosition.Builder> sourcePositions(String source) {
     return sources.positions(source, metricNames(definition()));
+  }
+
+  /** What each metric has counted from a part of a source. */
+  public List<CountedRows.Builder> countedRows(SourcePositions.Part part) {
+    return sources.counted(part, metricNames(definition()));
   }
 
   private static List<String> metricNames(NamespaceDefinition of) {
@@ -439,14 +447,9 @@ public final class NamespaceCounts {
     retire();
     seal();
     long latenessMillis = Namespaces.latenessMillis(definition());
-    EventIdColumn ids = EventIdColumn.isIn(columns) ? new EventIdColumn(columns) : null;
-    if (ids != null) {
+    if (EventIdColumn.isIn(columns)) {
       eventIdsForWriting();
     }
-    PositionColumn positions =
-        PositionColumn.isIn(columns)
-            ? new PositionColumn(columns, sources, history.isEnabled())
-            : null;
     if (eventIds != null) {
       eventIds.advance(
           journalTimeMillis,
@@ -461,6 +464,10 @@ public final class NamespaceCounts {
     @Nullable MetricCounts[] batchMetrics = new MetricCounts[columns.metricCount()];
     long absoluteSum = 0;
     boolean[] slotless = slotless(columns);
+    Deduplicator deduplicator =
+        Deduplicator.isNeeded(columns)
+            ? new Deduplicator(this, columns, slotless, journalTimeMillis, lookup)
+            : null;
     int userOffset = 0;
     int loaded;
     long counted = increments;
@@ -469,13 +476,10 @@ public final class NamespaceCounts {
       rows.load(columns, baseTimeMillis, row, userOffset);
       loaded = rows.size;
       userOffset += rows.userBytes();
-      if (ids == null && positions == null) {
+      if (deduplicator == null) {
         resolve(rows, slotless);
       } else {
-        int tick = EventIdTable.tickOf(journalTimeMillis);
-        // Before storage format 3, an event id needs the slot of its key.
-        boolean[] withoutSlots = ids == null || history.isEnabled() ? slotless : NONE;
-        resolveOriginals(ids, positions, withoutSlots, tick, rows, row, duplicates, lookup);
+        deduplicator.resolve(rows, row, duplicates);
       }
       if (activity != null) {
         activity.note(rows, keys);
@@ -501,7 +505,7 @@ public final class NamespaceCounts {
   }
 
   /** Finds the slots of all rows but those that must not take one, in their order. */
-  private void resolve(RowBlock rows, boolean[] slotless) {
+  void resolve(RowBlock rows, boolean[] slotless) {
     if (slotless.length == 0) {
       rows.resolve(keys);
       return;
@@ -512,63 +516,6 @@ public final class NamespaceCounts {
               ? KeyTable.NO_SLOT
               : keys.slotOfAdded(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
     }
-  }
-
-  /** Drops the rows that were counted before, and finds the slots of the others. */
-  private void resolveOriginals(
-      @Nullable EventIdColumn ids,
-      @Nullable PositionColumn positions,
-      boolean[] slotless,
-      int tick,
-      RowBlock rows,
-      int firstRow,
-      BitSet duplicates,
-      @Nullable EventIdLookup lookup) {
-    // Resolving a whole block is faster, but would let a duplicate bring a deleted key back.
-    boolean oneByOne = deletedKeys.count() > 0 || (eventIds != null && eventIds.hasKeyless());
-    if (!oneByOne) {
-      resolve(rows, slotless);
-    }
-    int kept = 0;
-    for (int i = 0; i < rows.size; i++) {
-      byte[] bytes = rows.keys.bytes;
-      int start = rows.keys.start(i);
-      int length = rows.keys.length(i);
-      boolean counted = positions != null && positions.nextIsCounted(bytes, start, length);
-      EventId id = ids == null ? null : ids.next();
-      long payload = ids == null || id == null ? 0 : ids.payload();
-      if (oneByOne && !counted) {
-        rows.slots[i] = keys.slotOf(bytes, start, length);
-        if (rows.slots[i] == KeyTable.NO_SLOT && id != null) {
-          counted = isRepeatOfDeletedKey(rows.key(i).toByteArray(), id, payload, lookup);
-        }
-        if (slotless.length > 0 && slotless[rows.metricIndexes[i]]) {
-          rows.slots[i] = KeyTable.NO_SLOT;
-        } else if (rows.slots[i] == KeyTable.NO_SLOT && !counted) {
-          rows.slots[i] = keys.slotOfAdded(bytes, start, length);
-        }
-      }
-      if (id != null && !counted) {
-        int row = i;
-        counted =
-            !eventIdsForWriting()
-                .add(id, rows.slots[i], () -> rows.key(row).toByteArray(), payload, tick, lookup);
-      }
-      if (counted) {
-        duplicates.set(firstRow + i);
-      } else {
-        rows.move(i, kept++);
-      }
-    }
-    rows.size = kept;
-  }
-
-  private boolean isRepeatOfDeletedKey(
-      byte[] key, EventId id, long payload, @Nullable EventIdLookup lookup) {
-    EventIds known = eventIdsForWriting();
-    int slot = keys.slotOfEventIds(key, 0, key.length);
-    return known.verdict(id, slot, key, payload, known.forgottenBefore(), lookup)
-        == EventIdTable.Verdict.REPEAT;
   }
 
   /**

@@ -12,6 +12,7 @@ import org.tallyring.proto.v1.LoggedDefinition;
 import org.tallyring.proto.v1.LoggedDeletion;
 import org.tallyring.proto.v1.LoggedKeyDeletion;
 import org.tallyring.proto.v1.LoggedRestore;
+import org.tallyring.proto.v1.LoggedSourceReset;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.Mismatch;
 import org.tallyring.proto.v1.NamespaceDefinition;
@@ -104,6 +105,12 @@ final class AuditMessages {
                   .setNamespaceUid(entry.getKeysDeleted().getNamespaceUid())
                   .addAllKeys(entry.getKeysDeleted().getKeysList())
                   .setPrefix(entry.getKeysDeleted().getPrefix()));
+      case SOURCE_RESET ->
+          message.setSourceReset(
+              LoggedSourceReset.newBuilder()
+                  .setNamespaceUid(entry.getSourceReset().getNamespaceUid())
+                  .setSource(entry.getSourceReset().getSource())
+                  .setPart(entry.getSourceReset().getPart()));
       // Of a later version: its place still tells something.
       case CONTENT_NOT_SET -> {}
     }

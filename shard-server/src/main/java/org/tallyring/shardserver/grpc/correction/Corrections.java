@@ -5,16 +5,23 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.Executor;
 import java.util.stream.Collectors;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
+import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
+import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
 import org.tallyring.proto.internal.v1.SettleNamespaceRequest;
+import org.tallyring.proto.internal.v1.SourceReset;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteKeysRequest;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ResetUndoneSourceRequest;
+import org.tallyring.proto.v1.ResetUndoneSourceResponse;
+import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
@@ -60,10 +67,15 @@ public final class Corrections {
   public CompletableFuture<DeleteKeysResponse> deleteKeys(DeleteKeysRequest request) {
     check(request);
     formats.require("deleting keys");
-    // Read past the cache: after a restore, a stale uid would match no key.
+    return find(request.getNamespace())
+        .thenApplyAsync(namespace -> deleteKeys(namespace, request), executor);
+  }
+
+  /** Reads past the cache: after a restore, a stale uid would match nothing. */
+  private CompletableFuture<NamespaceDefinition> find(String namespace) {
     return namespaces
-        .findStored(request.getNamespace().isEmpty() ? Namespaces.DEFAULT : request.getNamespace())
-        .thenApplyAsync(stored -> deleteKeys(stored.value(), request), executor);
+        .findStored(namespace.isEmpty() ? Namespaces.DEFAULT : namespace)
+        .thenApply(Versioned::value);
   }
 
   private static void check(DeleteKeysRequest request) {
@@ -124,6 +136,42 @@ public final class Corrections {
                 .limit(KeyMatches.EXAMPLES)
                 .toList())
         .build();
+  }
+
+  /** Forgets the positions of a part whose rows were taken back, and returns the others. */
+  public CompletableFuture<ResetUndoneSourceResponse> reset(ResetUndoneSourceRequest request) {
+    checkKey("source", request.getSourceBytes());
+    checkKey("part", request.getPartBytes());
+    formats.require("undoing an import");
+    return find(request.getNamespace())
+        .thenApplyAsync(namespace -> reset(namespace.getUid(), request), executor);
+  }
+
+  private ResetUndoneSourceResponse reset(long uid, ResetUndoneSourceRequest request) {
+    ResetRangeSourceRequest part =
+        ResetRangeSourceRequest.newBuilder()
+            .setReset(
+                SourceReset.newBuilder()
+                    .setNamespaceUid(uid)
+                    .setSource(request.getSource())
+                    .setPart(request.getPart()))
+            .setDryRun(request.getDryRun())
+            .build();
+    Map<Integer, ResetRangeSourceResponse> results = new ConcurrentSkipListMap<>();
+    owners.forEach(
+        table.rangeCount(),
+        rangeId ->
+            results.put(
+                rangeId,
+                owners.call(
+                    rangeId,
+                    stub -> stub.resetRangeSource(part.toBuilder().setRangeId(rangeId).build()))));
+    ResetUndoneSourceResponse.Builder response =
+        ResetUndoneSourceResponse.newBuilder()
+            .setRangeCount(table.rangeCount())
+            .setNamespaceUid(uid);
+    results.values().forEach(result -> response.addAllPositions(result.getPositionsList()));
+    return response.build();
   }
 
   /**

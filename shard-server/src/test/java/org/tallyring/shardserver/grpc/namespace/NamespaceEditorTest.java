@@ -142,7 +142,10 @@ class NamespaceEditorTest {
     NamespaceDefinition created = editor.addMetric("shop", views).join();
 
     assertThat(editor.addMetric("shop", metric("views").build()).join()).isEqualTo(created);
-    assertThatThrownBy(() -> editor.addMetric("shop", metric("views", "country").build()).join())
+    assertThat(editor.addMetric("shop", metric("views", "country").build()).join())
+        .as("as a service asks that predates the second label")
+        .isEqualTo(created);
+    assertThatThrownBy(() -> editor.addMetric("shop", metric("views", "device").build()).join())
         .hasMessageContaining("metric: views exists with the labels country, device (expected: ");
     MetricDefinition.Builder finer = metric("views");
     finer.getFixedWindowBuilder().setBucketMillis(10_000);

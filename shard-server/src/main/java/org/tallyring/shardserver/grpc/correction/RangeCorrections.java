@@ -1,12 +1,17 @@
 package org.tallyring.shardserver.grpc.correction;
 
 import java.time.InstantSource;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysRequest;
 import org.tallyring.proto.internal.v1.DeleteRangeKeysResponse;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.KeysDeleted;
+import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
+import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
+import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.DeleteKeysResponse;
 import org.tallyring.shardserver.engine.EngineHistory;
 import org.tallyring.shardserver.engine.KeyMatches;
@@ -15,15 +20,15 @@ import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/** Deletes keys in the ranges that this shard owns. */
-public final class RangeKeyDeletions {
+/** Journals corrections in the ranges that this shard owns. */
+public final class RangeCorrections {
 
   private final ShardRanges ranges;
   private final RangeOwners owners;
   private final InstantSource clock;
 
   /** Works on the ranges of this shard. */
-  public RangeKeyDeletions(ShardRanges ranges, RangeOwners owners, InstantSource clock) {
+  public RangeCorrections(ShardRanges ranges, RangeOwners owners, InstantSource clock) {
     this.ranges = ranges;
     this.owners = owners;
     this.clock = clock;
@@ -60,6 +65,28 @@ public final class RangeKeyDeletions {
                       .setKeys(matches.count())
                       .addAllExamples(matches.examples()))
               .build();
+        });
+  }
+
+  /** Journals and applies one range's part of the reset of a source. */
+  public CompletableFuture<ResetRangeSourceResponse> reset(ResetRangeSourceRequest request) {
+    int rangeId = request.getRangeId();
+    OwnedRange range = ranges.find(rangeId).orElseThrow(() -> owners.notOwner(rangeId));
+    JournalEntry entry =
+        JournalEntry.newBuilder()
+            .setSourceReset(request.getReset())
+            .setStorageFormat(EngineHistory.FORMAT)
+            .build();
+    Function<RangeEngine, List<CountedRows>> positions =
+        engine -> engine.countedRows(request.getReset());
+    CompletableFuture<@Nullable List<CountedRows>> result =
+        request.getDryRun() ? range.read(positions) : range.append(entry, positions);
+    return result.thenApply(
+        remaining -> {
+          if (remaining == null) {
+            throw RangeOwners.unavailable(rangeId);
+          }
+          return ResetRangeSourceResponse.newBuilder().addAllPositions(remaining).build();
         });
   }
 }

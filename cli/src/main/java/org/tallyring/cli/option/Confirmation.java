@@ -1,4 +1,4 @@
-package org.tallyring.cli.namespace;
+package org.tallyring.cli.option;
 
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -13,7 +13,7 @@ import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
 
 /** The options of a destructive command. */
-final class Confirmation {
+public final class Confirmation {
 
   @Option(names = "--dry-run", description = "Show the effect and change nothing.")
   private boolean dryRun;
@@ -21,7 +21,13 @@ final class Confirmation {
   @Option(names = "--yes", description = "Do not prompt for confirmation on a terminal.")
   private boolean yes;
 
-  boolean isDryRun() {
+  /** Whether either option is given. */
+  public boolean isGiven() {
+    return dryRun || yes;
+  }
+
+  /** Whether nothing is to be changed. */
+  public boolean isDryRun() {
     return dryRun;
   }
 
@@ -31,7 +37,7 @@ final class Confirmation {
    * @param prompt called only if there is a prompt; null if nothing would be lost
    * @throws CliException unless the reply is yes
    */
-  void require(Console console, Supplier<@Nullable String> prompt) {
+  public void require(Console console, Supplier<@Nullable String> prompt) {
     String text = dryRun || yes || !console.terminal().err() ? null : prompt.get();
     if (text == null) {
       return;

@@ -1,0 +1,153 @@
+package org.tallyring.client;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceStub;
+import org.tallyring.proto.v1.CountedRows;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.GetNamespaceResponse;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.ResetUndoneSourceRequest;
+import org.tallyring.proto.v1.ResetUndoneSourceResponse;
+
+/**
+ * Takes back what was counted from a source, exactly once. The caller reads the source twice: it
+ * passes every increment to {@link #check}, calls {@link #verify}, passes them all to {@link
+ * #takeBack}, and calls {@link #finish}. After an interruption it starts again. It needs the role
+ * admin. Not thread-safe.
+ */
+public final class SourceUndo implements AutoCloseable {
+
+  private final String source;
+  private final Reader reader;
+  private final SourceRecorder recorder;
+  private final Map<String, UndoneRows> parts = new LinkedHashMap<>();
+  private boolean verified;
+
+  SourceUndo(String source, Reader reader, SourceRecorder recorder) {
+    this.source = source;
+    this.reader = reader;
+    this.recorder = recorder;
+  }
+
+  /** The parts of which anything is counted. */
+  public Set<String> parts() {
+    return recorder.parts();
+  }
+
+  /**
+   * Notes an increment as it was recorded.
+   *
+   * @throws TallyringException if it has no event time (CANNOT_UNDO)
+   */
+  public void check(String part, long position, Increment increment) {
+    if (verified) {
+      throw new IllegalStateException("check was called after verify");
+    }
+    if (!increment.isTimed()) {
+      throw cannotUndo("an increment has no event time, so the window that counted it is unknown");
+    }
+    parts
+        .computeIfAbsent(part, absent -> new UndoneRows(reader.namespace(), reset(part, true)))
+        .add(position, increment);
+  }
+
+  /**
+   * Compares the increments with those that were counted. It changes nothing.
+   *
+   * @return their number, including those that an interrupted undo has taken back
+   * @throws TallyringException if they differ, or a metric cannot subtract (CANNOT_UNDO)
+   */
+  public long verify() {
+    List<CountedRows> counted =
+        parts.values().stream().flatMap(part -> part.concerned().stream()).toList();
+    Set<String> metrics = counted.stream().map(CountedRows::getMetric).collect(Collectors.toSet());
+    for (MetricDefinition metric : definition().getMetricsList()) {
+      if (metrics.contains(metric.getName())
+          && (metric.hasMorris()
+              || metric.hasHeavyHitters()
+              || metric.hasDistinct()
+              || metric.hasMinimum())) {
+        throw cannotUndo(
+            "metric "
+                + metric.getName()
+                + (metric.hasMinimum()
+                    ? " has a minimum"
+                    : " has a strategy that cannot subtract"));
+      }
+    }
+    for (UndoneRows part : parts.values()) {
+      String mismatch = part.mismatch();
+      if (mismatch != null) {
+        throw cannotUndo(mismatch);
+      }
+    }
+    parts.forEach((name, part) -> recorder.replace(name, part.section(source, name)));
+    verified = true;
+    return counted.stream().mapToLong(CountedRows::getRows).sum();
+  }
+
+  /** Takes back an increment, given as it was recorded, unless it is not counted. */
+  public void takeBack(String part, long position, Increment increment) {
+    if (!verified || !parts.containsKey(part)) {
+      throw new IllegalStateException("part " + part + " was not checked and verified");
+    }
+    recorder.record(part, position, increment, -increment.delta());
+  }
+
+  /**
+   * Waits for the increments, and resets their positions so that the source can be counted again.
+   *
+   * @return the number of increments that this call took back
+   * @throws TallyringException if some remain counted (CANNOT_UNDO), or after the deadline
+   */
+  public long finish() {
+    recorder.flush();
+    parts.forEach(
+        (name, part) -> {
+          if (!part.concerned(reset(name, false)).isEmpty()) {
+            throw cannotUndo(
+                "some of its increments remain counted. Stop its imports, then undo it again");
+          }
+        });
+    return recorder.totals().applied();
+  }
+
+  private ResetUndoneSourceResponse reset(String part, boolean dryRun) {
+    return new Namespaces(reader)
+        .call(
+            "reset_source",
+            AdminServiceStub::resetUndoneSource,
+            ResetUndoneSourceRequest.newBuilder()
+                .setNamespace(reader.namespace())
+                .setSource(source)
+                .setPart(part)
+                .setDryRun(dryRun)
+                .build());
+  }
+
+  private NamespaceDefinition definition() {
+    GetNamespaceResponse response =
+        new Namespaces(reader)
+            .call(
+                "get_namespace",
+                AdminServiceStub::getNamespace,
+                GetNamespaceRequest.newBuilder().setName(reader.namespace()).build());
+    return response.getNamespace();
+  }
+
+  private TallyringException cannotUndo(String why) {
+    return TallyringException.definite(
+        ErrorReason.ERROR_REASON_CANNOT_UNDO, "cannot undo source " + source + ": " + why);
+  }
+
+  @Override
+  public void close() {
+    recorder.close();
+  }
+}

@@ -1,0 +1,123 @@
+package org.tallyring.files;
+
+import java.util.function.Supplier;
+import org.tallyring.client.Increment;
+import org.tallyring.client.SourceUndo;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.client.TallyringException;
+import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
+
+/**
+ * Takes back the import of some files. It reads them twice: to check their rows, and to send them.
+ */
+public final class ReplayUndo implements AutoCloseable {
+
+  private final String source;
+  private final ReplayTarget target;
+  private final TallyringClient client;
+  private final SourceUndo undo;
+
+  private interface Step {
+    void accept(String part, long position, Increment increment);
+  }
+
+  /**
+   * Connects.
+   *
+   * @param target the import's target, without {@code create}
+   */
+  public ReplayUndo(ReplayTarget target, String source) {
+    this.source = source;
+    this.target = target;
+    this.client = target.client().build();
+    try {
+      this.undo = translated(() -> client.undo(source));
+    } catch (RuntimeException e) {
+      client.close();
+      throw e;
+    }
+  }
+
+  /**
+   * Compares the rows with those that were counted, and changes nothing.
+   *
+   * @return the number of increments that were counted from them
+   * @throws CliException if they cannot be taken back
+   */
+  public long check(Replay replay) {
+    return translated(
+        () -> {
+          read(replay, undo::check);
+          return undo.verify();
+        });
+  }
+
+  /** Takes back the rows that were checked, and returns how many of them still counted. */
+  public long takeBack(Replay replay) {
+    return translated(
+        () -> {
+          read(replay, undo::takeBack);
+          return undo.finish();
+        });
+  }
+
+  private void read(Replay replay, Step step) {
+    try (ServerConnection connection = target.connection()) {
+      NamespaceMetrics metrics = target.metrics(connection);
+      replay.requireMetric(metrics);
+      String failure = replay.run(metrics, new Sink(step)).failure();
+      if (failure != null) {
+        throw CliException.failed(failure);
+      }
+    }
+  }
+
+  private static <T> T translated(Supplier<T> call) {
+    try {
+      return call.get();
+    } catch (TallyringException e) {
+      throw CliException.failed(String.valueOf(e.getMessage()), e);
+    }
+  }
+
+  private final class Sink implements IncrementSink {
+    private final LogPositions positions = new LogPositions();
+    private final Step step;
+
+    Sink(Step step) {
+      this.step = step;
+    }
+
+    @Override
+    public boolean isOfLog() {
+      return true;
+    }
+
+    @Override
+    public boolean begin(byte[] head) {
+      return positions.begin(head);
+    }
+
+    @Override
+    public boolean record(Row row) {
+      row.requirePosition(source);
+      step.accept(positions.part(undo::parts), positions.next(row), row.toIncrement(null));
+      return true;
+    }
+
+    @Override
+    public Outcome finish() {
+      return new Outcome(0, 0, 0, null, false);
+    }
+
+    @Override
+    public void close() {}
+  }
+
+  @Override
+  public void close() {
+    client.close();
+  }
+}

@@ -1,0 +1,89 @@
+package org.tallyring.shardserver.engine.deduplication;
+
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import org.tallyring.proto.internal.v1.SnapshotUndo;
+import org.tallyring.proto.v1.CountedRows;
+
+/**
+ * What a range needs to take back the rows of one metric that it counted from a part of a source.
+ * It does not have the rows: a reader sends them again, after it has compared their fingerprint.
+ */
+public final class CountedPart {
+
+  /** Bounds the state of a source that is read for years in a namespace with a key TTL. */
+  private static final int MAX_MARKS = 100;
+
+  private long rows;
+  private long fingerprint;
+  private long undone = SourcePositions.NOTHING;
+
+  /** The number of deletions of keys before the rows from each position on, if it is not 0. */
+  private final NavigableMap<Long, Integer> deletions = new TreeMap<>();
+
+  private int lastDeletions;
+
+  CountedPart() {}
+
+  static CountedPart restore(SnapshotUndo stored) {
+    if (stored.getPositionsCount() != stored.getDeletionsCount()) {
+      throw new IllegalArgumentException("the snapshot's source positions are incomplete");
+    }
+    CountedPart part = new CountedPart();
+    part.rows = stored.getRows();
+    part.fingerprint = stored.getFingerprint();
+    part.undone = stored.getUndone();
+    for (int i = 0; i < stored.getPositionsCount(); i++) {
+      part.lastDeletions = stored.getDeletions(i);
+      part.deletions.put(stored.getPositions(i), part.lastDeletions);
+    }
+    return part;
+  }
+
+  /**
+   * Notes a row that counted.
+   *
+   * @return false if the rows can no longer be taken back
+   */
+  boolean add(long position, long rowFingerprint, int deletionsBefore) {
+    rows++;
+    fingerprint += rowFingerprint;
+    if (deletionsBefore != lastDeletions) {
+      lastDeletions = deletionsBefore;
+      deletions.put(position, deletionsBefore);
+    }
+    return deletions.size() <= MAX_MARKS;
+  }
+
+  /** The number of deletions of keys before the row at a position was counted. */
+  public int deletionsBefore(long position) {
+    Map.Entry<Long, Integer> mark = deletions.floorEntry(position);
+    return mark == null ? 0 : mark.getValue();
+  }
+
+  /** Marks the rows up to a position as taken back; false if they already are. */
+  boolean undo(long position) {
+    boolean isNew = position > undone;
+    undone = Math.max(undone, position);
+    return isNew;
+  }
+
+  boolean isUndoneUpTo(long position) {
+    return undone >= position;
+  }
+
+  void describe(CountedRows.Builder description) {
+    description.setRows(rows).setFingerprint(fingerprint);
+  }
+
+  SnapshotUndo stored() {
+    return SnapshotUndo.newBuilder()
+        .setRows(rows)
+        .setFingerprint(fingerprint)
+        .setUndone(undone)
+        .addAllPositions(deletions.keySet())
+        .addAllDeletions(deletions.values())
+        .build();
+  }
+}

@@ -1,0 +1,153 @@
+package org.tallyring.shardserver.engine.state;
+
+import java.util.BitSet;
+import java.util.OptionalInt;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.shardserver.engine.batch.BatchColumns;
+import org.tallyring.shardserver.engine.batch.EventIdColumn;
+import org.tallyring.shardserver.engine.batch.PositionColumn;
+import org.tallyring.shardserver.engine.batch.RowBlock;
+import org.tallyring.shardserver.engine.deduplication.EventId;
+import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.key.KeyTable;
+
+/** Drops the rows of one batch that were counted before, and finds the slots of the others. */
+final class Deduplicator {
+
+  private final NamespaceCounts namespace;
+  private final KeyTable keys;
+  private final @Nullable EventIdColumn ids;
+  private final @Nullable PositionColumn positions;
+  private final boolean[] slotless;
+  private final int tick;
+  private final @Nullable EventIdLookup lookup;
+
+  /** Resolving a whole block is faster, but would let a duplicate bring a deleted key back. */
+  private final boolean oneByOne;
+
+  /**
+   * Starts before the first row.
+   *
+   * @param slotless which of the batch's metrics give no slots to keys; empty if none does
+   */
+  Deduplicator(
+      NamespaceCounts namespace,
+      BatchColumns columns,
+      boolean[] slotless,
+      long journalTimeMillis,
+      @Nullable EventIdLookup lookup) {
+    boolean withHistory = namespace.history().isEnabled();
+    EventIds known = namespace.eventIds();
+    this.namespace = namespace;
+    this.keys = namespace.keys();
+    this.ids = EventIdColumn.isIn(columns) ? new EventIdColumn(columns) : null;
+    this.positions =
+        PositionColumn.isIn(columns)
+            ? new PositionColumn(columns, namespace.sources(), withHistory)
+            : null;
+    // Before storage format 3, an event id needs the slot of its key.
+    this.slotless = ids == null || withHistory ? slotless : new boolean[0];
+    this.tick = EventIdTable.tickOf(journalTimeMillis);
+    this.lookup = lookup;
+    this.oneByOne =
+        namespace.deletedKeys().count() > 0
+            || (known != null && known.hasKeyless())
+            || PositionColumn.hasUndo(columns);
+  }
+
+  /** Whether the rows of a batch can be duplicates. */
+  static boolean isNeeded(BatchColumns columns) {
+    return EventIdColumn.isIn(columns) || PositionColumn.isIn(columns);
+  }
+
+  /**
+   * Processes the next block.
+   *
+   * @param duplicates receives the indexes in the batch of the rows that are dropped
+   */
+  void resolve(RowBlock rows, int firstRow, BitSet duplicates) {
+    if (!oneByOne) {
+      namespace.resolve(rows, slotless);
+    }
+    int kept = 0;
+    for (int i = 0; i < rows.size; i++) {
+      if (counts(rows, i)) {
+        rows.move(i, kept++);
+      } else {
+        duplicates.set(firstRow + i);
+      }
+    }
+    rows.size = kept;
+  }
+
+  private boolean counts(RowBlock rows, int i) {
+    EventId id = ids == null ? null : ids.next();
+    if (positions != null
+        && positions.nextIsCounted(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i))) {
+      return false;
+    }
+    OptionalInt undone =
+        positions == null ? OptionalInt.empty() : positions.deletionsBeforeUndone();
+    if (undone.isPresent()) {
+      return takesBack(rows, i, id, undone.getAsInt());
+    }
+    long payload = ids == null || id == null ? 0 : ids.payload();
+    if (oneByOne && !findSlot(rows, i, id, payload)) {
+      return false;
+    }
+    if (id != null
+        && !namespace
+            .eventIdsForWriting()
+            .add(id, rows.slots[i], () -> rows.key(i).toByteArray(), payload, tick, lookup)) {
+      return false;
+    }
+    if (positions != null) {
+      positions.noteCounted(rows.timesMillis[i], namespace.deletedKeys().count());
+    }
+    return true;
+  }
+
+  /** Sets the slot of a row; false if it is a retry for a key that has been deleted. */
+  private boolean findSlot(RowBlock rows, int i, @Nullable EventId id, long payload) {
+    if (slotless.length > 0 && slotless[rows.metricIndexes[i]]) {
+      rows.slots[i] = KeyTable.NO_SLOT;
+      return true;
+    }
+    rows.slots[i] = keys.slotOf(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
+    if (rows.slots[i] == KeyTable.NO_SLOT) {
+      byte[] key = rows.key(i).toByteArray();
+      EventIds known = namespace.eventIds();
+      if (id != null
+          && known != null
+          && known.verdict(
+                  id,
+                  keys.slotOfEventIds(key, 0, key.length),
+                  key,
+                  payload,
+                  known.forgottenBefore(),
+                  lookup)
+              == EventIdTable.Verdict.REPEAT) {
+        return false;
+      }
+      rows.slots[i] = keys.slotOfAdded(key, 0, key.length);
+    }
+    return true;
+  }
+
+  /**
+   * Whether the row that this one takes back still counts. A deletion of its key has ended that.
+   */
+  private boolean takesBack(RowBlock rows, int i, @Nullable EventId id, int deletionsBefore) {
+    int slot = keys.slotOfEventIds(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
+    if (slot == KeyTable.NO_SLOT) {
+      return false;
+    }
+    if (id != null) {
+      namespace.eventIdsForWriting().forget(id, slot, lookup);
+    }
+    rows.slots[i] = slot;
+    return keys.isLive(slot) && namespace.deletedKeys().addedAfter(slot) <= deletionsBefore;
+  }
+}
