@@ -1,4 +1,5 @@
 package org.tallyring.client;
+import java.math.BigDecimal;
 
 import com.google.protobuf.Timestamp;
 import java.time.Duration;
@@ -37,6 +38,7 @@ import org.tallyring.topology.window.WindowLevel;
  * @param isWider whether it is a span that is longer than the one asked for, which lies in it; only
  *     after {@link WindowSelection#around}
  * @param timeZone the name of the time zone whose clock cuts the namespace's windows; null for UTC
+ * @param scale the metric's digits after the decimal point; its counts and {@code maxError} are in minor units, which {@link #decimal} converts
  */
 public record Label(
     WindowLevel level,
@@ -54,7 +56,12 @@ public record Label(
     int rangesTotal,
     int rangesIncluded,
     boolean isWider,
-    @Nullable String timeZone) {
+    @Nullable String timeZone, int scale) {
+
+/** The metadata of a result of a metric without a scale. */
+public Label(WindowLevel level, @Nullable Duration bucketLength, boolean isSpan, @Nullable Instant start, @Nullable Instant end, Instant asOf, boolean isFinal, long revision, boolean exact, long maxError, double standardError, @Nullable Instant since, int rangesTotal, int rangesIncluded, boolean isWider, @Nullable String timeZone) {
+this(level, bucketLength, isSpan, start, end, asOf, isFinal, revision, exact, maxError, standardError, since, rangesTotal, rangesIncluded, isWider, timeZone, 0);
+}
 
   /** The label of an answer about a namespace without a time zone. */
   public Label(
@@ -131,6 +138,11 @@ public record Label(
     return rangesIncluded == rangesTotal;
   }
 
+  /** A count of the metric as a decimal number: with a scale of 2, 3998 becomes 39.98. */
+  public BigDecimal decimal(long count) {
+    return BigDecimal.valueOf(count, scale);
+  }
+
   static Label of(AnswerLabel label) {
     boolean isSpan = label.getBucket() != Window.WINDOW_UNSPECIFIED;
     Window answered = isSpan ? label.getBucket() : label.getWindow();
@@ -155,7 +167,7 @@ public record Label(
         label.getRangesTotal(),
         label.getRangesIncluded(),
         label.getWider(),
-        label.hasTimeZone() ? label.getTimeZone().getName() : null);
+        label.hasTimeZone() ? label.getTimeZone().getName() : null, label.getScale());
   }
 
   static Instant instant(Timestamp timestamp) {

@@ -57,6 +57,16 @@ public final class QueryResult {
     return response.getUnknown();
   }
 
+  /** The scale of each metric of {@link Query#include}, in that order. {@link Label#scale} is that of the query's own metric. */
+  public Map<String, Integer> includedScales() {
+    List<Integer> scales = response.getLabel().getIncludedScalesList();
+    Map<String, Integer> byMetric = new LinkedHashMap<>();
+    for (int i = 0; i < included.size(); i++) {
+      byMetric.put(included.get(i), scales.isEmpty() ? 0 : scales.get(i));
+    }
+    return Collections.unmodifiableMap(byMetric);
+  }
+
   /** The metadata of the compared time; empty if there is none or it has expired. */
   public Optional<Label> comparedLabel() {
     return response.hasCompared()

@@ -124,7 +124,7 @@ public final class Queries {
     return CompletableFuture.completedFuture(request)
         .thenCompose(this::plan)
         .thenCompose(
-            plan -> lookUp(plan).orElseGet(() -> scan(plan, sample, abandoned, MAX_ROUNDS)))
+            plan -> lookUp(plan).orElseGet(() -> scan(plan, sample, abandoned, MAX_ROUNDS)).thenApply(response -> ResultScales.add(plan, response)))
         .thenApply(
             response -> {
               if (request.getRequireComplete()) {

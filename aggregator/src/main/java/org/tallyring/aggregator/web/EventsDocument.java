@@ -1,4 +1,5 @@
 package org.tallyring.aggregator.web;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
@@ -106,7 +107,7 @@ final class EventsDocument {
     }
     return RecordRequest.newBuilder()
         .setNamespace(namespace)
-        .setOutcomesByRow(true)
+        .setOutcomesByRow(true).setMajorUnits(true)
         // Numbers are looked at here, and a text has no unit to mistake.
         .setAllowEarly1970(true);
   }
@@ -140,7 +141,7 @@ final class EventsDocument {
             .setMetric(metric(prefix + "metric", event.get("metric")));
     JsonNode delta = given(event, "delta");
     if (delta != null) {
-      increment.setDelta(delta(prefix + "delta", delta));
+      Decimals.setDelta(increment, delta(prefix + "delta", delta));
     }
     JsonNode time = given(event, "time");
     if (time != null) {
@@ -197,25 +198,13 @@ final class EventsDocument {
         : value;
   }
 
-  /** A whole number, however it is written: {@code 3}, {@code 3.0} and {@code "3"} are one. */
-  private static long delta(String field, JsonNode value) {
-    String text = value.asText();
-    try {
-      // With a point it came through a double, which is exact up to there only.
-      boolean exact =
-          !value.isFloatingPointNumber() || Math.abs(value.doubleValue()) < EXACT_DOUBLES;
-      boolean number = (value.isNumber() && exact) || value.isTextual();
-      long delta = number && text.length() <= 40 ? new BigDecimal(text).longValueExact() : 0;
-      if (delta != 0) {
-        return delta;
-      }
-    } catch (ArithmeticException | NumberFormatException noWholeNumber) {
-      // Refused below, as 0 is.
-    }
-    throw bad(
-        ErrorReason.ERROR_REASON_BAD_DELTA,
-        field,
-        value + " (expected: a whole number of 64 bits other than 0)");
+  /** A number, however it is written: {@code 3}, {@code 3.0} and {@code "3"} are one. */
+  private static BigDecimal delta(String field, JsonNode value) {
+    // A sender that writes such a number with a point has a double, which is exact up to there only.
+    boolean exact = !value.isFloatingPointNumber() || Math.abs(value.doubleValue()) < EXACT_DOUBLES;
+    return Decimals.parse(value.asText())
+        .filter(delta -> exact && delta.signum() != 0 && delta.toBigInteger().bitLength() < Long.SIZE)
+        .orElseThrow(() -> bad(ErrorReason.ERROR_REASON_BAD_DELTA, field, value + " (expected: a number of 64 bits other than 0)"));
   }
 
   private static ByteString eventId(String field, JsonNode value) {

@@ -1,4 +1,7 @@
 package org.tallyring.aggregator.web;
+import java.util.Objects;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -77,7 +80,8 @@ final class ThresholdsResource {
       @Param("rule") String name,
       AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
-    ThresholdRule.Builder rule = rule(RequestBody.of(body, FIELDS)).setName(name);
+    RequestBody fields = RequestBody.of(body, FIELDS);
+ThresholdRule.Builder rule = rule(fields).setName(name);
     Duration timeout = NamespacesResource.timeout(context);
     return namespaces
         .resolve(namespace, rule.getMetric())
@@ -86,20 +90,25 @@ final class ThresholdsResource {
             definition ->
                 changes.change(
                     AdminServiceGrpc.getSetThresholdMethod(),
-                    request(definition, rule),
+                    request(definition, rule, fields),
                     SetThresholdResponse::getNamespace,
                     timeout),
             context.eventLoop())
         .thenApply(answer -> rules(parameters, answer.getNamespace()));
   }
 
-  private static SetThresholdRequest request(
-      NamespaceDefinition namespace, ThresholdRule.Builder rule) {
-    return SetThresholdRequest.newBuilder()
-        .setNamespace(namespace.getName())
-        .setRule(
-            rule.getMetric().isEmpty() ? rule.setMetric(namespace.getMetrics(0).getName()) : rule)
-        .build();
+  /** Completes a rule with what depends on the namespace: the default metric, and the scale. */
+  private static SetThresholdRequest request(NamespaceDefinition namespace, ThresholdRule.Builder rule, RequestBody body) {
+    if (rule.getMetric().isEmpty()) {
+      rule.setMetric(namespace.getMetrics(0).getName());
+    }
+    int scale = Namespaces.scale(namespace, rule.getMetric());
+    rule.setLimit(Objects.requireNonNull(body.amount("limit", scale)));
+    Long rearmBelow = body.amount("rearm_below", scale);
+    if (rearmBelow != null) {
+      rule.setRearmBelow(rearmBelow);
+    }
+    return SetThresholdRequest.newBuilder().setNamespace(namespace.getName()).setRule(rule).build();
   }
 
   /** Removes a rule. */
@@ -137,15 +146,7 @@ final class ThresholdsResource {
     } else if (window != null) {
       rule.setWindow(Parameters.window("window", window));
     }
-    Long limit = body.number("limit");
-    if (limit == null) {
-      throw RequestBody.bad("limit", "none (expected: a whole number above 0)");
-    }
-    rule.setLimit(limit);
-    Long rearmBelow = body.number("rearm_below");
-    if (rearmBelow != null) {
-      rule.setRearmBelow(rearmBelow);
-    }
+    if (body.value("limit") == null) { throw RequestBody.bad("limit", "none (expected: a number above 0)"); }
     Double aboveUsual = body.fraction("above_usual");
     if (aboveUsual != null) {
       rule.setAboveUsual(aboveUsual);
@@ -191,9 +192,10 @@ final class ThresholdsResource {
       } else {
         row.put("last", DurationText.format(Duration.ofMillis(rule.getSpanMillis())));
       }
-      row.put("limit", rule.getLimit());
+      int scale = Namespaces.scale(namespace, rule.getMetric());
+row.putPOJO("limit", Decimals.of(rule.getLimit(), scale));
       if (rule.hasRearmBelow()) {
-        row.put("rearm_below", rule.getRearmBelow());
+        row.putPOJO("rearm_below", Decimals.of(rule.getRearmBelow(), scale));
       }
       if (rule.hasAboveUsual()) {
         row.put("above_usual", rule.getAboveUsual());

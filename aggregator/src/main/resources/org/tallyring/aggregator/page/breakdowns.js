@@ -5,19 +5,19 @@ import { element, number } from "./texts.js";
 
 const share = (count, total) => (total > 0 && count >= 0 ? `${((100 * count) / total).toFixed(1)} %` : "");
 
-function newRow(value, count, total) {
+function newRow(value, count, { total, scale }) {
   return element("tr", [
     element("th", value, { scope: "row" }),
-    element("td", number(count), { class: "number" }),
+    element("td", number(count, scale), { class: "number" }),
     element("td", share(count, total), { class: "number" }),
   ]);
 }
 
 function newTable(label, answer, linkTo) {
   const rows = answer.rows.map(({ value, count }) =>
-    newRow(element("a", element("bdi", value), { href: linkTo(`${label}=${value}`) }), count, answer.total));
+    newRow(element("a", element("bdi", value), { href: linkTo(`${label}=${value}`) }), count, answer));
   if (answer.others !== 0) {
-    rows.push(newRow("others", answer.others, answer.total));
+    rows.push(newRow("others", answer.others, answer));
   }
   return element("table", [element("caption", `by ${label}`), element("tbody", rows)]);
 }

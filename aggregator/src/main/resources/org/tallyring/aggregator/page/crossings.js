@@ -11,7 +11,7 @@ let newest = [];
 function show(list) {
   const items = newest.map((event) => element("li", [
     element("bdi", event.key),
-    element("small", `${number(event.count)} ${event.metric} · ${event.rule} · ${time(event.event_time)} UTC`),
+    element("small", `${number(event.count, event.scale)} ${event.metric} · ${event.rule} · ${time(event.event_time)} UTC`),
   ]));
   list.replaceChildren(...(items.length > 0 ? items : [element("li", "no rule was crossed", { class: "none" })]));
 }

@@ -25,7 +25,7 @@ function countCell(of, window) {
 
 async function showCount({ button, path, question }) {
   const answer = await ask(path, question).catch((refusal) => ({ refusal }));
-  write(button, answer.refusal ? "–" : number(answer.count));
+  write(button, answer.refusal ? "–" : number(answer.count, answer.scale));
   button.title = answer.refusal ? answer.refusal.message : "copy as curl";
 }
 
@@ -38,7 +38,7 @@ async function showRank() {
       element("td", element("a", element("bdi", item.id), {
         href: address("/key", { namespace, metric, key: item.id }),
       })),
-      element("td", number(item.count), { class: "number" }),
+      element("td", number(item.count, answer.scale), { class: "number" }),
     ], item === own ? { "aria-current": "true" } : {}));
   document.querySelector("#rank tbody").replaceChildren(...rows);
   write(document.getElementById("truth"), quality(answer));
@@ -80,7 +80,7 @@ async function showSeries() {
   });
   drawSeries(answer);
   document.querySelector("#series tbody").replaceChildren(...answer.points.toReversed().map((point) =>
-    element("tr", [element("td", time(point.start)), element("td", number(point.count), { class: "number" })])));
+    element("tr", [element("td", time(point.start)), element("td", number(point.count, answer.scale), { class: "number" })])));
 }
 
 const orWarn = (task) => () => task().catch((refusal) => write(warning, refusal.message));

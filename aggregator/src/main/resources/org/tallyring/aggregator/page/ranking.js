@@ -116,7 +116,7 @@ function newRow() {
   return row;
 }
 
-function showRow(row, item, best) {
+function showRow(row, item, best, scale) {
   const [rank, move, key, bar, course, count] = row.cells;
   write(rank, String(item.rank));
   const [text, spoken] = showMovement(item);
@@ -130,7 +130,7 @@ function showRow(row, item, best) {
   });
   bar.firstChild.style.width = `${best > 0 ? Math.max(0, (100 * item.count) / best) : 0}%`;
   drawCourse(course, path("series"), item.id);
-  const isFresh = write(count, number(item.count)) && isSameKey;
+  const isFresh = write(count, number(item.count, scale)) && isSameKey;
   count.classList.toggle("fresh", isFresh);
 }
 
@@ -140,7 +140,7 @@ function showRanking(answer) {
   }
   answer.items.forEach((item, place) => {
     const row = rows.rows[place] ?? rows.appendChild(newRow());
-    showRow(row, item, answer.items[0].count);
+    showRow(row, item, answer.items[0].count, answer.scale);
   });
   empty.hidden = answer.items.length > 0;
 }
@@ -297,7 +297,7 @@ async function showTrending() {
     element("li", [
       element("bdi", item.id),
       " ",
-      element("small", `${number(item.count)}, before ${number(Math.round(item.baseline_mean * 10) / 10)} ${
+      element("small", `${number(item.count, answer.scale)}, before ${number(Math.round(item.baseline_mean * 10) / 10)} ${
         answer.baseline_weeks ? "at this hour of the week" : "an hour"}`),
     ]));
   list.replaceChildren(...(items.length > 0 ? items : [element("li", "nothing rises at the moment", { class: "none" })]));

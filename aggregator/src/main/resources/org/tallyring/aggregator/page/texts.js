@@ -1,9 +1,11 @@
 // Numbers and times as the pages write them. Windows are of the clock that cut them: that of the namespace's time
 // zone, or of UTC as all other times.
 
-const numbers = new Intl.NumberFormat("en");
+// One format for each scale that a metric can have. Without a known scale, nothing is rounded.
+const numbers = [0, 1, 2, 3, 4, 5, 6].map((scale) =>
+  new Intl.NumberFormat("en", { minimumFractionDigits: scale, maximumFractionDigits: 6 }));
 
-export const number = (value) => numbers.format(value);
+export const number = (value, scale = 0) => numbers[scale].format(value);
 
 /** 2026-12-18 21:15 for a time as the server writes it; with seconds if wanted. */
 export const time = (iso, seconds = false) => iso.slice(0, seconds ? 19 : 16).replace("T", " ");
@@ -27,7 +29,7 @@ export function shown(at, zone = "UTC") {
 export function quality(answer) {
   const period = answer.start === null ? "all time" : `${time(answer.start)} to ${time(answer.end)} ${answer.time_zone ?? "UTC"}`;
   const exactness = answer.exact ? "exact"
-    : answer.max_error ? `at most ${number(answer.max_error)} off`
+    : answer.max_error ? `at most ${number(answer.max_error, answer.scale)} off`
     : answer.standard_error ? `about right (standard error ${(answer.standard_error * 100).toFixed(1)} %)`
     : "not exact";
   const since = answer.since ? `, counted since ${time(answer.since)} UTC` : "";

@@ -16,11 +16,11 @@ async function describeEarlier(path, question) {
   if (!compare) {
     return name;
   }
-  const { total, compared } = await ask(path, { ...question, compare }).catch(() => ({}));
+  const { total, compared, scale } = await ask(path, { ...question, compare }).catch(() => ({}));
   if (!compared) {
     return "nothing retained to compare with";
   }
-  return `${number(total)} against ${number(compared.total)} ${name}`;
+  return `${number(total, scale)} against ${number(compared.total, scale)} ${name}`;
 }
 
 function newItem(metric) {
@@ -43,7 +43,7 @@ async function show(item, namespace, { name: metric, labels }, question) {
   }
   try {
     const answer = await ask(path, question);
-    write(total, number(answer.total));
+    write(total, number(answer.total, answer.scale));
     write(earlier, await describeEarlier(path, question));
   } catch {
     // Heavy hitters have no total.

@@ -1,4 +1,9 @@
 package org.tallyring.cli.alert;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.namespace.Decimals;
+import java.math.BigDecimal;
+import org.tallyring.cli.option.Amounts;
 
 import com.google.protobuf.ByteString;
 import java.time.Duration;
@@ -54,7 +59,8 @@ public final class ThresholdCommand {
         .addSubcommand(new Delete(console));
   }
 
-  private static void print(Console console, OutputOption output, List<ThresholdRule> rules) {
+  private static void print(Console console, OutputOption output, NamespaceDefinition namespace) {
+List<ThresholdRule> rules = namespace.getRulesList();
     // The released columns stay as they are unless a rule has filters.
     boolean filtered = rules.stream().anyMatch(rule -> rule.getWhereCount() > 0);
     List<String> columns =
@@ -64,12 +70,12 @@ public final class ThresholdCommand {
     }
     Listing listing = new Listing("rules", columns.toArray(String[]::new));
     for (ThresholdRule rule : rules) {
-      Object[] cells = {
+      int scale = Namespaces.scale(namespace, rule.getMetric());
+Object[] cells = {
         rule.getName(),
         rule.getMetric(),
         time(rule),
-        rule.getLimit(),
-        rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit(),
+        Decimals.of(rule.getLimit(), scale), Decimals.of(rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit(), scale),
         rule.getKey().toStringUtf8(),
         EventText.where(rule.getWhereList())
       };
@@ -126,7 +132,7 @@ public final class ThresholdCommand {
         paramLabel = "N",
         required = true,
         description = "Told when a count that was below is N or more.")
-    private long limit;
+    private String limit = "";
 
     @Option(names = "--key", paramLabel = "KEY", description = "Only this key. Default: any.")
     private @Nullable String key;
@@ -143,7 +149,7 @@ public final class ThresholdCommand {
         names = "--rearm-below",
         paramLabel = "N",
         description = "Told again only after the count fell below N. Default: the limit.")
-    private @Nullable Long rearmBelow;
+    private @Nullable String rearmBelow;
 
     @Option(
         names = "--above-usual",
@@ -168,16 +174,14 @@ public final class ThresholdCommand {
       ThresholdRule.Builder rule =
           ThresholdRule.newBuilder().setName(NameChecks.checked("name", name));
       setTime(rule);
-      if (limit <= 0) {
+      BigDecimal highest = Amounts.number("--limit", limit);
+if (highest.signum() <= 0) {
         throw CliException.usage("--limit", limit, "above 0");
       }
-      if (rearmBelow != null && rearmBelow > limit) {
+      if (rearmBelow != null && Amounts.number("--rearm-below", rearmBelow).compareTo(highest) > 0) {
         throw CliException.usage("--rearm-below", rearmBelow, "at most the limit, " + limit);
       }
-      rule.setLimit(limit);
-      if (rearmBelow != null) {
-        rule.setRearmBelow(rearmBelow);
-      }
+      
       if (aboveUsual != null) {
         rule.setAboveUsual(aboveUsual);
       }
@@ -190,15 +194,21 @@ public final class ThresholdCommand {
       where.forEach(text -> rule.addAllWhere(filters(text)));
       String namespaceName = namespace.name();
       try (ServerConnection connection = server.connection()) {
-        SetThresholdRequest request =
-            SetThresholdRequest.newBuilder()
+        rule.setMetric(metric.name(connection, namespaceName));
+GetNamespaceRequest lookup = GetNamespaceRequest.newBuilder().setName(namespaceName).build();
+int scale = Namespaces.scale(connection.admin(stub -> stub.getNamespace(lookup)).getNamespace(), rule.getMetric());
+rule.setLimit(Amounts.minorUnits("--limit", limit, scale));
+if (rearmBelow != null) {
+rule.setRearmBelow(Amounts.minorUnits("--rearm-below", rearmBelow, scale));
+}
+SetThresholdRequest request = SetThresholdRequest.newBuilder()
                 .setNamespace(namespaceName)
-                .setRule(rule.setMetric(metric.name(connection, namespaceName)))
+                .setRule(rule)
                 .build();
         print(
             console,
             output,
-            connection.admin(stub -> stub.setThreshold(request)).getNamespace().getRulesList());
+            connection.admin(stub -> stub.setThreshold(request)).getNamespace());
       }
     }
 
@@ -244,7 +254,7 @@ public final class ThresholdCommand {
     public void run() {
       GetNamespaceRequest request =
           GetNamespaceRequest.newBuilder().setName(namespace.name()).build();
-      print(console, output, ask(stub -> stub.getNamespace(request)).getNamespace().getRulesList());
+      print(console, output, ask(stub -> stub.getNamespace(request)).getNamespace());
     }
   }
 

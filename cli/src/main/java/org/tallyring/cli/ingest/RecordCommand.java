@@ -1,4 +1,7 @@
 package org.tallyring.cli.ingest;
+import org.tallyring.proto.namespace.Decimals;
+import java.math.BigDecimal;
+import org.tallyring.cli.option.Amounts;
 
 import com.google.protobuf.ByteString;
 import java.nio.ByteBuffer;
@@ -67,8 +70,8 @@ public final class RecordCommand implements Callable<Integer> {
       names = "--delta",
       paramLabel = "N",
       defaultValue = "1",
-      description = "How much to add; negative for a correction. Default: ${DEFAULT-VALUE}.")
-  private long delta = 1;
+      description = "How much to add, such as 3, or 19.99 for a metric with a scale; negative to subtract. Default: ${DEFAULT-VALUE}.")
+  private String delta = "1";
 
   @Option(
       names = "--time",
@@ -104,11 +107,11 @@ public final class RecordCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    if (delta == 0) {
-      throw CliException.usage("--delta", delta, "a whole number other than 0");
-    }
+    BigDecimal amount = Amounts.number("--delta", delta);
+if (amount.signum() == 0) { throw CliException.usage("--delta", delta, "a number other than 0"); }
     Increment.Builder increment =
-        Increment.newBuilder().setKey(ByteString.copyFrom(NameChecks.key(key))).setDelta(delta);
+        Increment.newBuilder().setKey(ByteString.copyFrom(NameChecks.key(key)));
+Decimals.setDelta(increment, amount);
     increment.putAllLabels(labels);
     if (user != null) {
       increment.setUser(ByteString.copyFrom(NameChecks.user(user)));
@@ -134,7 +137,7 @@ public final class RecordCommand implements Callable<Integer> {
           RecordRequest.newBuilder()
               .setNamespace(namespaceName)
               .addIncrements(increment)
-              .setRequestId(requestId())
+              .setRequestId(requestId()).setMajorUnits(true)
               // The time is given as a text, which has no unit to mistake.
               .setAllowEarly1970(true)
               .build();
@@ -144,7 +147,7 @@ public final class RecordCommand implements Callable<Integer> {
               CounterServiceGrpc.newBlockingStub(connection.channel()),
               stub -> stub.record(request),
               failure -> console.note(failure.getMessage() + " (repeating)"));
-      print(request, response);
+      print(request, amount, response);
     }
     return ExitCode.DONE;
   }
@@ -156,7 +159,7 @@ public final class RecordCommand implements Callable<Integer> {
     return ByteString.copyFrom(bytes.flip());
   }
 
-  private void print(RecordRequest request, RecordResponse response) {
+  private void print(RecordRequest request, BigDecimal amount, RecordResponse response) {
     switch (output.format()) {
       case TABLE -> {
         Increment increment = request.getIncrements(0);
@@ -169,8 +172,7 @@ public final class RecordCommand implements Callable<Integer> {
                     + increment.getMetric()
                     + " of "
                     + TerminalText.of(key)
-                    + (delta < 0 ? " " : " +")
-                    + delta);
+                    + (amount.signum() < 0 ? " " : " +") + amount.toPlainString());
       }
       case TSV -> console.out().println(response.getApplied() + "\t" + response.getDuplicate());
       case JSON ->

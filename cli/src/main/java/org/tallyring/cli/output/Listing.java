@@ -1,4 +1,5 @@
 package org.tallyring.cli.output;
+import java.math.BigDecimal;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
@@ -72,7 +73,9 @@ public final class Listing {
   private static void write(JsonGenerator json, Object value) throws IOException {
     if (value instanceof Boolean bool) {
       json.writeBoolean(bool);
-    } else if (value instanceof Number number) {
+    } else if (value instanceof BigDecimal decimal) {
+json.writeNumber(decimal);
+} else if (value instanceof Number number) {
       json.writeNumber(number.longValue());
     } else {
       json.writeString(value.toString());

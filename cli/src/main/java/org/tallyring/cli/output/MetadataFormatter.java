@@ -1,4 +1,5 @@
 package org.tallyring.cli.output;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.Timestamp;
@@ -88,7 +89,7 @@ public final class MetadataFormatter {
             : "";
     String maxError =
         label.getMaxError() != 0
-            ? ", off by at most " + Long.toUnsignedString(label.getMaxError())
+            ? ", off by at most " + (label.getScale() == 0 ? Long.toUnsignedString(label.getMaxError()) : Decimals.of(label.getMaxError(), label.getScale()).toString())
             : "";
     return standardError + maxError + since;
   }

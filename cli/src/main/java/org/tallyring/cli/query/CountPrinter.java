@@ -1,4 +1,5 @@
 package org.tallyring.cli.query;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -41,7 +42,7 @@ abstract class CountPrinter {
       worst = label;
     }
     for (KeyCount count : response.getCountsList()) {
-      print(count.getKey().toStringUtf8(), count.getCount());
+      print(count.getKey().toStringUtf8(), Decimals.of(count.getCount(), label.getScale()));
     }
   }
 
@@ -59,7 +60,7 @@ abstract class CountPrinter {
     finish(label == null ? null : new MetadataFormatter(label));
   }
 
-  abstract void print(String key, long count);
+  abstract void print(String key, Number count);
 
   /** Ends the answer; there is no label if nothing was asked. */
   abstract void finish(@Nullable MetadataFormatter label);
@@ -75,7 +76,7 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, long count) {
+    void print(String key, Number count) {
       table.add(key, count);
     }
 
@@ -100,7 +101,7 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, long count) {
+    void print(String key, Number count) {
       out.println(key + "\t" + count);
     }
 
@@ -122,7 +123,7 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, long count) {
+    void print(String key, Number count) {
       csv.write(new ResultTable(COLUMNS, List.of(List.of(key, count))));
     }
 
@@ -154,11 +155,11 @@ abstract class CountPrinter {
     }
 
     @Override
-    void print(String key, long count) {
+    void print(String key, Number count) {
       try {
         json.writeStartObject();
         json.writeStringField("id", key);
-        json.writeNumberField("count", count);
+        json.writeObjectField("count", count);
         json.writeEndObject();
       } catch (IOException e) {
         throw new UncheckedIOException(e);

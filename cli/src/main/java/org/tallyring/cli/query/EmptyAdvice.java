@@ -1,4 +1,5 @@
 package org.tallyring.cli.query;
+import java.math.BigDecimal;
 
 import java.util.List;
 import java.util.Optional;
@@ -15,7 +16,7 @@ import org.tallyring.query.text.EmptyResult;
 
 /** Suggests what to change in a query whose result is empty. */
 final class EmptyAdvice {
-  private static final long DEFAULT_MIN_COUNT = 10;
+  private static final String DEFAULT_MIN_COUNT = "10";
 
   private EmptyAdvice() {}
 
@@ -39,15 +40,14 @@ final class EmptyAdvice {
   }
 
   private static String nothingRises(QueryRequest request) {
-    long minCount =
-        request.getTrend().hasMinCount() ? request.getTrend().getMinCount() : DEFAULT_MIN_COUNT;
+    String minCount = request.getTrend().getDecimalMinCount().isEmpty() ? DEFAULT_MIN_COUNT : request.getTrend().getDecimalMinCount();
     Window window = request.getWindow().getWindow();
     return "no key that was counted "
         + minCount
         + " times or more this "
         + (window == Window.WINDOW_UNSPECIFIED ? "hour" : Windows.name(window))
         + " rises"
-        + (minCount > 1 ? "; --min-count 1 takes in those with less" : "");
+        + (new BigDecimal(minCount).compareTo(BigDecimal.ONE) > 0 ? "; --min-count 1 takes in those with less" : "");
   }
 
   private static String noSuchValues(List<Filter> filters) {

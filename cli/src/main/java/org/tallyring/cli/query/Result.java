@@ -1,4 +1,5 @@
 package org.tallyring.cli.query;
+import org.tallyring.proto.namespace.Decimals;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -98,10 +99,15 @@ record Result(QueryRequest request, QueryResponse response) {
     return request.hasRatio() || request.getScoreCount() > 0;
   }
 
+  /** A count of the query's metric, with its scale. */
+  Number amount(long count) {
+    return Decimals.of(count, response.getLabel().getScale());
+  }
+
   /** The value that a row is ranked by: its score, or else its count. */
   Object value(QueryRow row) {
     if (!isScored()) {
-      return row.getCount();
+      return amount(row.getCount());
     }
     return row.hasScoreMicros() ? CriterionText.decimal(row.getScoreMicros()) : "";
   }

@@ -1,4 +1,5 @@
 package org.tallyring.cli.query;
+import java.math.BigDecimal;
 
 import java.io.PrintWriter;
 import java.util.Locale;
@@ -36,7 +37,7 @@ final class ResultReport {
       out.println(rank());
       RowTable.of(result).print(out);
     } else if (result.presentColumns().size() == 1) {
-      out.println(response.getTotal().getCount());
+      out.println(result.amount(response.getTotal().getCount()));
       if (result.isCompared()) {
         out.println(change());
       }
@@ -50,8 +51,7 @@ final class ResultReport {
     }
     if (response.getUnknown() != 0 && !result.has(Dimension.Kind.KIND_KEY)) {
       out.println(
-          response.getUnknown()
-              + " were counted without a value that is known: there were too many different ones");
+          result.amount(response.getUnknown()) + " were counted without a value that is known: there were too many different ones");
     }
     out.println(result.metadata().quality() + (request.hasTrend() ? ", " + baseline() : ""));
   }
@@ -92,7 +92,7 @@ final class ResultReport {
         was > 0
             ? String.format(Locale.ROOT, "%+.1f %% ", 100.0 * (total.getCount() - was) / was)
             : "";
-    return change + "from " + was + " in " + earlierTime();
+    return change + "from " + result.amount(was) + " in " + earlierTime();
   }
 
   /** For example {@code #37 of 41,270, was #52}. */
@@ -111,10 +111,10 @@ final class ResultReport {
     if (request.getComparePrevious()) {
       return rank + ", was " + ordinal(then);
     }
-    String value =
-        result.isScored()
+    int scale = response.getLabel().getScale();
+String value = result.isScored()
             ? "the score " + Result.text(result.value(then))
-            : String.format(Locale.ROOT, "%,d", then.getCount());
+            : String.format(Locale.ROOT, "%,." + scale + "f", BigDecimal.valueOf(then.getCount(), scale));
     return rank
         + ", was "
         + ordinal(then)

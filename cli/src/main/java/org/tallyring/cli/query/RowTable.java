@@ -50,11 +50,11 @@ final class RowTable {
     if (result.isBreakdown()) {
       long total = result.response().getTotal().getCount();
       long others = result.response().getOthers();
-      List<Object> cells = new ArrayList<>(List.of("(others)", others));
+      List<Object> cells = new ArrayList<>(List.of("(others)", result.amount(others)));
       cells.addAll(Collections.nCopies(result.presentColumns().size() - cells.size(), ""));
       cells.add(Result.share(others, total));
       add.accept(cells);
-      add.accept(List.of("(total)", total));
+      add.accept(List.of("(total)", result.amount(total)));
     }
     return table;
   }

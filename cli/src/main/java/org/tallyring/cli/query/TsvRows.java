@@ -29,7 +29,7 @@ final class TsvRows {
       }
     }
     if (result.isBreakdown()) {
-      rows.add(List.of("others", result.response().getOthers()));
+      rows.add(List.of("others", result.amount(result.response().getOthers())));
     }
     return rows;
   }

@@ -1,4 +1,5 @@
 package org.tallyring.export;
+import org.tallyring.proto.namespace.Decimals;
 
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -39,7 +40,7 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
   }
 
   @Override
-  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision)
+  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException {
     Writer writer = new BufferedWriter(new OutputStreamWriter(out, StandardCharsets.UTF_8));
     if (forSpreadsheets) {
@@ -57,7 +58,7 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
           FORMAT.print(value, writer, false);
         }
         printKey(row.getKey().toStringUtf8(), writer);
-        FORMAT.print(row.getCount(), writer, false);
+        FORMAT.print(Decimals.of(row.getCount(), scale), writer, false);
         FORMAT.print(revision, writer, false);
         FORMAT.println(writer);
       }

@@ -119,9 +119,9 @@ public final class DirectoryTarget implements Target {
   }
 
   @Override
-  public Writing begin(MetricWindow window, long revision) {
+  public Writing begin(MetricWindow window, long revision, int scale) {
     try {
-      return new FileWriting(window, revision);
+      return new FileWriting(window, revision, scale);
     } catch (IOException e) {
       throw failure(folder.resolve(PART), e);
     }
@@ -146,13 +146,13 @@ public final class DirectoryTarget implements Target {
     private boolean isEmpty = true;
     private boolean isClosed;
 
-    FileWriting(MetricWindow window, long revision) throws IOException {
+    FileWriting(MetricWindow window, long revision, int scale) throws IOException {
       this.window = window;
       this.file = folder.resolve(window.name() + "." + format.extension());
       this.revision = revision;
       OutputStream out = Files.newOutputStream(part);
       try {
-        this.rows = format.begin(out, namespace, window, revision);
+        this.rows = format.begin(out, namespace, window, revision, scale);
       } catch (IOException | RuntimeException e) {
         out.close();
         throw e;

@@ -265,7 +265,7 @@ final class Export {
     if (known != null && known == revision) {
       return;
     }
-    try (Target.Writing writing = target.begin(window, revision)) {
+    try (Target.Writing writing = target.begin(window, revision, page.label().getScale())) {
       if (writing == null) {
         return;
       }

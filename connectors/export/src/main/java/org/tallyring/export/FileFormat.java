@@ -14,8 +14,9 @@ public interface FileFormat {
    * Begins a file.
    *
    * @param out the file, closed with the rows
+ * @param scale the metric's digits after the decimal point
    */
-  Rows begin(OutputStream out, String namespace, MetricWindow window, long revision)
+  Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException;
 
   /** The rows of a file. */

@@ -1,4 +1,5 @@
 package org.tallyring.export;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -17,7 +18,7 @@ public final class JsonLinesFormat implements FileFormat {
   }
 
   @Override
-  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision)
+  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException {
     JsonGenerator json = JSON.createGenerator(out);
     return new Rows() {
@@ -31,7 +32,7 @@ public final class JsonLinesFormat implements FileFormat {
         json.writeStringField("end", window.end().toString());
         json.writeNumberField("rank", row.getRank());
         json.writeStringField("key", row.getKey().toStringUtf8());
-        json.writeNumberField("count", row.getCount());
+        json.writeObjectField("count", Decimals.of(row.getCount(), scale));
         json.writeNumberField("revision", revision);
         json.writeEndObject();
         json.writeRaw('\n');

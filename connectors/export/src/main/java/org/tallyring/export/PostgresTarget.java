@@ -1,4 +1,5 @@
 package org.tallyring.export;
+import java.math.BigDecimal;
 
 import java.nio.file.Path;
 import java.sql.Connection;
@@ -59,7 +60,11 @@ public final class PostgresTarget implements Target {
   private static final String ARE_THERE =
       "select to_regclass('tally_counts') is not null and to_regclass('tally_windows') is not null";
 
-  private static final String WRITTEN =
+  private static final String HAS_INTEGER_COUNTS = "select atttypid = 'bigint'::regtype from pg_attribute where attrelid = 'tally_counts'::regclass and attname = 'count'";
+
+private static final String ALLOW_DECIMALS = "alter table tally_counts alter column count type numeric";
+
+private static final String WRITTEN =
       """
       select metric, "window", start, revision, namespace_uid = ? and rows = ?, rows
       from tally_windows
@@ -86,7 +91,7 @@ public final class PostgresTarget implements Target {
       insert into tally_counts
         (namespace, metric, "window", start, "end", revision, exported_at, rank, key, count)
       select ?, ?, ?, ?, ?, ?, now(), row.rank, row.key, row.count
-      from unnest(?::bigint[], ?::text[], ?::bigint[]) as row (rank, key, count)
+      from unnest(?::bigint[], ?::text[], ?::numeric[]) as row (rank, key, count)
       on conflict (namespace, metric, "window", start, key) do update
       set "end" = excluded."end",
           revision = excluded.revision,
@@ -194,8 +199,10 @@ public final class PostgresTarget implements Target {
   }
 
   @Override
-  public @Nullable Writing begin(MetricWindow window, long revision) {
-    reconnectIfDropped();
+  public @Nullable Writing begin(MetricWindow window, long revision, int scale) { reconnectIfDropped();
+if (scale > 0) {
+allowDecimals();
+}
     try (PreparedStatement statement = connection.prepareStatement(BEGIN)) {
       setWindow(statement, window);
       statement.setLong(5, revision);
@@ -205,7 +212,7 @@ public final class PostgresTarget implements Target {
         connection.rollback();
         return null;
       }
-      return new TransactionWriting(window, revision);
+      return new TransactionWriting(window, revision, scale);
     } catch (SQLException e) {
       throw failure(address, e);
     }
@@ -221,6 +228,22 @@ public final class PostgresTarget implements Target {
       }
     } catch (SQLException e) {
       throw failure(address, e);
+    }
+  }
+
+  /** A bigint column would round decimals. It stays one until the first decimal metric is exported. */
+  private void allowDecimals() {
+    try (Statement statement = connection.createStatement()) {
+      boolean integers;
+      try (ResultSet answer = statement.executeQuery(HAS_INTEGER_COUNTS)) {
+        integers = answer.next() && answer.getBoolean(1);
+      }
+      if (integers) {
+        statement.execute(ALLOW_DECIMALS);
+      }
+      connection.commit();
+    } catch (SQLException e) {
+      throw CliException.failed("--to: " + address + ": cannot store decimal counts: " + e.getMessage() + ". Run as the table's owner: " + ALLOW_DECIMALS, e);
     }
   }
 
@@ -244,10 +267,12 @@ public final class PostgresTarget implements Target {
 
     private final MetricWindow window;
     private final long revision;
-    private final PreparedStatement insert;
+    private final int scale;
+private final PreparedStatement insert;
     private boolean isFinished;
 
-    TransactionWriting(MetricWindow window, long revision) throws SQLException {
+    TransactionWriting(MetricWindow window, long revision, int scale) throws SQLException {
+this.scale = scale;
       this.window = window;
       this.revision = revision;
       this.insert = connection.prepareStatement(WRITE);
@@ -259,21 +284,19 @@ public final class PostgresTarget implements Target {
     @Override
     public void write(List<RankedRow> page) {
       try {
-        insert.setArray(7, numbers(page.stream().map(RankedRow::getRank).toArray()));
+        insert.setArray(7, connection.createArrayOf("bigint", page.stream().map(RankedRow::getRank).toArray()));
         insert.setArray(
             8,
             connection.createArrayOf(
                 "text", page.stream().map(row -> row.getKey().toStringUtf8()).toArray()));
-        insert.setArray(9, numbers(page.stream().map(RankedRow::getCount).toArray()));
+        insert.setArray(9, connection.createArrayOf("numeric", page.stream().map(row -> BigDecimal.valueOf(row.getCount(), scale)).toArray()));
         insert.executeUpdate();
       } catch (SQLException e) {
         throw failure(address, e);
       }
     }
 
-    private java.sql.Array numbers(Object[] values) throws SQLException {
-      return connection.createArrayOf("bigint", values);
-    }
+
 
     @Override
     public void finish() {

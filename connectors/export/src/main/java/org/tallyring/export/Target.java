@@ -19,9 +19,10 @@ public interface Target extends AutoCloseable {
    * Begins to write a window anew. Whoever reads there sees what was written before until this is
    * finished, and then all of it.
    *
-   * @return null if another export has written this revision in the meantime, or a later one
+   * @param scale the metric's digits after the decimal point
+ * @return null if another export has written this revision in the meantime, or a later one
    */
-  @Nullable Writing begin(MetricWindow window, long revision);
+  @Nullable Writing begin(MetricWindow window, long revision, int scale);
 
   /** Remembers what was written, and lets go. */
   @Override

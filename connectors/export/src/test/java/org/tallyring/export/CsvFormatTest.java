@@ -45,7 +45,7 @@ final class CsvFormatTest {
   private static String written(FileFormat format, String... keys) throws IOException {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (FileFormat.Rows rows =
-        format.begin(out, "shop", new MetricWindow("clicks", WindowLevel.DAY, 0), 9)) {
+        format.begin(out, "shop", new MetricWindow("clicks", WindowLevel.DAY, 0), 9, 0)) {
       for (String key : List.of(keys)) {
         rows.write(
             RankedRow.newBuilder()

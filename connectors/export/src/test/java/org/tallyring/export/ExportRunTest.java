@@ -242,7 +242,7 @@ final class ExportRunTest {
   }
 
   private static void write(Target target, MetricWindow window, boolean finished) {
-    try (Target.Writing writing = Objects.requireNonNull(target.begin(window, 0))) {
+    try (Target.Writing writing = Objects.requireNonNull(target.begin(window, 0, 0))) {
       writing.write(List.of(RankedRow.newBuilder().setRank(1).setCount(3).build()));
       if (finished) {
         writing.finish();

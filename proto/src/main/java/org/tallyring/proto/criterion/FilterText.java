@@ -75,7 +75,7 @@ public final class FilterText {
       throw malformed(filter);
     }
     Filter.Operator operator = Objects.requireNonNull(SIGNS.get(parts.group(2)));
-    if (isOrdering(operator) && integer(parts.group(3)).isEmpty()) {
+    if (isOrdering(operator) && !isNumber(parts.group(3))) {
       throw malformed(filter);
     }
     filters.add(
@@ -146,6 +146,11 @@ public final class FilterText {
     }
   }
 
+  /** Whether a value can be a count: an integer of 64 bits, or a decimal such as 19.99. */
+  public static boolean isNumber(String value) {
+    return integer(value).isPresent() || value.matches("-?[0-9]{1,19}\\.[0-9]{1,19}");
+  }
+
   /** Whether a label value passes a filter. */
   public static boolean accepts(Filter filter, String value) {
     return filter.getValuesList().contains(value)
@@ -166,7 +171,7 @@ public final class FilterText {
     return Filter.newBuilder()
         .setName(condition.getMetric())
         .setOperator(operator)
-        .addValues(Long.toString(condition.getValue()))
+        .addValues(Long.toString(condition.getValue())).setMinorUnits(true)
         .build();
   }
 

@@ -1,4 +1,5 @@
 package org.tallyring.proto.event;
+import org.tallyring.proto.namespace.Decimals;
 
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -58,6 +59,9 @@ public final class EventText {
       fields.put("key", event.getKey().toStringUtf8());
     }
     fields.putAll(details(event));
+if (event.getScale() > 0) {
+fields.put("scale", event.getScale());
+}
     return fields;
   }
 
@@ -76,7 +80,7 @@ public final class EventText {
     Map<String, Object> details = new LinkedHashMap<>();
     switch (event.getPayloadCase()) {
       case HIT_RECORDED -> {
-        details.put("delta", event.getHitRecorded().getDelta());
+        details.put("delta", Decimals.of(event.getHitRecorded().getDelta(), event.getScale()));
         details.put("event_time", time(event.getHitRecorded().getEventTimeMillis()));
       }
       case PRUNED -> details.put("entries", event.getPruned().getEntries());
@@ -96,7 +100,7 @@ public final class EventText {
         details.put("end", time(event.getWindowCorrected().getEndMillis()));
         details.put("revision", event.getWindowCorrected().getRevision());
       }
-      case THRESHOLD_EXCEEDED -> putThreshold(details, event.getThresholdExceeded());
+      case THRESHOLD_EXCEEDED -> putThreshold(details, event.getThresholdExceeded(), event.getScale());
       case METRICS_UPDATED -> details.put("revision", event.getMetricsUpdated().getRevision());
       case SNAPSHOT_RESTORED -> {
         details.put("snapshot", event.getSnapshotRestored().getSnapshot());
@@ -108,7 +112,7 @@ public final class EventText {
     return details;
   }
 
-  private static void putThreshold(Map<String, Object> details, ThresholdExceeded exceeded) {
+  private static void putThreshold(Map<String, Object> details, ThresholdExceeded exceeded, int scale) {
     boolean isSpan = exceeded.getWindow() == Window.WINDOW_UNSPECIFIED;
     details.put("rule", exceeded.getRule());
     if (exceeded.getWhereCount() > 0) {
@@ -121,10 +125,10 @@ public final class EventText {
     if (isSpan) {
       details.put("end", time(exceeded.getEndMillis()));
     }
-    details.put("limit", exceeded.getLimit());
-    details.put("count", exceeded.getCount());
+    details.put("limit", Decimals.of(exceeded.getLimit(), scale));
+    details.put("count", Decimals.of(exceeded.getCount(), scale));
     if (exceeded.hasUsualCount()) {
-      details.put("usual", exceeded.getUsualCount());
+      details.put("usual", Decimals.of(exceeded.getUsualCount(), scale));
     }
     details.put("event_time", time(exceeded.getEventTimeMillis()));
   }

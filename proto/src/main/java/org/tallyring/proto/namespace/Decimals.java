@@ -1,4 +1,5 @@
 package org.tallyring.proto.namespace;
+import org.tallyring.proto.v1.Increment;
 
 import com.google.common.math.LongMath;
 import java.math.BigDecimal;
@@ -50,6 +51,12 @@ public final class Decimals {
     } catch (ArithmeticException inexact) {
       return OptionalLong.empty();
     }
+  }
+
+  /** Sets the delta of an increment for a request with {@code major_units}. */
+  public static Increment.Builder setDelta(Increment.Builder increment, BigDecimal delta) {
+    OptionalLong integer = minorUnits(delta.toString(), 0);
+    return integer.isPresent() ? increment.setDelta(integer.getAsLong()) : increment.setDelta(0).setDecimalDelta(delta.toPlainString());
   }
 
   /** The number of minor units in 1. */

@@ -41,7 +41,7 @@ public final class QueryValidator {
 
   private static final String KEY = "key";
 
-  private static final long DEFAULT_MIN_COUNT = 10;
+  
 
   private final QueryRequest request;
   private final NamespaceDefinition namespace;
@@ -91,7 +91,7 @@ public final class QueryValidator {
             scan.addConditions(
                 Condition.newBuilder()
                     .setColumn(index("where", filter.getName()))
-                    .setFilter(filter)));
+                    .setFilter(ScaledOptions.condition(filter, read("where", filter.getName())))));
     scan.addAllKeys(new LinkedHashSet<>(request.getKeysList()))
         .setPrefix(request.getPrefix())
         .setContains(request.getContains())
@@ -148,7 +148,7 @@ public final class QueryValidator {
     if (find(name).isPresent()
         || FilterText.isOrdering(filter.getOperator())
         || (numeric && !isLabel && request.getRankKeys())) {
-      if (!numeric) {
+      if (!filter.getValuesList().stream().allMatch(FilterText::isNumber)) {
         throw QueryErrors.invalid(
             "where",
             FilterText.format(filter),
@@ -213,22 +213,19 @@ public final class QueryValidator {
     for (ScoreTerm term : request.getScoreList()) {
       scan.getScoringBuilder()
           .addColumns(index("score", term.getMetric()))
-          .addWeightsMicros(term.getWeightMicros());
+          .addWeightsMicros(ScaledOptions.weightMicros(term, read("score", term.getMetric())));
     }
     if (request.hasRatio()) {
       scan.getScoringBuilder()
           .setRatio(true)
           .addColumns(index("score", request.getRatio().getNumerator()))
-          .addColumns(index("score", request.getRatio().getDenominator()));
+          .addColumns(index("score", request.getRatio().getDenominator())).addAllScales(ScaledOptions.scales(read("score", request.getRatio().getNumerator()), read("score", request.getRatio().getDenominator())));
     }
     if (request.hasTrend()) {
       scan.getScoringBuilder()
           .addColumns(0)
           .addColumns(scan.getColumnsCount())
-          .setMinCount(
-              request.getTrend().hasMinCount()
-                  ? request.getTrend().getMinCount()
-                  : DEFAULT_MIN_COUNT);
+          .addAllScales(ScaledOptions.scales(metric, metric)).setMinCount(ScaledOptions.minCount(request.getTrend(), metric));
       scan.addColumns(scan.getColumns(0).toBuilder().setBaseline(Period.getDefaultInstance()));
     }
   }

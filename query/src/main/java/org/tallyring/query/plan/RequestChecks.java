@@ -1,4 +1,5 @@
 package org.tallyring.query.plan;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.google.protobuf.ByteString;
 import java.util.HashMap;
@@ -86,7 +87,11 @@ public final class RequestChecks {
       throw QueryErrors.invalid(
           "baseline_hours", trend.getBaselineHours(), "1.." + MAX_BASELINE_HOURS);
     }
-    if (trend.hasMinCount() && trend.getMinCount() < 1) {
+    String decimal = trend.getDecimalMinCount();
+if (!decimal.isEmpty() && Decimals.parse(decimal).filter(number -> number.signum() > 0).isEmpty()) {
+throw QueryErrors.invalid("min_count", decimal, "a number above 0");
+}
+if (trend.hasMinCount() && trend.getMinCount() < 1) {
       throw QueryErrors.invalid("min_count", trend.getMinCount(), "at least 1");
     }
     if (request.getTies() == Ties.UNRECOGNIZED) {

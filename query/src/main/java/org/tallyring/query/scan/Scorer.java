@@ -1,4 +1,5 @@
 package org.tallyring.query.scan;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.google.common.math.BigIntegerMath;
 import com.google.common.math.LongMath;
@@ -26,11 +27,20 @@ public final class Scorer {
   private final int[] inputs;
   private final long[] weights;
 
+/** What the quotient of minor units is multiplied by to get millionths. */
+private final long ratioFactor;
+
+/** The number of minor units in 1, for growth. */
+private final double unit;
+
   /** The scorer of a plan. */
   public Scorer(ScanPlanOrBuilder plan) {
     scoring = plan.getScoring();
     inputs = plan.hasScoring() ? Ints.toArray(scoring.getColumnsList()) : new int[] {0};
     weights = Longs.toArray(scoring.getWeightsMicrosList());
+boolean scaled = scoring.getScalesCount() > 0;
+ratioFactor = scaled ? MICROS / Decimals.unit(scoring.getScales(0)) * Decimals.unit(scoring.getScales(1)) : MICROS;
+unit = scaled ? (double) Decimals.unit(scoring.getScales(0)) : 1;
   }
 
   /** The columns that the value depends on. */
@@ -87,13 +97,13 @@ public final class Scorer {
   }
 
   /** Rounds half away from zero. */
-  private static long ratio(long numerator, long denominator) {
-    if (numerator == (int) numerator && denominator == (int) denominator) {
-      return LongMath.divide(numerator * MICROS, denominator, RoundingMode.HALF_UP);
+  private long ratio(long numerator, long denominator) {
+    if (numerator == (int) numerator && denominator == (int) denominator && ratioFactor == (int) ratioFactor) {
+      return LongMath.divide(numerator * ratioFactor, denominator, RoundingMode.HALF_UP);
     }
     BigInteger quotient =
         BigIntegerMath.divide(
-            BigInteger.valueOf(numerator).multiply(BigInteger.valueOf(MICROS)),
+            BigInteger.valueOf(numerator).multiply(BigInteger.valueOf(ratioFactor)),
             BigInteger.valueOf(denominator),
             RoundingMode.HALF_UP);
     if (quotient.bitLength() >= Long.SIZE) {
@@ -108,8 +118,8 @@ public final class Scorer {
    */
   private long growth(long count, long baseline) {
     double ratio = (double) scoring.getElapsedMillis() / scoring.getBaselineMillis();
-    double now = Math.sqrt(Math.max(0, count) + SMOOTHING);
-    double before = Math.sqrt(ratio * (Math.max(0, baseline) + SMOOTHING));
+    double now = Math.sqrt(Math.max(0, count) / unit + SMOOTHING);
+    double before = Math.sqrt(ratio * (Math.max(0, baseline) / unit + SMOOTHING));
     return Math.round(2.0 * MICROS * (now - before) / Math.sqrt(1 + ratio));
   }
 

@@ -1,4 +1,5 @@
 package org.tallyring.query.text;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.google.protobuf.Timestamp;
 import java.time.Instant;
@@ -41,8 +42,10 @@ public final class MetadataFields {
     fields.put("revision", label.getRevision());
     fields.put("exact", label.getExact());
     if (label.getMaxError() != 0) {
-      fields.put("max_error", label.getMaxError());
-    }
+      fields.put("max_error", Decimals.of(label.getMaxError(), label.getScale())); }
+if (label.getScale() > 0) {
+fields.put("scale", label.getScale());
+}
     if (label.getStandardError() > 0) {
       fields.put("standard_error", label.getStandardError());
     }

@@ -80,15 +80,12 @@ final class QueryParameters {
     if (flag("trending")) {
       request.getTrendBuilder();
     }
-    text("min_count")
-        .ifPresent(
-            text ->
-                request
-                    .getTrendBuilder()
-                    .setMinCount(
-                        FilterText.integer(text)
-                            .orElseThrow(
-                                () -> QueryErrors.invalid("min_count", text, "at least 1"))));
+    text("min_count").ifPresent(text -> {
+if (!FilterText.isNumber(text)) {
+throw QueryErrors.invalid("min_count", text, "a number above 0");
+}
+request.getTrendBuilder().setDecimalMinCount(text);
+});
     number(
             "baseline_hours",
             ErrorReason.ERROR_REASON_BAD_PARAMETER,

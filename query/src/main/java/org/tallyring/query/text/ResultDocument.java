@@ -19,18 +19,20 @@ import org.tallyring.query.plan.RequestChecks;
 
 /**
  * The result of a query as a JSON document of maps, lists, strings, numbers and booleans. Counts
- * are {@code Long}s, which {@code numbers=text} writes as strings; ranks are {@code Integer}s where
+ * are {@code Long}s, or {@code BigDecimal}s for a metric with a scale, which {@code numbers=text} writes as strings; ranks are {@code Integer}s where
  * they fit.
  */
 public final class ResultDocument {
 
   private final QueryRequest request;
   private final QueryResponse response;
+private final ResultAmounts amounts;
   private final Function<Timestamp, String> boundaries;
 
   private ResultDocument(QueryRequest request, QueryResponse response) {
     this.request = request;
     this.response = response;
+this.amounts = new ResultAmounts(response);
     this.boundaries = MetadataFields.boundaries(response.getLabel());
   }
 
@@ -109,23 +111,23 @@ public final class ResultDocument {
     QueryRow root = response.getTotal();
     boolean split = response.getDimensionsCount() > 0;
     if (isOfOneKey()) {
-      document.put("count", root.getCount());
+      document.put("count", amounts.of(root.getCount()));
     }
     if (split) {
       nested(document, root, 0);
-      document.put("others", response.getOthers());
+      document.put("others", amounts.of(response.getOthers()));
     }
     if (split || !isOfOneKey()) {
-      document.put("total", root.getCount());
+      document.put("total", amounts.of(root.getCount()));
     }
     if (split
         || (request.getWhereCount() > 0 && !RequestChecks.isCompared(request))
         || response.getUnknown() != 0) {
-      document.put("unknown", response.getUnknown());
+      document.put("unknown", amounts.of(response.getUnknown()));
     }
     measures(document, root);
     if (compared != null) {
-      compared.put("total", root.getCompared().getCount());
+      compared.put("total", amounts.of(root.getCompared().getCount()));
       document.put("compared", measures(compared, root.getCompared()));
     }
   }
@@ -140,14 +142,14 @@ public final class ResultDocument {
     if (RequestChecks.isPaged(request)) {
       document.put("total", place(root.getKeys()));
     } else if (response.hasTotalCount() && !request.hasTrend()) {
-      document.put("total_count", response.getTotalCount());
+      document.put("total_count", amounts.of(response.getTotalCount()));
     }
     if (request.getCountKeys()) {
       document.put("keys", place(root.getKeys()));
     }
     if (compared != null) {
       if (response.getCompared().hasTotalCount()) {
-        compared.put("total_count", response.getCompared().getTotalCount());
+        compared.put("total_count", amounts.of(response.getCompared().getTotalCount()));
       }
       if (request.getCountKeys()) {
         compared.put("keys", place(root.getCompared().getKeys()));
@@ -218,7 +220,7 @@ public final class ResultDocument {
     if (row.hasCompared()) {
       Map<String, @Nullable Object> compared = compared(row, ranked);
       if (kind == Dimension.Kind.KIND_TIME) {
-        fields.put("compared_count", row.getCompared().getCount());
+        fields.put("compared_count", amounts.of(row.getCompared().getCount()));
       }
       if (kind != Dimension.Kind.KIND_TIME || compared.size() > 1) {
         fields.put("compared", compared);
@@ -231,7 +233,7 @@ public final class ResultDocument {
   private Map<String, @Nullable Object> item(QueryRow row) {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     fields.put("id", row.getKey().toStringUtf8());
-    fields.put("count", row.getCount());
+    fields.put("count", amounts.of(row.getCount()));
     fields.put("rank", place(row.getRank()));
     measures(fields, row);
     if (row.hasCompared()) {
@@ -249,7 +251,7 @@ public final class ResultDocument {
   }
 
   private Map<String, @Nullable Object> counts(Map<String, @Nullable Object> fields, QueryRow row) {
-    fields.put("count", row.getCount());
+    fields.put("count", amounts.of(row.getCount()));
     return measures(fields, row);
   }
 
@@ -257,17 +259,17 @@ public final class ResultDocument {
   private Map<String, @Nullable Object> measures(
       Map<String, @Nullable Object> fields, QueryRow row) {
     if (row.hasBaselineCount()) {
-      fields.put("baseline_count", row.getBaselineCount());
-      fields.put("baseline_mean", row.getBaselineCount() / response.getBaseline().getHours());
+      fields.put("baseline_count", amounts.of(row.getBaselineCount()));
+      fields.put("baseline_mean", amounts.baselineMean(row));
     }
     if (row.hasScoreMicros() || request.hasRatio()) {
       fields.put(
           "score", row.hasScoreMicros() ? CriterionText.decimal(row.getScoreMicros()) : null);
     }
     if (row.getIncludedCount() > 0) {
-      Map<String, Long> included = new LinkedHashMap<>();
+      Map<String, Number> included = new LinkedHashMap<>();
       for (int i = 0; i < row.getIncludedCount(); i++) {
-        included.put(request.getInclude(i), row.getIncluded(i));
+        included.put(request.getInclude(i), amounts.included(row, i));
       }
       fields.put("included", included);
     }

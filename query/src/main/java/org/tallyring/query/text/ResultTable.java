@@ -88,15 +88,16 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
 
   private static List<Column> measures(
       QueryRequest request, QueryResponse response, boolean ofGroups) {
-    List<Column> columns = new ArrayList<>(List.of(ofRow("count", QueryRow::getCount)));
+    ResultAmounts amounts = new ResultAmounts(response);
+List<Column> columns = new ArrayList<>(List.of(ofRow("count", row -> amounts.of(row.getCount()))));
     if (request.hasTrend()) {
-      columns.add(ofRow("baseline_count", QueryRow::getBaselineCount));
+      columns.add(ofRow("baseline_count", row -> amounts.of(row.getBaselineCount())));
       columns.add(
           ofRow(
               "baseline_mean",
               row ->
-                  BigDecimal.valueOf(row.getBaselineCount() / response.getBaseline().getHours())
-                      .setScale(2, RoundingMode.HALF_UP)));
+                  BigDecimal.valueOf(amounts.baselineMean(row))
+                      .setScale(Math.max(2, response.getLabel().getScale()), RoundingMode.HALF_UP)));
     }
     if (request.hasTrend() || request.hasRatio() || request.getScoreCount() > 0) {
       columns.add(
@@ -106,7 +107,7 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
     }
     for (int i = 0; i < request.getIncludeCount(); i++) {
       int index = i;
-      columns.add(ofRow(request.getInclude(i), row -> row.getIncluded(index)));
+      columns.add(ofRow(request.getInclude(i), row -> amounts.included(row, index)));
     }
     if (request.getCountKeys() && ofGroups) {
       columns.add(ofRow("keys", QueryRow::getKeys));

@@ -1,4 +1,5 @@
 package org.tallyring.shardserver.alert;
+import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -42,7 +43,7 @@ record WebhookMessage(String id, byte[] body) {
     ObjectNode document = JSON.createObjectNode();
     document.put("type", String.valueOf(fields.remove("kind")));
     document.put("timestamp", EventText.time(event.getJournalTimeMillis()));
-    document.set("data", JSON.valueToTree(fields));
+    document.putPOJO("data", fields);
     return document;
   }
 
@@ -51,16 +52,16 @@ record WebhookMessage(String id, byte[] body) {
     String text =
         String.format(
             Locale.ROOT,
-            "%s: %s reached %d %s%s in %s (limit %d)",
+            "%s: %s reached %s %s%s in %s (limit %s)",
             crossing.getRule(),
             event.getKey().toStringUtf8(),
-            crossing.getCount(),
+            Decimals.of(crossing.getCount(), event.getScale()),
             event.getMetric(),
             crossing.getWhereCount() == 0
                 ? ""
                 : " with " + EventText.where(crossing.getWhereList()),
             event.getNamespace(),
-            crossing.getLimit());
+            Decimals.of(crossing.getLimit(), event.getScale()));
     // A key must not become a mention, a link or formatting.
     return JSON.createObjectNode()
         .put("text", text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;"))

@@ -688,7 +688,7 @@ public final class RangeEngine {
 
   /** What a watcher has not seen yet of what happened here. */
   public EventPage events(EventQuery query) {
-    return state.events.read(query);
+    return EventScales.add(state.events.read(query), state.namespaces.values());
   }
 
   /** Rises with every event, sampled hits among them. */

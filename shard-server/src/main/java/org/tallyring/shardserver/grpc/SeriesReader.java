@@ -89,7 +89,7 @@ final class SeriesReader {
                             if (!found.getServed()) {
                               throw RangeOwners.unavailable(rangeId);
                             }
-                            return answer(namespace, period, found, now);
+                            return answer(namespace, request.getMetric(), period, found, now);
                           });
               if (request.getCompare() == CompareWith.COMPARE_WITH_UNSPECIFIED) {
                 return present.thenApply(GetSeriesResponse.Builder::build);
@@ -177,7 +177,7 @@ final class SeriesReader {
   }
 
   private static GetSeriesResponse.Builder answer(
-      NamespaceDefinition namespace, Interval period, QuerySeriesResponse found, long now) {
+      NamespaceDefinition namespace, String metric, Interval period, QuerySeriesResponse found, long now) {
     AnswerLabel.Builder label =
         Selections.label(period, false)
             .setStartTime(ProtoTimes.timestamp(found.getStartMillis()))
@@ -185,7 +185,7 @@ final class SeriesReader {
             .setFinal(period.endMillis() + Namespaces.latenessMillis(namespace) <= now)
             .setRevision(found.getRevision())
             .setRangesTotal(1)
-            .setRangesIncluded(1);
+            .setRangesIncluded(1).setScale(Namespaces.scale(namespace, metric));
     QualityMessages.label(label, List.of(found.getQuality()));
     GetSeriesResponse.Builder response = GetSeriesResponse.newBuilder().setLabel(label);
     long start = found.getStartMillis();

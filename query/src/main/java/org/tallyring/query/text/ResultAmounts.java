@@ -1,0 +1,26 @@
+package org.tallyring.query.text;
+
+import java.util.List;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryRow;
+
+/** Converts the counts of a response to the numbers that REST and the CLI show. */
+record ResultAmounts(QueryResponse response) {
+
+  /** A count of the query's own metric. */
+  Number of(long count) {
+    return Decimals.of(count, response.getLabel().getScale());
+  }
+
+  /** The count of an included metric. */
+  Number included(QueryRow row, int index) {
+    List<Integer> scales = response.getLabel().getIncludedScalesList();
+    return Decimals.of(row.getIncluded(index), scales.isEmpty() ? 0 : scales.get(index));
+  }
+
+  /** The mean per hour over the baseline of a trend. */
+  double baselineMean(QueryRow row) {
+    return of(row.getBaselineCount()).doubleValue() / response.getBaseline().getHours();
+  }
+}
