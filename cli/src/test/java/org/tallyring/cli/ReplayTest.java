@@ -146,7 +146,7 @@ final class ReplayTest {
 
   @Test
   void totalsAreOverAllFilesAndRejectedLinesAreShownByFile() throws IOException {
-    Path one = Files.writeString(directory.resolve("one.csv"), "k,n\na,2\nb,0\n");
+    Path one = Files.writeString(directory.resolve("one.csv"), "k,n\na,2\nb,0.5\n");
     Path two = Files.writeString(directory.resolve("two.csv"), "n,k\n3,a\n,c\nx,d\n5\n1,\n7,b\n");
 
     Shell.Outcome outcome = replay(one, two.toString() + " --key k --delta n");
@@ -331,7 +331,7 @@ final class ReplayTest {
     Columns columns = new Columns(key, null, null, null, null, null, null, Map.of());
     ReplayPlan plan =
         new ReplayPlan(
-            null, columns, null, true, null, ZoneOffset.UTC, null, null, null, null, false);
+            null, columns, null, true, null, ZoneOffset.UTC, null, null, null, null, false, null);
     ReplayTarget target =
         new ReplayTarget(
             server,

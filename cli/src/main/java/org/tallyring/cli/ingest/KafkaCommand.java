@@ -64,6 +64,7 @@ public final class KafkaCommand implements Callable<Integer> {
   private final Console console;
 
   @Mixin private ServerOption server = new ServerOption();
+  @Mixin private ScaleOption scale = new ScaleOption();
   @Mixin private NamespaceOption namespace = new NamespaceOption();
 
   @Option(
@@ -139,7 +140,8 @@ public final class KafkaCommand implements Callable<Integer> {
             null,
             null,
             null,
-            false);
+            false,
+            scale.scale());
     ColumnRef metricColumn = plan.columns().metric();
     String counted = metricColumn == null ? plan.defaultMetric() : "by." + metricColumn.text();
     TopicSettings settings =

@@ -1,9 +1,7 @@
 package org.tallyring.cli.ingest;
-import org.tallyring.proto.namespace.Decimals;
-import java.math.BigDecimal;
-import org.tallyring.cli.option.Amounts;
 
 import com.google.protobuf.ByteString;
+import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -12,6 +10,7 @@ import java.util.TreeMap;
 import java.util.UUID;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.option.Amounts;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
@@ -23,6 +22,7 @@ import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TerminalText;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.time.TimeText;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.Increment;
@@ -70,7 +70,8 @@ public final class RecordCommand implements Callable<Integer> {
       names = "--delta",
       paramLabel = "N",
       defaultValue = "1",
-      description = "How much to add, such as 3, or 19.99 for a metric with a scale; negative to subtract. Default: ${DEFAULT-VALUE}.")
+      description =
+          "How much to add, such as 3, or 19.99 for a metric with a scale; negative to subtract. Default: ${DEFAULT-VALUE}.")
   private String delta = "1";
 
   @Option(
@@ -108,10 +109,12 @@ public final class RecordCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     BigDecimal amount = Amounts.number("--delta", delta);
-if (amount.signum() == 0) { throw CliException.usage("--delta", delta, "a number other than 0"); }
+    if (amount.signum() == 0) {
+      throw CliException.usage("--delta", delta, "a number other than 0");
+    }
     Increment.Builder increment =
         Increment.newBuilder().setKey(ByteString.copyFrom(NameChecks.key(key)));
-Decimals.setDelta(increment, amount);
+    Decimals.setDelta(increment, amount);
     increment.putAllLabels(labels);
     if (user != null) {
       increment.setUser(ByteString.copyFrom(NameChecks.user(user)));
@@ -137,7 +140,8 @@ Decimals.setDelta(increment, amount);
           RecordRequest.newBuilder()
               .setNamespace(namespaceName)
               .addIncrements(increment)
-              .setRequestId(requestId()).setMajorUnits(true)
+              .setRequestId(requestId())
+              .setMajorUnits(true)
               // The time is given as a text, which has no unit to mistake.
               .setAllowEarly1970(true)
               .build();
@@ -172,7 +176,8 @@ Decimals.setDelta(increment, amount);
                     + increment.getMetric()
                     + " of "
                     + TerminalText.of(key)
-                    + (amount.signum() < 0 ? " " : " +") + amount.toPlainString());
+                    + (amount.signum() < 0 ? " " : " +")
+                    + amount.toPlainString());
       }
       case TSV -> console.out().println(response.getApplied() + "\t" + response.getDuplicate());
       case JSON ->

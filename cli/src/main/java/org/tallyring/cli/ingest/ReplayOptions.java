@@ -16,6 +16,7 @@ import picocli.CommandLine.Option;
 final class ReplayOptions {
 
   @Mixin private ReplayColumns columns = new ReplayColumns();
+  @Mixin private ScaleOption scale = new ScaleOption();
   @Mixin private ReplayRowOptions rows = new ReplayRowOptions();
   @Mixin private EncodingOption encoding = new EncodingOption();
 
@@ -130,7 +131,8 @@ final class ReplayOptions {
         encoding.charset(),
         sheet,
         logFormat,
-        exactKeys);
+        exactKeys,
+        scale.scale());
   }
 
   private void refuse(@Nullable String given) {

@@ -144,7 +144,7 @@ final class ReplayPrinter {
               event.key(),
               event.metric(),
               time == null ? "" : time.toString(),
-              Long.toString(event.delta()),
+              event.delta().toString(),
               event.user()));
     }
   }
@@ -159,7 +159,7 @@ final class ReplayPrinter {
       if (time != null) {
         json.writeStringField("time", time.toString());
       }
-      json.writeNumberField("delta", event.delta());
+      json.writeObjectField("delta", event.delta());
       if (!event.user().isEmpty()) {
         json.writeStringField("user", event.user());
       }

@@ -46,7 +46,7 @@ public final class MessageReader {
       Consumer<String> notes) {
     this.plan = plan;
     this.rejections = rejections;
-    metrics = target.metrics(connection);
+    metrics = target.metrics(connection, new NewScales(plan, notes));
     metricNames = new MetricNames(metrics, notes);
     plain = new TextNormalizer(plan.exactKeys());
     object = new JsonObjectReader(plan.columns());
@@ -54,6 +54,9 @@ public final class MessageReader {
         plan.columns().metric() == null ? metrics.require(plan.defaultMetric()) : null;
     if (violation != null) {
       throw CliException.failed(violation);
+    }
+    if (plan.columns().metric() == null) {
+      plan.requireScale(metrics);
     }
   }
 

@@ -16,6 +16,9 @@ interface Metrics {
   /** Whether a metric was there before anything was required. */
   boolean existed(String name);
 
+  /** The scale of a metric that was required. */
+  int scale(String name);
+
   /** The name of the namespace's time zone; null if it is UTC or unknown. */
   default @Nullable String timeZone() {
     return null;

@@ -25,9 +25,10 @@ final class NamespaceMetrics implements Metrics {
     /**
      * Makes a metric; does nothing if it exists.
      *
+     * @return its scale, which another process may have chosen
      * @throws org.tallyring.console.failure.CliException if that fails
      */
-    void create(String metric);
+    int create(String metric);
   }
 
   /**
@@ -40,6 +41,7 @@ final class NamespaceMetrics implements Metrics {
 
   private final Set<String> existing = new LinkedHashSet<>();
   private final Set<String> distinct = new HashSet<>();
+  private final Map<String, Integer> scales = new HashMap<>();
   private final @Nullable Creator creator;
   private final @Nullable String timeZone;
 
@@ -71,6 +73,7 @@ final class NamespaceMetrics implements Metrics {
                   + String.join(",", labels)
                   + "`)");
       existing.add(metric.getName());
+      scales.put(metric.getName(), metric.getScale());
       if (metric.hasDistinct()) {
         distinct.add(metric.getName());
       }
@@ -101,6 +104,11 @@ final class NamespaceMetrics implements Metrics {
   }
 
   @Override
+  public int scale(String name) {
+    return scales.getOrDefault(name, 0);
+  }
+
+  @Override
   public @Nullable String timeZone() {
     return timeZone;
   }
@@ -125,7 +133,7 @@ final class NamespaceMetrics implements Metrics {
     if (created == MAX_METRICS) {
       return "metric: " + name + " (expected: at most " + MAX_METRICS + " new ones)";
     }
-    creator.create(name);
+    scales.put(name, creator.create(name));
     created++;
     return USABLE;
   }

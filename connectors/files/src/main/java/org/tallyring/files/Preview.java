@@ -12,9 +12,12 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.topology.window.WindowLevel;
 
 /** Takes rows in place of a cluster, to show what would be counted. Not thread-safe. */
@@ -39,7 +42,7 @@ public final class Preview implements IncrementSink {
       String key,
       String metric,
       @Nullable Instant time,
-      long delta,
+      Number delta,
       String user,
       boolean hasId,
       Map<String, String> labels) {}
@@ -49,6 +52,7 @@ public final class Preview implements IncrementSink {
   private final @Nullable String source;
   private final Rejections rejections;
   private final InstantSource clock;
+  private ToIntFunction<String> scaleOf = metric -> 0;
   private long events;
   private long lastDay = Long.MIN_VALUE;
   private long ofLastDay;
@@ -73,6 +77,8 @@ public final class Preview implements IncrementSink {
    */
   public Replay.Totals of(Replay replay) {
     Set<String> labels = replay.plan().columns().labels().keySet();
+    NewScales scales = replay.newScales();
+    replay.inspectDeltas(scales);
     Metrics metrics =
         new NamespaceMetrics(
             NamespaceDefinition.getDefaultInstance(),
@@ -84,8 +90,10 @@ public final class Preview implements IncrementSink {
                         + metric
                         + " has the name of a metric; rename it with --label NAME=COL");
               }
+              return scales.choose(metric);
             });
     replay.requireMetric(metrics);
+    scaleOf = metrics::scale;
     return replay.run(metrics, this);
   }
 
@@ -128,7 +136,7 @@ public final class Preview implements IncrementSink {
               new String(row.key(), StandardCharsets.UTF_8),
               row.metric(),
               time == null ? null : Instant.ofEpochMilli(time),
-              row.delta(),
+              Decimals.of(row.delta(), scaleOf.applyAsInt(row.metric())),
               new String(row.user(), StandardCharsets.UTF_8),
               row.eventId() != null,
               new TreeMap<>(row.labels())));

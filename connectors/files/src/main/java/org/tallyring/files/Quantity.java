@@ -2,17 +2,20 @@ package org.tallyring.files;
 
 import java.math.BigDecimal;
 import java.text.Normalizer;
+import java.util.OptionalLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Decimals;
 
 /**
- * Whole numbers as people and programs write them: {@code 3}, {@code 3.0}, {@code 4E+00}, {@code 1
- * 250}, {@code 1'250}, {@code 1,250,000}. Of {@code 1,250} nobody can say whether it is more than a
- * thousand or little more than one, so it is none.
+ * Numbers as people and programs write them: {@code 3}, {@code 3.0}, {@code 4E+00}, {@code 1 250},
+ * {@code 1'250}, {@code 1,250,000}. Of {@code 1,250} nobody can say whether it is more than a
+ * thousand or little more than one, so it is none. The exception is {@code 1.250} for a metric with
+ * a scale of 3 or more.
  */
 final class Quantity {
 
-  private static final String RULE = "a whole number other than 0";
+  private static final int DIGITS_PER_GROUP = 3;
 
   /** Numbers of 64 bits have 19 digits; this leaves room for signs between them and for zeros. */
   private static final int MAX_LENGTH = 60;
@@ -31,31 +34,52 @@ final class Quantity {
 
   private Quantity() {}
 
-  /** The number, or 0 if the text is none, or one that cannot be added. */
-  static long parse(String text) {
+  /** The number in minor units; empty if the text is none, or would be rounded. */
+  static OptionalLong parse(String text, int scale) {
     String number = text.strip();
-    if (isShortWhole(number)) {
-      return Long.parseLong(number);
+    if (scale == 0 && isShortWhole(number)) {
+      return OptionalLong.of(Long.parseLong(number));
     }
-    if (number.length() > MAX_LENGTH) {
-      return 0;
-    }
-    BigDecimal value = decimal(plain(number));
+    BigDecimal value = number(number, scale);
     try {
-      return value == null ? 0 : value.longValueExact();
+      return value == null
+          ? OptionalLong.empty()
+          : OptionalLong.of(value.scaleByPowerOfTen(scale).longValueExact());
     } catch (ArithmeticException e) {
-      return 0;
+      return OptionalLong.empty();
     }
   }
 
+  /**
+   * The scale that a fraction is written with. It is 0 for an integer, and for what no scale can
+   * store.
+   */
+  static int scale(String text) {
+    BigDecimal value = isShortWhole(text) ? null : number(text.strip(), 0);
+    int needed = value == null ? 0 : value.stripTrailingZeros().scale();
+    return value == null || needed <= 0 || needed > Decimals.MAX_SCALE
+        ? 0
+        : Math.min(value.scale(), Decimals.MAX_SCALE);
+  }
+
+  private static @Nullable BigDecimal number(String text, int scale) {
+    String number = text.length() > MAX_LENGTH ? "" : plain(text);
+    return isAmbiguous(number, scale) ? null : decimal(number);
+  }
+
+  private static boolean isAmbiguous(String number, int scale) {
+    return AMBIGUOUS.matcher(number).matches()
+        && (scale < DIGITS_PER_GROUP || number.contains(","));
+  }
+
   /** What is wrong with a text that {@link #parse} did not read. */
-  static String violation(String text) {
+  static String violation(String text, int scale) {
     String number = text.length() > MAX_LENGTH ? "" : plain(text.strip());
-    if (AMBIGUOUS.matcher(number).matches()) {
+    if (isAmbiguous(number, scale)) {
       BigDecimal small = new BigDecimal(number.replace(',', '.')).stripTrailingZeros();
       return "delta: "
           + text
-          + " (expected: a whole number with one meaning; this is "
+          + " (expected: a number with one meaning; this is "
           + number.replaceAll("[.,]", "")
           + " or "
           + small.toPlainString()
@@ -64,14 +88,13 @@ final class Quantity {
     return "delta: "
         + (TextNormalizer.isBlank(text) ? "empty" : text)
         + " (expected: "
-        + RULE
+        + Decimals.rule(scale)
+        + (scale(text) > scale ? "; it needs a metric created with --scale " + scale(text) : "")
         + ")";
   }
 
   private static @Nullable BigDecimal decimal(String number) {
-    if (AMBIGUOUS.matcher(number).matches()) {
-      return null;
-    }
+
     String digits;
     if (PLAIN.matcher(number).matches()) {
       digits = number.replace(',', '.');

@@ -192,6 +192,50 @@ public final class Replay {
     if (violation != null) {
       throw CliException.failed(violation);
     }
+    if (hasOneMetric()) {
+      plan.requireScale(metrics);
+    }
+  }
+
+  /**
+   * Inspects the deltas of the checked files, before a metric is created. A file is read to its
+   * end, a stream only at its start.
+   *
+   * @throws CliException if a stream has decimals
+   */
+  void inspectDeltas(NewScales scales) {
+    if (!scales.dependOnRows()) {
+      return;
+    }
+    forms.forEach(
+        (file, form) -> {
+          long before = scales.fractions();
+          try {
+            Content content = file.content(bytes -> {});
+            try (RowSource rows =
+                form.opener()
+                    .open(
+                        file.isRegular()
+                            ? content.in()
+                            : new ByteArrayInputStream(FileFormatDetector.head(content)))) {
+              // The import reports a file that cannot be read to its end.
+              readAll(rows, scales, /* whole= */ false, Long.MAX_VALUE);
+            } finally {
+              file.endLook(content);
+            }
+          } catch (IOException e) {
+            throw unreadable(file, 0, e);
+          }
+          if (!file.isRegular() && scales.fractions() > before) {
+            throw CliException.usage(
+                "--delta has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
+          }
+        });
+  }
+
+  /** Chooses the scales of new metrics. */
+  NewScales newScales() {
+    return new NewScales(plan, notes);
   }
 
   /** Whether all rows add to one metric. */

@@ -5,6 +5,7 @@ import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.console.failure.CliException;
 import org.tallyring.files.time.DateHours;
 import org.tallyring.files.time.TimeFormat;
 
@@ -22,6 +23,7 @@ import org.tallyring.files.time.TimeFormat;
  * @param sheet the sheet of a workbook; null for the first
  * @param logFormat the server's own description of an access log's lines; null for the usual ones
  * @param exactKeys whether keys that look alike stay apart
+ * @param scale the scale of metrics that are created
  */
 public record ReplayPlan(
     @Nullable ReplayFormat format,
@@ -34,7 +36,8 @@ public record ReplayPlan(
     @Nullable Charset charset,
     @Nullable String sheet,
     @Nullable String logFormat,
-    boolean exactKeys) {
+    boolean exactKeys,
+    @Nullable Integer scale) {
 
   private static final String DEFAULT_METRIC = "clicks";
 
@@ -57,6 +60,23 @@ public record ReplayPlan(
   /** The metric of rows that do not say. */
   public String defaultMetric() {
     return metric == null ? DEFAULT_METRIC : metric;
+  }
+
+  /**
+   * Checks that a given scale is that of the default metric.
+   *
+   * @throws CliException if it is not
+   */
+  void requireScale(Metrics metrics) {
+    int actual = metrics.scale(defaultMetric());
+    if (scale != null && scale != actual) {
+      throw CliException.failed(
+          "metric "
+              + defaultMetric()
+              + " has scale "
+              + actual
+              + ", which --scale cannot change. Omit --scale, or name a new metric with --metric and --create");
+    }
   }
 
   /** What reads the times of a file. */

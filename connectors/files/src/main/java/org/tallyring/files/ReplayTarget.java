@@ -21,6 +21,7 @@ import org.tallyring.console.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.follow.LogPart;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.CreateMetricRequest;
@@ -70,7 +71,11 @@ public record ReplayTarget(
    */
   public Replay.Totals replay(Replay replay, Runnable givenUp) {
     try (ServerConnection connection = connection()) {
-      NamespaceMetrics metrics = metrics(connection);
+      NewScales scales = replay.newScales();
+      NamespaceMetrics metrics = metrics(connection, scales);
+      if (create && !(replay.hasOneMetric() && metrics.existed(replay.plan().defaultMetric()))) {
+        replay.inspectDeltas(scales);
+      }
       replay.requireMetric(metrics);
       noteUncountedUsers(replay, metrics.distinct());
       try (IncrementSink sink =
@@ -151,7 +156,7 @@ public record ReplayTarget(
   }
 
   /** The metrics of the namespace, made as they are asked for if that is wanted. */
-  NamespaceMetrics metrics(ServerConnection connection) {
+  NamespaceMetrics metrics(ServerConnection connection, NewScales scales) {
     ListNamespacesRequest all = ListNamespacesRequest.getDefaultInstance();
     Optional<NamespaceDefinition> existing =
         patiently(connection, stub -> stub.listNamespaces(all)).getNamespacesList().stream()
@@ -159,7 +164,9 @@ public record ReplayTarget(
             .findFirst();
     if (existing.isPresent()) {
       return new NamespaceMetrics(
-          existing.get(), labels, create ? metric -> createMetric(connection, metric) : null);
+          existing.get(),
+          labels,
+          create ? metric -> createMetric(connection, definition(metric, scales)) : null);
     }
     if (!create) {
       throw CliException.failed(
@@ -173,54 +180,53 @@ public record ReplayTarget(
         NamespaceDefinition.getDefaultInstance(),
         labels,
         metric -> {
-          if (made[0]) {
-            createMetric(connection, metric);
-          } else {
-            createNamespace(connection, metric);
-            made[0] = true;
-          }
+          MetricDefinition definition = definition(metric, scales);
+          int scale =
+              made[0]
+                  ? createMetric(connection, definition)
+                  : createNamespace(connection, definition);
+          made[0] = true;
+          return scale;
         });
   }
 
-  private void createNamespace(ServerConnection connection, String firstMetric) {
+  private int createNamespace(ServerConnection connection, MetricDefinition firstMetric) {
     CreateNamespaceRequest request =
         CreateNamespaceRequest.newBuilder()
             .setNamespace(
-                NamespaceDefinition.newBuilder()
-                    .setName(namespace)
-                    .addMetrics(definition(firstMetric)))
+                NamespaceDefinition.newBuilder().setName(namespace).addMetrics(firstMetric))
             .build();
-    boolean made = patiently(connection, stub -> isNew(stub, request));
-    if (!made) {
-      createMetric(connection, firstMetric);
-    }
+    return patiently(connection, stub -> createUnlessTaken(stub, request))
+        .map(stored -> Namespaces.scale(stored, firstMetric.getName()))
+        .orElseGet(() -> createMetric(connection, firstMetric));
   }
 
-  /** False if somebody else has made it meanwhile, with other metrics. */
-  private static boolean isNew(
+  /** Empty if another process has created it meanwhile, with other metrics. */
+  private static Optional<NamespaceDefinition> createUnlessTaken(
       AdminServiceGrpc.AdminServiceBlockingStub stub, CreateNamespaceRequest request) {
     try {
-      stub.createNamespace(request);
-      return true;
+      return Optional.of(stub.createNamespace(request).getNamespace());
     } catch (StatusRuntimeException failure) {
       if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NAMESPACE_EXISTS) {
-        return false;
+        return Optional.empty();
       }
       throw failure;
     }
   }
 
-  private void createMetric(ServerConnection connection, String name) {
+  private int createMetric(ServerConnection connection, MetricDefinition metric) {
     CreateMetricRequest request =
-        CreateMetricRequest.newBuilder()
-            .setNamespace(namespace)
-            .setMetric(definition(name))
-            .build();
-    patiently(connection, stub -> stub.createMetric(request));
+        CreateMetricRequest.newBuilder().setNamespace(namespace).setMetric(metric).build();
+    return Namespaces.scale(
+        patiently(connection, stub -> stub.createMetric(request)).getNamespace(), metric.getName());
   }
 
-  private MetricDefinition.Builder definition(String metric) {
-    return MetricDefinition.newBuilder().setName(metric).addAllLabels(labels);
+  private MetricDefinition definition(String metric, NewScales scales) {
+    return MetricDefinition.newBuilder()
+        .setName(metric)
+        .addAllLabels(labels)
+        .setScale(scales.choose(metric))
+        .build();
   }
 
   private <T> T patiently(

@@ -65,7 +65,7 @@ public final class ReplayUndo implements AutoCloseable {
 
   private void read(Replay replay, Step step) {
     try (ServerConnection connection = target.connection()) {
-      NamespaceMetrics metrics = target.metrics(connection);
+      NamespaceMetrics metrics = target.metrics(connection, replay.newScales());
       replay.requireMetric(metrics);
       String failure = replay.run(metrics, new Sink(step)).failure();
       if (failure != null) {

@@ -15,7 +15,7 @@ import org.tallyring.console.failure.CliException;
  * @param key valid by the rule for keys; not to be changed
  * @param user who did it, valid by the same rule, or empty for nobody; not to be changed
  * @param metric the name of an existing metric
- * @param delta how much to add; not 0
+ * @param delta how much to add, in minor units; not 0
  * @param timeMillis when it happened, in milliseconds since 1970-01-01T00:00:00Z; null if the file
  *     does not say
  * @param eventId which event it is; null for none; not to be changed

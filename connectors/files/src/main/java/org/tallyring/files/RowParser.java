@@ -5,10 +5,12 @@ import java.time.DateTimeException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.time.TimeFormat;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.topology.name.EventIdRules;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
@@ -127,9 +129,18 @@ final class RowParser implements RowHandler {
       rejected(line, violation);
       return;
     }
-    long amount = delta == null ? 1 : Quantity.parse(delta);
+    int scale = metrics.scale(metricName);
+    long amount = Decimals.unit(scale);
+    if (delta != null) {
+      OptionalLong parsed = Quantity.parse(delta, scale);
+      if (parsed.isEmpty()) {
+        rejected(line, Quantity.violation(delta, scale));
+        return;
+      }
+      amount = parsed.getAsLong();
+    }
     if (amount == 0) {
-      rejected(line, Quantity.violation(delta == null ? "" : delta));
+      leftOut(line);
       return;
     }
     byte[] id = eventId == null ? null : EventIdRules.parse(eventId);

@@ -20,7 +20,7 @@ final class MetricNamesTest {
       namespace.addMetrics(MetricDefinition.newBuilder().setName(metric));
     }
     return new MetricNames(
-        new NamespaceMetrics(namespace.build(), List.of(), created -> {}), notes::add);
+        new NamespaceMetrics(namespace.build(), List.of(), created -> 0), notes::add);
   }
 
   @ParameterizedTest

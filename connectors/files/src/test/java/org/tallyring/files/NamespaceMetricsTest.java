@@ -25,7 +25,14 @@ final class NamespaceMetricsTest {
 
   @Test
   void whatIsMissingIsMadeOnceIfItMay() {
-    Metrics metrics = new NamespaceMetrics(SHOP, List.of(), created::add);
+    Metrics metrics =
+        new NamespaceMetrics(
+            SHOP,
+            List.of(),
+            metric -> {
+              created.add(metric);
+              return 0;
+            });
 
     assertThat(metrics.require("carts")).isNull();
     assertThat(metrics.require("carts")).isNull();
@@ -40,7 +47,14 @@ final class NamespaceMetricsTest {
 
   @Test
   void aNameThatBreaksTheRuleIsNeverMade() {
-    Metrics metrics = new NamespaceMetrics(SHOP, List.of(), created::add);
+    Metrics metrics =
+        new NamespaceMetrics(
+            SHOP,
+            List.of(),
+            metric -> {
+              created.add(metric);
+              return 0;
+            });
 
     assertThat(metrics.require("_carts")).startsWith("metric: _carts (expected: ");
     assertThat(metrics.require("")).startsWith("metric: ");
@@ -50,7 +64,14 @@ final class NamespaceMetricsTest {
 
   @Test
   void theWrongColumnDoesNotMakeAMetricOfEveryKey() {
-    Metrics metrics = new NamespaceMetrics(SHOP, List.of(), created::add);
+    Metrics metrics =
+        new NamespaceMetrics(
+            SHOP,
+            List.of(),
+            metric -> {
+              created.add(metric);
+              return 0;
+            });
     for (int i = 0; i < NamespaceMetrics.MAX_METRICS; i++) {
       assertThat(metrics.require("m" + i)).isNull();
     }

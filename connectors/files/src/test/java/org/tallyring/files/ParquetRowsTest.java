@@ -84,7 +84,18 @@ final class ParquetRowsTest {
     Columns columns = new Columns(column("k"), column("t"), null, null, null, null, null, Map.of());
     ReplayPlan plan =
         new ReplayPlan(
-            null, columns, null, true, null, ZoneOffset.ofHours(2), null, null, null, null, false);
+            null,
+            columns,
+            null,
+            true,
+            null,
+            ZoneOffset.ofHours(2),
+            null,
+            null,
+            null,
+            null,
+            false,
+            null);
     Rejections rejections = new Rejections(new PrintWriter(Writer.nullWriter()), "");
     Instant now = Instant.parse("2025-01-01T00:00:00Z");
     Replay replay = new Replay(plan, rejections, Progress.SILENT, now, note -> {});

@@ -2,6 +2,8 @@ package org.tallyring.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -37,7 +39,7 @@ final class QuantityTest {
         "-9223372036854775808 | -9223372036854775808",
       })
   void aWholeNumberIsReadHoweverItIsWritten(String text, long expected) {
-    assertThat(Quantity.parse(text)).isEqualTo(expected);
+    assertThat(Quantity.parse(text, 0)).hasValue(expected);
   }
 
   @ParameterizedTest
@@ -45,7 +47,6 @@ final class QuantityTest {
       strings = {
         "",
         " ",
-        "0",
         "1.5",
         "3,5",
         "one",
@@ -63,19 +64,50 @@ final class QuantityTest {
         "0x10"
       })
   void whatIsNoneOrCanBeTwoIsNotRead(String text) {
-    assertThat(Quantity.parse(text)).isZero();
+    assertThat(Quantity.parse(text, 0)).isEmpty();
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        "1,250 | delta: 1,250 (expected: a whole number with one meaning; this is 1250 or 1.25)",
-        "2.500 | delta: 2.500 (expected: a whole number with one meaning; this is 2500 or 2.5)",
-        "''      | delta: empty (expected: a whole number other than 0)",
-        "1.5   | delta: 1.5 (expected: a whole number other than 0)",
+        "1,250 | delta: 1,250 (expected: a number with one meaning; this is 1250 or 1.25)",
+        "2.500 | delta: 2.500 (expected: a number with one meaning; this is 2500 or 2.5)",
+        "''      | delta: empty (expected: an integer of 64 bits)",
+        "1.5   | delta: 1.5 (expected: an integer of 64 bits; it needs a metric created with --scale 1)",
       })
   void theReasonSaysWhatCanBeMeant(String text, String reason) {
-    assertThat(Quantity.violation(text)).isEqualTo(reason);
+    assertThat(Quantity.violation(text, 0)).isEqualTo(reason);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "19.99 | 2 | 1999",
+        "8 | 2 | 800",
+        "1.250,5 | 2 | 125050",
+        "0.00 | 2 | 0",
+        "1.250 | 3 | 1250",
+        "1.250 | 2 |",
+        "1,250 | 3 |",
+        "0.125 | 2 |"
+      })
+  void aDecimalIsReadInMinorUnitsOrNotAtAll(String text, int scale, @Nullable Long expected) {
+    assertThat(Quantity.parse(text, scale))
+        .isEqualTo(expected == null ? OptionalLong.empty() : OptionalLong.of(expected));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "19.90, 2",
+    "8.00, 0",
+    "0.5000000, 6",
+    "0.30000000000000004, 0",
+    "1.250, 0",
+    "many, 0"
+  })
+  void onlyAFractionThatCanBeStoredHasAScale(String text, int scale) {
+    assertThat(Quantity.scale(text)).isEqualTo(scale);
   }
 }

@@ -29,6 +29,11 @@ final class RowParserTest {
         public boolean existed(String name) {
           return false;
         }
+
+        @Override
+        public int scale(String name) {
+          return 0;
+        }
       };
   private final RowParser parser =
       new RowParser(
@@ -75,6 +80,15 @@ final class RowParserTest {
   }
 
   @Test
+  void aZeroAmountIsSkipped() {
+    parser.row(1, "k", null, null, "0.00", null, null);
+
+    assertThat(rows).isEmpty();
+    assertThat(parser.leftOut()).isEqualTo(1);
+    assertThat(rejections.count()).isZero();
+  }
+
+  @Test
   void anEventIdIsReadByTheRuleForItsText() {
     parser.row(1, "k", null, null, null, "0x00ff", null);
     parser.row(2, "k", null, null, null, "order-17", null);
@@ -91,7 +105,7 @@ final class RowParserTest {
     parser.row(4, "k", "", null, null, null, null);
     parser.row(5, "k", "soon", null, null, null, null);
     parser.row(6, "k", "1", "other", null, null, null);
-    parser.row(7, "k", "1", null, "0", null, null);
+    parser.row(7, "k", "1", null, "none", null, null);
     parser.row(8, "k", "1", null, "", null, null);
     parser.row(9, "k", "1", null, "1.5", null, null);
     parser.row(10, "k", "1", null, "9223372036854775808", null, null);

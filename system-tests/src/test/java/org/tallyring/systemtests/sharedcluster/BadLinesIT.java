@@ -52,7 +52,7 @@ final class BadLinesIT {
       lines.writeBytes(line("too-many," + TIME + ",clicks,1,1"));
       lines.writeBytes(line("good," + TIME + ",clicks,5"));
       lines.writeBytes(line("no-delta," + TIME + ",clicks,"));
-      lines.writeBytes(line("zero-delta," + TIME + ",clicks,0"));
+      lines.writeBytes(line("word-delta," + TIME + ",clicks,none"));
       lines.writeBytes(line("huge-delta," + TIME + ",clicks,9223372036854775808"));
       lines.writeBytes(line("control\u0001," + TIME + ",clicks,1"));
       lines.writeBytes(line("k".repeat(513) + "," + TIME + ",clicks,1"));
@@ -90,7 +90,7 @@ final class BadLinesIT {
         .as("the first rejected lines, by number")
         .contains("bad.csv:3:", "bad.csv:4:", "bad.csv:5:");
     assertCounts(
-        "bad-csv", List.of("good\t4", "k".repeat(512) + "\t1", "zero-delta\t0", "far-future\t0"));
+        "bad-csv", List.of("good\t4", "k".repeat(512) + "\t1", "word-delta\t0", "far-future\t0"));
     assertTop("bad-csv", List.of("1\tgood\t4", "2\t" + "k".repeat(512) + "\t1"));
   }
 

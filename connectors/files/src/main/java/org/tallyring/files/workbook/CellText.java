@@ -54,6 +54,10 @@ final class CellText {
     if (isDate(cell)) {
       return date(number);
     }
+    if (number.stripTrailingZeros().scale() > 0) {
+      // The cell is a double: 19.99 is written as 19.989999999999998.
+      number = BigDecimal.valueOf(number.doubleValue());
+    }
     return number.signum() == 0 ? "0" : number.stripTrailingZeros().toPlainString();
   }
 
