@@ -1,7 +1,7 @@
 package org.tallyring.client;
-import java.math.BigDecimal;
 
 import com.google.protobuf.Timestamp;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
@@ -38,7 +38,8 @@ import org.tallyring.topology.window.WindowLevel;
  * @param isWider whether it is a span that is longer than the one asked for, which lies in it; only
  *     after {@link WindowSelection#around}
  * @param timeZone the name of the time zone whose clock cuts the namespace's windows; null for UTC
- * @param scale the metric's digits after the decimal point; its counts and {@code maxError} are in minor units, which {@link #decimal} converts
+ * @param scale the metric's digits after the decimal point; its counts and {@code maxError} are in
+ *     minor units, which {@link #decimal} converts
  */
 public record Label(
     WindowLevel level,
@@ -56,12 +57,46 @@ public record Label(
     int rangesTotal,
     int rangesIncluded,
     boolean isWider,
-    @Nullable String timeZone, int scale) {
+    @Nullable String timeZone,
+    int scale) {
 
-/** The metadata of a result of a metric without a scale. */
-public Label(WindowLevel level, @Nullable Duration bucketLength, boolean isSpan, @Nullable Instant start, @Nullable Instant end, Instant asOf, boolean isFinal, long revision, boolean exact, long maxError, double standardError, @Nullable Instant since, int rangesTotal, int rangesIncluded, boolean isWider, @Nullable String timeZone) {
-this(level, bucketLength, isSpan, start, end, asOf, isFinal, revision, exact, maxError, standardError, since, rangesTotal, rangesIncluded, isWider, timeZone, 0);
-}
+  /** The metadata of a result of a metric without a scale. */
+  public Label(
+      WindowLevel level,
+      @Nullable Duration bucketLength,
+      boolean isSpan,
+      @Nullable Instant start,
+      @Nullable Instant end,
+      Instant asOf,
+      boolean isFinal,
+      long revision,
+      boolean exact,
+      long maxError,
+      double standardError,
+      @Nullable Instant since,
+      int rangesTotal,
+      int rangesIncluded,
+      boolean isWider,
+      @Nullable String timeZone) {
+    this(
+        level,
+        bucketLength,
+        isSpan,
+        start,
+        end,
+        asOf,
+        isFinal,
+        revision,
+        exact,
+        maxError,
+        standardError,
+        since,
+        rangesTotal,
+        rangesIncluded,
+        isWider,
+        timeZone,
+        0);
+  }
 
   /** The label of an answer about a namespace without a time zone. */
   public Label(
@@ -167,7 +202,8 @@ this(level, bucketLength, isSpan, start, end, asOf, isFinal, revision, exact, ma
         label.getRangesTotal(),
         label.getRangesIncluded(),
         label.getWider(),
-        label.hasTimeZone() ? label.getTimeZone().getName() : null, label.getScale());
+        label.hasTimeZone() ? label.getTimeZone().getName() : null,
+        label.getScale());
   }
 
   static Instant instant(Timestamp timestamp) {

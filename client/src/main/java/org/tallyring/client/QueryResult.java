@@ -57,7 +57,10 @@ public final class QueryResult {
     return response.getUnknown();
   }
 
-  /** The scale of each metric of {@link Query#include}, in that order. {@link Label#scale} is that of the query's own metric. */
+  /**
+   * The scale of each metric of {@link Query#include}, in that order. {@link Label#scale} is that
+   * of the query's own metric.
+   */
   public Map<String, Integer> includedScales() {
     List<Integer> scales = response.getLabel().getIncludedScalesList();
     Map<String, Integer> byMetric = new LinkedHashMap<>();

@@ -55,7 +55,8 @@ public final class TopKQuery {
   /**
    * Conditions that a key must meet to be ranked, at most 8 in all: a metric, one of {@code >= <= >
    * < =}, and a number. Or conditions on increments to be counted: a label of the metric, {@code =}
-   * and a value, {@code country=DE}. All behind the first {@code =} is the value. For a metric with a scale, the integer of a condition is in minor units.
+   * and a value, {@code country=DE}. All behind the first {@code =} is the value. For a metric with
+   * a scale, the integer of a condition is in minor units.
    *
    * @throws TallyringException with BAD_PARAMETER if one is none
    */

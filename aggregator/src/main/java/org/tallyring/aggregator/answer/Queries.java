@@ -124,7 +124,10 @@ public final class Queries {
     return CompletableFuture.completedFuture(request)
         .thenCompose(this::plan)
         .thenCompose(
-            plan -> lookUp(plan).orElseGet(() -> scan(plan, sample, abandoned, MAX_ROUNDS)).thenApply(response -> ResultScales.add(plan, response)))
+            plan ->
+                lookUp(plan)
+                    .orElseGet(() -> scan(plan, sample, abandoned, MAX_ROUNDS))
+                    .thenApply(response -> ResultScales.add(plan, response)))
         .thenApply(
             response -> {
               if (request.getRequireComplete()) {

@@ -1,12 +1,13 @@
 package org.tallyring.aggregator.answer;
-import org.tallyring.proto.internal.v1.ScanPlan;
-import org.tallyring.proto.v1.QueryResponse;
-import org.tallyring.query.plan.QueryPlan;
-import org.tallyring.proto.namespace.Namespaces;
+
 import com.google.common.math.LongMath;
 import java.util.List;
+import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.query.plan.QueryPlan;
 
 /** Adds the scales of a query's metrics to the response metadata. */
 final class ResultScales {
@@ -15,7 +16,8 @@ final class ResultScales {
 
   static QueryResponse add(QueryPlan plan, QueryResponse response) {
     // Cohorts and funnels count keys.
-    if (plan.scan().getKind() != ScanPlan.Kind.KIND_GROUPS || plan.metrics().stream().allMatch(metric -> metric.getScale() == 0)) {
+    if (plan.scan().getKind() != ScanPlan.Kind.KIND_GROUPS
+        || plan.metrics().stream().allMatch(metric -> metric.getScale() == 0)) {
       return response;
     }
     QueryResponse.Builder scaled = response.toBuilder();
@@ -29,7 +31,10 @@ final class ResultScales {
   private static void add(QueryPlan plan, AnswerLabel.Builder label) {
     int scale = plan.metric().getScale();
     label.setScale(scale);
-    List<Integer> included = plan.request().getIncludeList().stream().map(metric -> Namespaces.scale(plan.namespace(), metric)).toList();
+    List<Integer> included =
+        plan.request().getIncludeList().stream()
+            .map(metric -> Namespaces.scale(plan.namespace(), metric))
+            .toList();
     if (included.stream().anyMatch(each -> each > 0)) {
       label.addAllIncludedScales(included);
     }

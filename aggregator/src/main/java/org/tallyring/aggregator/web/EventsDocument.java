@@ -1,5 +1,4 @@
 package org.tallyring.aggregator.web;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.google.protobuf.ByteString;
@@ -20,6 +19,7 @@ import java.util.UUID;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.time.EpochUnits;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Increment;
@@ -107,7 +107,8 @@ final class EventsDocument {
     }
     return RecordRequest.newBuilder()
         .setNamespace(namespace)
-        .setOutcomesByRow(true).setMajorUnits(true)
+        .setOutcomesByRow(true)
+        .setMajorUnits(true)
         // Numbers are looked at here, and a text has no unit to mistake.
         .setAllowEarly1970(true);
   }
@@ -200,11 +201,18 @@ final class EventsDocument {
 
   /** A number, however it is written: {@code 3}, {@code 3.0} and {@code "3"} are one. */
   private static BigDecimal delta(String field, JsonNode value) {
-    // A sender that writes such a number with a point has a double, which is exact up to there only.
+    // A sender that writes such a number with a point has a double, which is exact up to there
+    // only.
     boolean exact = !value.isFloatingPointNumber() || Math.abs(value.doubleValue()) < EXACT_DOUBLES;
     return Decimals.parse(value.asText())
-        .filter(delta -> exact && delta.signum() != 0 && delta.toBigInteger().bitLength() < Long.SIZE)
-        .orElseThrow(() -> bad(ErrorReason.ERROR_REASON_BAD_DELTA, field, value + " (expected: a number of 64 bits other than 0)"));
+        .filter(
+            delta -> exact && delta.signum() != 0 && delta.toBigInteger().bitLength() < Long.SIZE)
+        .orElseThrow(
+            () ->
+                bad(
+                    ErrorReason.ERROR_REASON_BAD_DELTA,
+                    field,
+                    value + " (expected: a number of 64 bits other than 0)"));
   }
 
   private static ByteString eventId(String field, JsonNode value) {

@@ -1,7 +1,4 @@
 package org.tallyring.aggregator.web;
-import java.util.Objects;
-import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
@@ -16,12 +13,15 @@ import com.linecorp.armeria.server.annotation.Put;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.aggregator.collect.DefinitionChanges;
 import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
@@ -81,7 +81,7 @@ final class ThresholdsResource {
       AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     RequestBody fields = RequestBody.of(body, FIELDS);
-ThresholdRule.Builder rule = rule(fields).setName(name);
+    ThresholdRule.Builder rule = rule(fields).setName(name);
     Duration timeout = NamespacesResource.timeout(context);
     return namespaces
         .resolve(namespace, rule.getMetric())
@@ -98,7 +98,8 @@ ThresholdRule.Builder rule = rule(fields).setName(name);
   }
 
   /** Completes a rule with what depends on the namespace: the default metric, and the scale. */
-  private static SetThresholdRequest request(NamespaceDefinition namespace, ThresholdRule.Builder rule, RequestBody body) {
+  private static SetThresholdRequest request(
+      NamespaceDefinition namespace, ThresholdRule.Builder rule, RequestBody body) {
     if (rule.getMetric().isEmpty()) {
       rule.setMetric(namespace.getMetrics(0).getName());
     }
@@ -146,7 +147,9 @@ ThresholdRule.Builder rule = rule(fields).setName(name);
     } else if (window != null) {
       rule.setWindow(Parameters.window("window", window));
     }
-    if (body.value("limit") == null) { throw RequestBody.bad("limit", "none (expected: a number above 0)"); }
+    if (body.value("limit") == null) {
+      throw RequestBody.bad("limit", "none (expected: a number above 0)");
+    }
     Double aboveUsual = body.fraction("above_usual");
     if (aboveUsual != null) {
       rule.setAboveUsual(aboveUsual);
@@ -193,7 +196,7 @@ ThresholdRule.Builder rule = rule(fields).setName(name);
         row.put("last", DurationText.format(Duration.ofMillis(rule.getSpanMillis())));
       }
       int scale = Namespaces.scale(namespace, rule.getMetric());
-row.putPOJO("limit", Decimals.of(rule.getLimit(), scale));
+      row.putPOJO("limit", Decimals.of(rule.getLimit(), scale));
       if (rule.hasRearmBelow()) {
         row.putPOJO("rearm_below", Decimals.of(rule.getRearmBelow(), scale));
       }

@@ -204,7 +204,7 @@ final class RankingsRestTest {
         "/ranking?page_token=x              | BAD_CURSOR    | page_token: damaged (expected: the next_page_token of a page of this ranking)",
         "/trending?window=year              | BAD_WINDOW    | window: trending needs hour, day or week",
         "/trending?baseline_hours=169       | BAD_PARAMETER | baseline_hours: 169 (expected: 1..168)",
-        "/trending?min_count=0              | BAD_PARAMETER | min_count: 0 (expected: at least 1)",
+        "/trending?min_count=0              | BAD_PARAMETER | min_count: 0 (expected: a number above 0)",
       })
   void aBadParameterIsNamed(String target, String reason, String message) throws Exception {
     HttpResponse<String> response = running.get(CLICKS + target);

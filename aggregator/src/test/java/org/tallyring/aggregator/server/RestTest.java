@@ -387,7 +387,6 @@ final class RestTest {
         "{\"key\":\"a\"}                                | BAD_NAME      | metric: none",
         "{\"key\":\"a\",\"metric\":\"No\"}                  | BAD_NAME      | metric: No",
         "{\"key\":\"a\",\"metric\":\"clicks\",\"delta\":0}      | BAD_DELTA     | delta: 0",
-        "{\"key\":\"a\",\"metric\":\"clicks\",\"delta\":1.5}    | BAD_DELTA     | delta: 1.5",
         "{\"key\":\"a\",\"metric\":\"clicks\",\"delta\":9223372036854775808} | BAD_DELTA | delta:"
             + " 9223372036854775808",
         "{\"key\":\"a\",\"metric\":\"clicks\",\"delta\":9007199254740993.0} | BAD_DELTA | delta: ",

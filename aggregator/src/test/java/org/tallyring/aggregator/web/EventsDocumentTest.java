@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.tallyring.proto.v1.Increment;
 
 final class EventsDocumentTest {
 
@@ -38,5 +39,14 @@ final class EventsDocumentTest {
                 EventsDocument.read(
                     "shop", null, new EventsBody(List.of(event("a"), event("a\tb")), false)))
         .hasMessageContaining("INVALID_ARGUMENT: [1].key: control character U+0009 at byte 1");
+  }
+
+  @Test
+  void aFractionIsLeftToTheShardInAFormThatEarlierReleasesReject() {
+    Increment increment = EventsDocument.event("", event("a").put("delta", 19.99), true);
+
+    assertThat(increment.getDecimalDelta()).isEqualTo("19.99");
+    assertThat(increment.hasDelta()).isTrue();
+    assertThat(increment.getDelta()).isZero();
   }
 }

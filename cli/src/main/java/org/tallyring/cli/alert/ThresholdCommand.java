@@ -1,11 +1,7 @@
 package org.tallyring.cli.alert;
-import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.proto.namespace.Decimals;
-import java.math.BigDecimal;
-import org.tallyring.cli.option.Amounts;
 
 import com.google.protobuf.ByteString;
+import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -15,6 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.DurationText;
 import org.tallyring.cli.option.AdminCommand;
+import org.tallyring.cli.option.Amounts;
 import org.tallyring.cli.option.MetricOption;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
@@ -26,9 +23,12 @@ import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.namespace.Decimals;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.DeleteThresholdRequest;
 import org.tallyring.proto.v1.Filter;
 import org.tallyring.proto.v1.GetNamespaceRequest;
+import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
@@ -60,7 +60,7 @@ public final class ThresholdCommand {
   }
 
   private static void print(Console console, OutputOption output, NamespaceDefinition namespace) {
-List<ThresholdRule> rules = namespace.getRulesList();
+    List<ThresholdRule> rules = namespace.getRulesList();
     // The released columns stay as they are unless a rule has filters.
     boolean filtered = rules.stream().anyMatch(rule -> rule.getWhereCount() > 0);
     List<String> columns =
@@ -71,11 +71,12 @@ List<ThresholdRule> rules = namespace.getRulesList();
     Listing listing = new Listing("rules", columns.toArray(String[]::new));
     for (ThresholdRule rule : rules) {
       int scale = Namespaces.scale(namespace, rule.getMetric());
-Object[] cells = {
+      Object[] cells = {
         rule.getName(),
         rule.getMetric(),
         time(rule),
-        Decimals.of(rule.getLimit(), scale), Decimals.of(rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit(), scale),
+        Decimals.of(rule.getLimit(), scale),
+        Decimals.of(rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit(), scale),
         rule.getKey().toStringUtf8(),
         EventText.where(rule.getWhereList())
       };
@@ -175,13 +176,14 @@ Object[] cells = {
           ThresholdRule.newBuilder().setName(NameChecks.checked("name", name));
       setTime(rule);
       BigDecimal highest = Amounts.number("--limit", limit);
-if (highest.signum() <= 0) {
+      if (highest.signum() <= 0) {
         throw CliException.usage("--limit", limit, "above 0");
       }
-      if (rearmBelow != null && Amounts.number("--rearm-below", rearmBelow).compareTo(highest) > 0) {
+      if (rearmBelow != null
+          && Amounts.number("--rearm-below", rearmBelow).compareTo(highest) > 0) {
         throw CliException.usage("--rearm-below", rearmBelow, "at most the limit, " + limit);
       }
-      
+
       if (aboveUsual != null) {
         rule.setAboveUsual(aboveUsual);
       }
@@ -195,20 +197,19 @@ if (highest.signum() <= 0) {
       String namespaceName = namespace.name();
       try (ServerConnection connection = server.connection()) {
         rule.setMetric(metric.name(connection, namespaceName));
-GetNamespaceRequest lookup = GetNamespaceRequest.newBuilder().setName(namespaceName).build();
-int scale = Namespaces.scale(connection.admin(stub -> stub.getNamespace(lookup)).getNamespace(), rule.getMetric());
-rule.setLimit(Amounts.minorUnits("--limit", limit, scale));
-if (rearmBelow != null) {
-rule.setRearmBelow(Amounts.minorUnits("--rearm-below", rearmBelow, scale));
-}
-SetThresholdRequest request = SetThresholdRequest.newBuilder()
-                .setNamespace(namespaceName)
-                .setRule(rule)
-                .build();
-        print(
-            console,
-            output,
-            connection.admin(stub -> stub.setThreshold(request)).getNamespace());
+        GetNamespaceRequest lookup =
+            GetNamespaceRequest.newBuilder().setName(namespaceName).build();
+        int scale =
+            Namespaces.scale(
+                connection.admin(stub -> stub.getNamespace(lookup)).getNamespace(),
+                rule.getMetric());
+        rule.setLimit(Amounts.minorUnits("--limit", limit, scale));
+        if (rearmBelow != null) {
+          rule.setRearmBelow(Amounts.minorUnits("--rearm-below", rearmBelow, scale));
+        }
+        SetThresholdRequest request =
+            SetThresholdRequest.newBuilder().setNamespace(namespaceName).setRule(rule).build();
+        print(console, output, connection.admin(stub -> stub.setThreshold(request)).getNamespace());
       }
     }
 

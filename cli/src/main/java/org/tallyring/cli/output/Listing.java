@@ -1,9 +1,9 @@
 package org.tallyring.cli.output;
-import java.math.BigDecimal;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -74,8 +74,8 @@ public final class Listing {
     if (value instanceof Boolean bool) {
       json.writeBoolean(bool);
     } else if (value instanceof BigDecimal decimal) {
-json.writeNumber(decimal);
-} else if (value instanceof Number number) {
+      json.writeNumber(decimal);
+    } else if (value instanceof Number number) {
       json.writeNumber(number.longValue());
     } else {
       json.writeString(value.toString());

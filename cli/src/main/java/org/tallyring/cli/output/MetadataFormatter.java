@@ -1,11 +1,11 @@
 package org.tallyring.cli.output;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.google.protobuf.Timestamp;
 import java.io.IOException;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.window.Windows;
@@ -89,7 +89,10 @@ public final class MetadataFormatter {
             : "";
     String maxError =
         label.getMaxError() != 0
-            ? ", off by at most " + (label.getScale() == 0 ? Long.toUnsignedString(label.getMaxError()) : Decimals.of(label.getMaxError(), label.getScale()).toString())
+            ? ", off by at most "
+                + (label.getScale() == 0
+                    ? Long.toUnsignedString(label.getMaxError())
+                    : Decimals.of(label.getMaxError(), label.getScale()).toString())
             : "";
     return standardError + maxError + since;
   }

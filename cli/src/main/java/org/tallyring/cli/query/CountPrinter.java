@@ -1,5 +1,4 @@
 package org.tallyring.cli.query;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
@@ -10,6 +9,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.cli.output.TextTable;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.KeyCount;

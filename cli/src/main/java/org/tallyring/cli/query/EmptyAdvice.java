@@ -1,6 +1,6 @@
 package org.tallyring.cli.query;
-import java.math.BigDecimal;
 
+import java.math.BigDecimal;
 import java.util.List;
 import java.util.Optional;
 import org.tallyring.proto.v1.Dimension;
@@ -40,14 +40,19 @@ final class EmptyAdvice {
   }
 
   private static String nothingRises(QueryRequest request) {
-    String minCount = request.getTrend().getDecimalMinCount().isEmpty() ? DEFAULT_MIN_COUNT : request.getTrend().getDecimalMinCount();
+    String minCount =
+        request.getTrend().getDecimalMinCount().isEmpty()
+            ? DEFAULT_MIN_COUNT
+            : request.getTrend().getDecimalMinCount();
     Window window = request.getWindow().getWindow();
     return "no key that was counted "
         + minCount
         + " times or more this "
         + (window == Window.WINDOW_UNSPECIFIED ? "hour" : Windows.name(window))
         + " rises"
-        + (new BigDecimal(minCount).compareTo(BigDecimal.ONE) > 0 ? "; --min-count 1 takes in those with less" : "");
+        + (new BigDecimal(minCount).compareTo(BigDecimal.ONE) > 0
+            ? "; --min-count 1 takes in those with less"
+            : "");
   }
 
   private static String noSuchValues(List<Filter> filters) {

@@ -1,5 +1,4 @@
 package org.tallyring.cli.query;
-import org.tallyring.proto.namespace.Decimals;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
@@ -8,6 +7,7 @@ import java.util.List;
 import java.util.Locale;
 import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.proto.criterion.CriterionText;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;

@@ -1,7 +1,7 @@
 package org.tallyring.cli.query;
-import java.math.BigDecimal;
 
 import java.io.PrintWriter;
+import java.math.BigDecimal;
 import java.util.Locale;
 import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.console.terminal.TerminalText;
@@ -51,7 +51,8 @@ final class ResultReport {
     }
     if (response.getUnknown() != 0 && !result.has(Dimension.Kind.KIND_KEY)) {
       out.println(
-          result.amount(response.getUnknown()) + " were counted without a value that is known: there were too many different ones");
+          result.amount(response.getUnknown())
+              + " were counted without a value that is known: there were too many different ones");
     }
     out.println(result.metadata().quality() + (request.hasTrend() ? ", " + baseline() : ""));
   }
@@ -112,9 +113,11 @@ final class ResultReport {
       return rank + ", was " + ordinal(then);
     }
     int scale = response.getLabel().getScale();
-String value = result.isScored()
+    String value =
+        result.isScored()
             ? "the score " + Result.text(result.value(then))
-            : String.format(Locale.ROOT, "%,." + scale + "f", BigDecimal.valueOf(then.getCount(), scale));
+            : String.format(
+                Locale.ROOT, "%,." + scale + "f", BigDecimal.valueOf(then.getCount(), scale));
     return rank
         + ", was "
         + ordinal(then)

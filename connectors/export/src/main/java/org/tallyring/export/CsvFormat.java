@@ -1,5 +1,4 @@
 package org.tallyring.export;
-import org.tallyring.proto.namespace.Decimals;
 
 import java.io.BufferedWriter;
 import java.io.IOException;
@@ -12,6 +11,7 @@ import java.util.regex.Pattern;
 import org.apache.commons.csv.CSVFormat;
 import org.apache.commons.csv.CSVPrinter;
 import org.apache.commons.csv.QuoteMode;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.name.SpreadsheetText;
 
@@ -40,7 +40,8 @@ public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
   }
 
   @Override
-  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale)
+  public Rows begin(
+      OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException {
     Writer writer = new BufferedWriter(new OutputStreamWriter(out, StandardCharsets.UTF_8));
     if (forSpreadsheets) {

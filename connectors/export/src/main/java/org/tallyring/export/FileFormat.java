@@ -14,7 +14,7 @@ public interface FileFormat {
    * Begins a file.
    *
    * @param out the file, closed with the rows
- * @param scale the metric's digits after the decimal point
+   * @param scale the metric's digits after the decimal point
    */
   Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException;

@@ -1,10 +1,10 @@
 package org.tallyring.export;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.io.OutputStream;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.RankedRow;
 
 /** A JSON object a line. */
@@ -18,7 +18,8 @@ public final class JsonLinesFormat implements FileFormat {
   }
 
   @Override
-  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale)
+  public Rows begin(
+      OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException {
     JsonGenerator json = JSON.createGenerator(out);
     return new Rows() {

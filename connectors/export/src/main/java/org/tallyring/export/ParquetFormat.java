@@ -1,13 +1,13 @@
 package org.tallyring.export;
-import java.util.function.Function;
-import java.math.BigDecimal;
 
 import com.jerolba.carpet.CarpetWriter;
 import com.jerolba.carpet.TimeUnit;
 import com.jerolba.carpet.annotation.NotNull;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.math.BigDecimal;
 import java.time.Instant;
+import java.util.function.Function;
 import org.apache.parquet.conf.PlainParquetConfiguration;
 import org.apache.parquet.hadoop.metadata.CompressionCodecName;
 import org.tallyring.proto.v1.RankedRow;
@@ -18,7 +18,7 @@ public final class ParquetFormat implements FileFormat {
   /** So much is in memory at a time. */
   private static final long ROW_GROUP_BYTES = 16L << 20;
 
-private static final int DIGITS_OF_LONG = 19;
+  private static final int DIGITS_OF_LONG = 19;
 
   /** A row; the names of its components are those of the columns. */
   record Columns(
@@ -38,18 +38,62 @@ private static final int DIGITS_OF_LONG = 19;
   }
 
   /** A row of a metric with a scale. */
-  record DecimalColumns(@NotNull String namespace, @NotNull String metric, @NotNull String window, @NotNull Instant start, @NotNull Instant end, long rank, @NotNull String key, @NotNull BigDecimal count, long revision) {}
+  record DecimalColumns(
+      @NotNull String namespace,
+      @NotNull String metric,
+      @NotNull String window,
+      @NotNull Instant start,
+      @NotNull Instant end,
+      long rank,
+      @NotNull String key,
+      @NotNull BigDecimal count,
+      long revision) {}
 
   @Override
-  public Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale) throws IOException {
+  public Rows begin(
+      OutputStream out, String namespace, MetricWindow window, long revision, int scale)
+      throws IOException {
     if (scale == 0) {
-      return rows(new CarpetWriter.Builder<>(out, Columns.class), row -> new Columns(namespace, window.metric(), window.kind(), window.start(), window.end(), row.getRank(), row.getKey().toStringUtf8(), row.getCount(), revision));
+      return rows(
+          new CarpetWriter.Builder<>(out, Columns.class),
+          row ->
+              new Columns(
+                  namespace,
+                  window.metric(),
+                  window.kind(),
+                  window.start(),
+                  window.end(),
+                  row.getRank(),
+                  row.getKey().toStringUtf8(),
+                  row.getCount(),
+                  revision));
     }
-    return rows(new CarpetWriter.Builder<>(out, DecimalColumns.class).withDefaultDecimal(DIGITS_OF_LONG, scale), row -> new DecimalColumns(namespace, window.metric(), window.kind(), window.start(), window.end(), row.getRank(), row.getKey().toStringUtf8(), BigDecimal.valueOf(row.getCount(), scale), revision));
+    return rows(
+        new CarpetWriter.Builder<>(out, DecimalColumns.class)
+            .withDefaultDecimal(DIGITS_OF_LONG, scale),
+        row ->
+            new DecimalColumns(
+                namespace,
+                window.metric(),
+                window.kind(),
+                window.start(),
+                window.end(),
+                row.getRank(),
+                row.getKey().toStringUtf8(),
+                BigDecimal.valueOf(row.getCount(), scale),
+                revision));
   }
 
-  private static <T> Rows rows(CarpetWriter.Builder<T> writer, Function<RankedRow, T> columns) throws IOException {
-    CarpetWriter<T> parquet = writer.withConf(new PlainParquetConfiguration()).withCompressionCodec(CompressionCodecName.SNAPPY).withCodecFactory(new SnappyCodec()).withDefaultTimeUnit(TimeUnit.MILLIS).withRowGroupSize(ROW_GROUP_BYTES).build();
+  private static <T> Rows rows(CarpetWriter.Builder<T> writer, Function<RankedRow, T> columns)
+      throws IOException {
+    CarpetWriter<T> parquet =
+        writer
+            .withConf(new PlainParquetConfiguration())
+            .withCompressionCodec(CompressionCodecName.SNAPPY)
+            .withCodecFactory(new SnappyCodec())
+            .withDefaultTimeUnit(TimeUnit.MILLIS)
+            .withRowGroupSize(ROW_GROUP_BYTES)
+            .build();
     return new Rows() {
       @Override
       public void write(RankedRow row) throws IOException {

@@ -1,6 +1,6 @@
 package org.tallyring.export;
-import java.math.BigDecimal;
 
+import java.math.BigDecimal;
 import java.nio.file.Path;
 import java.sql.Connection;
 import java.sql.PreparedStatement;
@@ -60,11 +60,13 @@ public final class PostgresTarget implements Target {
   private static final String ARE_THERE =
       "select to_regclass('tally_counts') is not null and to_regclass('tally_windows') is not null";
 
-  private static final String HAS_INTEGER_COUNTS = "select atttypid = 'bigint'::regtype from pg_attribute where attrelid = 'tally_counts'::regclass and attname = 'count'";
+  private static final String HAS_INTEGER_COUNTS =
+      "select atttypid = 'bigint'::regtype from pg_attribute where attrelid = 'tally_counts'::regclass and attname = 'count'";
 
-private static final String ALLOW_DECIMALS = "alter table tally_counts alter column count type numeric";
+  private static final String ALLOW_DECIMALS =
+      "alter table tally_counts alter column count type numeric";
 
-private static final String WRITTEN =
+  private static final String WRITTEN =
       """
       select metric, "window", start, revision, namespace_uid = ? and rows = ?, rows
       from tally_windows
@@ -199,10 +201,11 @@ private static final String WRITTEN =
   }
 
   @Override
-  public @Nullable Writing begin(MetricWindow window, long revision, int scale) { reconnectIfDropped();
-if (scale > 0) {
-allowDecimals();
-}
+  public @Nullable Writing begin(MetricWindow window, long revision, int scale) {
+    reconnectIfDropped();
+    if (scale > 0) {
+      allowDecimals();
+    }
     try (PreparedStatement statement = connection.prepareStatement(BEGIN)) {
       setWindow(statement, window);
       statement.setLong(5, revision);
@@ -231,7 +234,9 @@ allowDecimals();
     }
   }
 
-  /** A bigint column would round decimals. It stays one until the first decimal metric is exported. */
+  /**
+   * A bigint column would round decimals. It stays one until the first decimal metric is exported.
+   */
   private void allowDecimals() {
     try (Statement statement = connection.createStatement()) {
       boolean integers;
@@ -243,7 +248,14 @@ allowDecimals();
       }
       connection.commit();
     } catch (SQLException e) {
-      throw CliException.failed("--to: " + address + ": cannot store decimal counts: " + e.getMessage() + ". Run as the table's owner: " + ALLOW_DECIMALS, e);
+      throw CliException.failed(
+          "--to: "
+              + address
+              + ": cannot store decimal counts: "
+              + e.getMessage()
+              + ". Run as the table's owner: "
+              + ALLOW_DECIMALS,
+          e);
     }
   }
 
@@ -268,11 +280,11 @@ allowDecimals();
     private final MetricWindow window;
     private final long revision;
     private final int scale;
-private final PreparedStatement insert;
+    private final PreparedStatement insert;
     private boolean isFinished;
 
     TransactionWriting(MetricWindow window, long revision, int scale) throws SQLException {
-this.scale = scale;
+      this.scale = scale;
       this.window = window;
       this.revision = revision;
       this.insert = connection.prepareStatement(WRITE);
@@ -284,19 +296,22 @@ this.scale = scale;
     @Override
     public void write(List<RankedRow> page) {
       try {
-        insert.setArray(7, connection.createArrayOf("bigint", page.stream().map(RankedRow::getRank).toArray()));
+        insert.setArray(
+            7, connection.createArrayOf("bigint", page.stream().map(RankedRow::getRank).toArray()));
         insert.setArray(
             8,
             connection.createArrayOf(
                 "text", page.stream().map(row -> row.getKey().toStringUtf8()).toArray()));
-        insert.setArray(9, connection.createArrayOf("numeric", page.stream().map(row -> BigDecimal.valueOf(row.getCount(), scale)).toArray()));
+        insert.setArray(
+            9,
+            connection.createArrayOf(
+                "numeric",
+                page.stream().map(row -> BigDecimal.valueOf(row.getCount(), scale)).toArray()));
         insert.executeUpdate();
       } catch (SQLException e) {
         throw failure(address, e);
       }
     }
-
-
 
     @Override
     public void finish() {

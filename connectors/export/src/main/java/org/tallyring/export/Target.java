@@ -20,7 +20,7 @@ public interface Target extends AutoCloseable {
    * finished, and then all of it.
    *
    * @param scale the metric's digits after the decimal point
- * @return null if another export has written this revision in the meantime, or a later one
+   * @return null if another export has written this revision in the meantime, or a later one
    */
   @Nullable Writing begin(MetricWindow window, long revision, int scale);
 

@@ -171,7 +171,8 @@ public final class FilterText {
     return Filter.newBuilder()
         .setName(condition.getMetric())
         .setOperator(operator)
-        .addValues(Long.toString(condition.getValue())).setMinorUnits(true)
+        .addValues(Long.toString(condition.getValue()))
+        .setMinorUnits(true)
         .build();
   }
 

@@ -1,5 +1,4 @@
 package org.tallyring.proto.event;
-import org.tallyring.proto.namespace.Decimals;
 
 import java.time.Instant;
 import java.util.LinkedHashMap;
@@ -9,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.stream.Collectors;
 import org.tallyring.proto.criterion.FilterText;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventGap;
 import org.tallyring.proto.v1.EventKind;
@@ -59,9 +59,9 @@ public final class EventText {
       fields.put("key", event.getKey().toStringUtf8());
     }
     fields.putAll(details(event));
-if (event.getScale() > 0) {
-fields.put("scale", event.getScale());
-}
+    if (event.getScale() > 0) {
+      fields.put("scale", event.getScale());
+    }
     return fields;
   }
 
@@ -100,7 +100,8 @@ fields.put("scale", event.getScale());
         details.put("end", time(event.getWindowCorrected().getEndMillis()));
         details.put("revision", event.getWindowCorrected().getRevision());
       }
-      case THRESHOLD_EXCEEDED -> putThreshold(details, event.getThresholdExceeded(), event.getScale());
+      case THRESHOLD_EXCEEDED ->
+          putThreshold(details, event.getThresholdExceeded(), event.getScale());
       case METRICS_UPDATED -> details.put("revision", event.getMetricsUpdated().getRevision());
       case SNAPSHOT_RESTORED -> {
         details.put("snapshot", event.getSnapshotRestored().getSnapshot());
@@ -112,7 +113,8 @@ fields.put("scale", event.getScale());
     return details;
   }
 
-  private static void putThreshold(Map<String, Object> details, ThresholdExceeded exceeded, int scale) {
+  private static void putThreshold(
+      Map<String, Object> details, ThresholdExceeded exceeded, int scale) {
     boolean isSpan = exceeded.getWindow() == Window.WINDOW_UNSPECIFIED;
     details.put("rule", exceeded.getRule());
     if (exceeded.getWhereCount() > 0) {

@@ -1,10 +1,10 @@
 package org.tallyring.proto.namespace;
-import org.tallyring.proto.v1.Increment;
 
 import com.google.common.math.LongMath;
 import java.math.BigDecimal;
 import java.util.Optional;
 import java.util.OptionalLong;
+import org.tallyring.proto.v1.Increment;
 
 /**
  * Converts between the minor units that a metric stores and the decimal numbers that people read
@@ -56,7 +56,9 @@ public final class Decimals {
   /** Sets the delta of an increment for a request with {@code major_units}. */
   public static Increment.Builder setDelta(Increment.Builder increment, BigDecimal delta) {
     OptionalLong integer = minorUnits(delta.toString(), 0);
-    return integer.isPresent() ? increment.setDelta(integer.getAsLong()) : increment.setDelta(0).setDecimalDelta(delta.toPlainString());
+    return integer.isPresent()
+        ? increment.setDelta(integer.getAsLong())
+        : increment.setDelta(0).setDecimalDelta(delta.toPlainString());
   }
 
   /** The number of minor units in 1. */

@@ -41,8 +41,6 @@ public final class QueryValidator {
 
   private static final String KEY = "key";
 
-  
-
   private final QueryRequest request;
   private final NamespaceDefinition namespace;
   private final Map<String, MetricDefinition> metrics = new LinkedHashMap<>();
@@ -219,13 +217,18 @@ public final class QueryValidator {
       scan.getScoringBuilder()
           .setRatio(true)
           .addColumns(index("score", request.getRatio().getNumerator()))
-          .addColumns(index("score", request.getRatio().getDenominator())).addAllScales(ScaledOptions.scales(read("score", request.getRatio().getNumerator()), read("score", request.getRatio().getDenominator())));
+          .addColumns(index("score", request.getRatio().getDenominator()))
+          .addAllScales(
+              ScaledOptions.scales(
+                  read("score", request.getRatio().getNumerator()),
+                  read("score", request.getRatio().getDenominator())));
     }
     if (request.hasTrend()) {
       scan.getScoringBuilder()
           .addColumns(0)
           .addColumns(scan.getColumnsCount())
-          .addAllScales(ScaledOptions.scales(metric, metric)).setMinCount(ScaledOptions.minCount(request.getTrend(), metric));
+          .addAllScales(ScaledOptions.scales(metric, metric))
+          .setMinCount(ScaledOptions.minCount(request.getTrend(), metric));
       scan.addColumns(scan.getColumns(0).toBuilder().setBaseline(Period.getDefaultInstance()));
     }
   }

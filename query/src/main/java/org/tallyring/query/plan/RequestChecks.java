@@ -1,5 +1,4 @@
 package org.tallyring.query.plan;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.google.protobuf.ByteString;
 import java.util.HashMap;
@@ -11,6 +10,7 @@ import java.util.Set;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.limit.Limits;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.CompareWith;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
@@ -88,10 +88,11 @@ public final class RequestChecks {
           "baseline_hours", trend.getBaselineHours(), "1.." + MAX_BASELINE_HOURS);
     }
     String decimal = trend.getDecimalMinCount();
-if (!decimal.isEmpty() && Decimals.parse(decimal).filter(number -> number.signum() > 0).isEmpty()) {
-throw QueryErrors.invalid("min_count", decimal, "a number above 0");
-}
-if (trend.hasMinCount() && trend.getMinCount() < 1) {
+    if (!decimal.isEmpty()
+        && Decimals.parse(decimal).filter(number -> number.signum() > 0).isEmpty()) {
+      throw QueryErrors.invalid("min_count", decimal, "a number above 0");
+    }
+    if (trend.hasMinCount() && trend.getMinCount() < 1) {
       throw QueryErrors.invalid("min_count", trend.getMinCount(), "at least 1");
     }
     if (request.getTies() == Ties.UNRECOGNIZED) {

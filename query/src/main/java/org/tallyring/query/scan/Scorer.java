@@ -1,5 +1,4 @@
 package org.tallyring.query.scan;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.google.common.math.BigIntegerMath;
 import com.google.common.math.LongMath;
@@ -13,6 +12,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CountQuality;
 import org.tallyring.proto.internal.v1.ScanPlanOrBuilder;
 import org.tallyring.proto.internal.v1.Scoring;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.ErrorReason;
 
 /** Computes the value that ranks a key or a group from its counts. Immutable. */
@@ -27,20 +27,23 @@ public final class Scorer {
   private final int[] inputs;
   private final long[] weights;
 
-/** What the quotient of minor units is multiplied by to get millionths. */
-private final long ratioFactor;
+  /** What the quotient of minor units is multiplied by to get millionths. */
+  private final long ratioFactor;
 
-/** The number of minor units in 1, for growth. */
-private final double unit;
+  /** The number of minor units in 1, for growth. */
+  private final double unit;
 
   /** The scorer of a plan. */
   public Scorer(ScanPlanOrBuilder plan) {
     scoring = plan.getScoring();
     inputs = plan.hasScoring() ? Ints.toArray(scoring.getColumnsList()) : new int[] {0};
     weights = Longs.toArray(scoring.getWeightsMicrosList());
-boolean scaled = scoring.getScalesCount() > 0;
-ratioFactor = scaled ? MICROS / Decimals.unit(scoring.getScales(0)) * Decimals.unit(scoring.getScales(1)) : MICROS;
-unit = scaled ? (double) Decimals.unit(scoring.getScales(0)) : 1;
+    boolean scaled = scoring.getScalesCount() > 0;
+    ratioFactor =
+        scaled
+            ? MICROS / Decimals.unit(scoring.getScales(0)) * Decimals.unit(scoring.getScales(1))
+            : MICROS;
+    unit = scaled ? (double) Decimals.unit(scoring.getScales(0)) : 1;
   }
 
   /** The columns that the value depends on. */
@@ -98,7 +101,9 @@ unit = scaled ? (double) Decimals.unit(scoring.getScales(0)) : 1;
 
   /** Rounds half away from zero. */
   private long ratio(long numerator, long denominator) {
-    if (numerator == (int) numerator && denominator == (int) denominator && ratioFactor == (int) ratioFactor) {
+    if (numerator == (int) numerator
+        && denominator == (int) denominator
+        && ratioFactor == (int) ratioFactor) {
       return LongMath.divide(numerator * ratioFactor, denominator, RoundingMode.HALF_UP);
     }
     BigInteger quotient =

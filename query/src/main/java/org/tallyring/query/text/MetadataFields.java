@@ -1,5 +1,4 @@
 package org.tallyring.query.text;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.google.protobuf.Timestamp;
 import java.time.Instant;
@@ -7,6 +6,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
@@ -42,10 +42,11 @@ public final class MetadataFields {
     fields.put("revision", label.getRevision());
     fields.put("exact", label.getExact());
     if (label.getMaxError() != 0) {
-      fields.put("max_error", Decimals.of(label.getMaxError(), label.getScale())); }
-if (label.getScale() > 0) {
-fields.put("scale", label.getScale());
-}
+      fields.put("max_error", Decimals.of(label.getMaxError(), label.getScale()));
+    }
+    if (label.getScale() > 0) {
+      fields.put("scale", label.getScale());
+    }
     if (label.getStandardError() > 0) {
       fields.put("standard_error", label.getStandardError());
     }

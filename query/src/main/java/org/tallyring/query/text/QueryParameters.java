@@ -80,12 +80,14 @@ final class QueryParameters {
     if (flag("trending")) {
       request.getTrendBuilder();
     }
-    text("min_count").ifPresent(text -> {
-if (!FilterText.isNumber(text)) {
-throw QueryErrors.invalid("min_count", text, "a number above 0");
-}
-request.getTrendBuilder().setDecimalMinCount(text);
-});
+    text("min_count")
+        .ifPresent(
+            text -> {
+              if (!FilterText.isNumber(text)) {
+                throw QueryErrors.invalid("min_count", text, "a number above 0");
+              }
+              request.getTrendBuilder().setDecimalMinCount(text);
+            });
     number(
             "baseline_hours",
             ErrorReason.ERROR_REASON_BAD_PARAMETER,

@@ -19,20 +19,20 @@ import org.tallyring.query.plan.RequestChecks;
 
 /**
  * The result of a query as a JSON document of maps, lists, strings, numbers and booleans. Counts
- * are {@code Long}s, or {@code BigDecimal}s for a metric with a scale, which {@code numbers=text} writes as strings; ranks are {@code Integer}s where
- * they fit.
+ * are {@code Long}s, or {@code BigDecimal}s for a metric with a scale, which {@code numbers=text}
+ * writes as strings; ranks are {@code Integer}s where they fit.
  */
 public final class ResultDocument {
 
   private final QueryRequest request;
   private final QueryResponse response;
-private final ResultAmounts amounts;
+  private final ResultAmounts amounts;
   private final Function<Timestamp, String> boundaries;
 
   private ResultDocument(QueryRequest request, QueryResponse response) {
     this.request = request;
     this.response = response;
-this.amounts = new ResultAmounts(response);
+    this.amounts = new ResultAmounts(response);
     this.boundaries = MetadataFields.boundaries(response.getLabel());
   }
 

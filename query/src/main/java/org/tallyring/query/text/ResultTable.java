@@ -89,7 +89,8 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
   private static List<Column> measures(
       QueryRequest request, QueryResponse response, boolean ofGroups) {
     ResultAmounts amounts = new ResultAmounts(response);
-List<Column> columns = new ArrayList<>(List.of(ofRow("count", row -> amounts.of(row.getCount()))));
+    List<Column> columns =
+        new ArrayList<>(List.of(ofRow("count", row -> amounts.of(row.getCount()))));
     if (request.hasTrend()) {
       columns.add(ofRow("baseline_count", row -> amounts.of(row.getBaselineCount())));
       columns.add(
@@ -97,7 +98,8 @@ List<Column> columns = new ArrayList<>(List.of(ofRow("count", row -> amounts.of(
               "baseline_mean",
               row ->
                   BigDecimal.valueOf(amounts.baselineMean(row))
-                      .setScale(Math.max(2, response.getLabel().getScale()), RoundingMode.HALF_UP)));
+                      .setScale(
+                          Math.max(2, response.getLabel().getScale()), RoundingMode.HALF_UP)));
     }
     if (request.hasTrend() || request.hasRatio() || request.getScoreCount() > 0) {
       columns.add(

@@ -1,5 +1,4 @@
 package org.tallyring.shardserver.alert;
-import org.tallyring.proto.namespace.Decimals;
 
 import com.fasterxml.jackson.core.JsonProcessingException;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -8,6 +7,7 @@ import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Map;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.Webhook;

@@ -1,9 +1,10 @@
 package org.tallyring.shardserver.engine;
-import org.tallyring.proto.namespace.Namespaces;
-import org.tallyring.shardserver.engine.state.NamespaceCounts;
-import org.tallyring.shardserver.engine.event.EventPage;
+
 import java.util.Collection;
+import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.Event;
+import org.tallyring.shardserver.engine.event.EventPage;
+import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
 /** Adds the scale of their metric to events that have amounts, when they are read. */
 final class EventScales {
@@ -11,7 +12,13 @@ final class EventScales {
   private EventScales() {}
 
   static EventPage add(EventPage page, Collection<NamespaceCounts> namespaces) {
-    return new EventPage(page.events().stream().map(event -> add(event, namespaces)).toList(), page.missed(), page.missedHits(), page.number(), page.hit(), page.more());
+    return new EventPage(
+        page.events().stream().map(event -> add(event, namespaces)).toList(),
+        page.missed(),
+        page.missedHits(),
+        page.number(),
+        page.hit(),
+        page.more());
   }
 
   private static Event add(Event event, Collection<NamespaceCounts> namespaces) {

@@ -132,7 +132,8 @@ final class CountsReader {
                 AnswerLabel.Builder label =
                     Selections.label(resolved)
                         .setAsOfTime(ProtoTimes.timestamp(now))
-                        .setRangesTotal(keys.size()).setScale(Namespaces.scale(namespace, request.getMetric()));
+                        .setRangesTotal(keys.size())
+                        .setScale(Namespaces.scale(namespace, request.getMetric()));
                 return CompletableFuture.completedFuture(answer(request, label, found));
               }
               if (rounds == 1) {

@@ -177,7 +177,11 @@ final class SeriesReader {
   }
 
   private static GetSeriesResponse.Builder answer(
-      NamespaceDefinition namespace, String metric, Interval period, QuerySeriesResponse found, long now) {
+      NamespaceDefinition namespace,
+      String metric,
+      Interval period,
+      QuerySeriesResponse found,
+      long now) {
     AnswerLabel.Builder label =
         Selections.label(period, false)
             .setStartTime(ProtoTimes.timestamp(found.getStartMillis()))
@@ -185,7 +189,8 @@ final class SeriesReader {
             .setFinal(period.endMillis() + Namespaces.latenessMillis(namespace) <= now)
             .setRevision(found.getRevision())
             .setRangesTotal(1)
-            .setRangesIncluded(1).setScale(Namespaces.scale(namespace, metric));
+            .setRangesIncluded(1)
+            .setScale(Namespaces.scale(namespace, metric));
     QualityMessages.label(label, List.of(found.getQuality()));
     GetSeriesResponse.Builder response = GetSeriesResponse.newBuilder().setLabel(label);
     long start = found.getStartMillis();

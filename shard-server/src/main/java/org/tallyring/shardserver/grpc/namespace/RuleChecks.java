@@ -7,6 +7,7 @@ import java.util.Set;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.event.EventText;
+import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.Filter;
@@ -69,11 +70,15 @@ final class RuleChecks {
     }
     checkUsual(rule, metric, Namespaces.hourRetentionMillis(definition));
     checkWhere(rule, metric);
+    Number limit = Decimals.of(rule.getLimit(), metric.getScale());
     if (rule.getLimit() <= 0) {
-      throw bad("limit", rule.getLimit(), "more than 0");
+      throw bad("limit", limit, "more than 0");
     }
     if (rule.hasRearmBelow() && rule.getRearmBelow() > rule.getLimit()) {
-      throw bad("rearm_below", rule.getRearmBelow(), "at most the limit, " + rule.getLimit());
+      throw bad(
+          "rearm_below",
+          Decimals.of(rule.getRearmBelow(), metric.getScale()),
+          "at most the limit, " + limit);
     }
     byte[] key = rule.getKey().toByteArray();
     if (key.length > 0) {

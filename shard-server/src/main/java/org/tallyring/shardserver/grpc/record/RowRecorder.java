@@ -115,7 +115,9 @@ public final class RowRecorder {
       RecordRequest request, NamespaceDefinition namespace, Deadline callDeadline) {
     RowOutcomes outcomes = new RowOutcomes(request.getIncrementsCount());
     long now = clock.millis();
-    List<RangeBatch> parts = RowBatches.of(namespace.getName(), MinorUnits.convert(request, namespace, outcomes), table, now);
+    List<RangeBatch> parts =
+        RowBatches.of(
+            namespace.getName(), MinorUnits.convert(request, namespace, outcomes), table, now);
     refuseInvalid(request, parts, namespace, now, outcomes);
     if (outcomes.error() != null) {
       return CompletableFuture.completedFuture(outcomes.answer(request.getOutcomesByRow()));
