@@ -273,7 +273,7 @@ public final class Increment {
 
     /**
      * What it can be broken down by: the value of a label that the metric declares, such as {@code
-     * "country", "DE"}. At most 128 bytes of UTF-8; empty for none.
+     * "country", "DE"}. At most 1,024 bytes of UTF-8; empty for none.
      */
     public Builder label(String name, String value) {
       labels = labels.with(name, value);

@@ -220,7 +220,7 @@ public final class SourceRecorder implements AutoCloseable {
   /**
    * Records an increment without asking for the result. Waits while there is no room.
    *
-   * @param part the part that it was read from, 1-512 bytes of UTF-8 without control characters
+   * @param part the part that it was read from, 1-2,048 bytes of UTF-8 without control characters
    * @param position where it was read there, not below 0; higher than that of the one before
    * @throws TallyringException if the increment is not valid, and is left out; or because an
    *     earlier one could not be sent in time: then nothing goes on here, and whoever reads the

@@ -316,8 +316,8 @@ public final class TallyringClient implements AutoCloseable {
    * Records what is read from a log that can be read again, such as a Kafka topic or a file: each
    * increment counts once, however often and by how many it is read.
    *
-   * @param source a name for the log, 1-512 bytes of UTF-8 without control characters; who reads it
-   *     again must give the same
+   * @param source a name for the log, 1-2,048 bytes of UTF-8 without control characters; who reads
+   *     it again must give the same
    * @throws TallyringException if the name is not valid, or there is no answer before the deadline
    */
   public SourceRecorder source(String source) {

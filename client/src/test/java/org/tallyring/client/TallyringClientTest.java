@@ -448,7 +448,7 @@ final class TallyringClientTest {
       assertRefused(
           () -> Increment.builder("clicks", "a").user("\ud800"), ErrorReason.ERROR_REASON_BAD_USER);
       assertRefused(
-          () -> client.record("clicks", "k".repeat(513)), ErrorReason.ERROR_REASON_BAD_KEY);
+          () -> client.record("clicks", "k".repeat(2049)), ErrorReason.ERROR_REASON_BAD_KEY);
       assertRefused(() -> client.record("Clicks", "a"), ErrorReason.ERROR_REASON_BAD_NAME);
       assertRefused(
           () -> client.record(Increment.builder("clicks", new byte[] {(byte) 0xC0}).build()),

@@ -41,7 +41,7 @@ final class PagesIT {
           "\"quotes' & <b>tags</b>",
           "\u202eright to left",
           "a/../b",
-          "k".repeat(512));
+          "k".repeat(2048));
 
   @RegisterExtension static final Processes processes = new Processes();
 

@@ -105,6 +105,8 @@ public final class AggregatorServer implements AutoCloseable {
             .meterRegistry(NoopMeterRegistry.get())
             .gracefulShutdownTimeoutMillis(0, 0)
             .maxNumConnections(limits.mostConnections())
+            // A key of 2,048 bytes can take three times as many in a path.
+            .http1MaxInitialLineLength(limits.headerBytes())
             .http1MaxHeaderSize(limits.headerBytes())
             .http2MaxHeaderListSize(limits.headerBytes())
             // Streams have no length; unary calls are bounded by the size of their message.

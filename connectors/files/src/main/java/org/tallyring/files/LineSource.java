@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LineSource implements Closeable {
 
-  /** Longer lines are rejected. A key has at most 512 bytes, so this leaves room for the rest. */
+  /** Longer lines are rejected. A key has at most 2,048 bytes, so this leaves room for the rest. */
   static final int MAX_LINE_BYTES = 1 << 20;
 
   private static final int READ_BYTES = 1 << 16;

@@ -100,7 +100,7 @@ final class RowParserTest {
   @Test
   void everythingThatIsWrongIsRejectedWithItsLineAndReason() {
     parser.row(1, "", "1", null, null, null, null);
-    parser.row(2, "k".repeat(513), "1", null, null, null, null);
+    parser.row(2, "k".repeat(2049), "1", null, null, null, null);
     parser.row(3, "a\u0001b", "1", null, null, null, null);
     parser.row(4, "k", "", null, null, null, null);
     parser.row(5, "k", "soon", null, null, null, null);
@@ -111,14 +111,14 @@ final class RowParserTest {
     parser.row(10, "k", "1", null, "9223372036854775808", null, null);
     parser.row(11, "k", "1", null, null, "", null);
     parser.row(12, "k", "1", null, null, "0x010", null);
-    parser.row(13, "k", "1", null, null, null, "u".repeat(513));
+    parser.row(13, "k", "1", null, null, null, "u".repeat(2049));
 
     assertThat(rows).isEmpty();
     assertThat(rejections.count()).isEqualTo(13);
     assertThat(err.toString().lines())
         .hasSize(Rejections.SHOWN + 1)
         .startsWith(
-            "f.csv:1: rejected: key: 0 bytes (expected: 1-512 bytes of UTF-8 without control"
+            "f.csv:1: rejected: key: 0 bytes (expected: 1-2048 bytes of UTF-8 without control"
                 + " characters)")
         .contains("f.csv:5: rejected: time: soon (expected: epoch_s)");
   }

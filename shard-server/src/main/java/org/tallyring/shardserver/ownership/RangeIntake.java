@@ -25,6 +25,7 @@ import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.BatchValidator;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.batch.Format2Limits;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
@@ -268,6 +269,9 @@ final class RangeIntake {
     BatchViolation violation = validator.validate(batch.bytes(), columns, namespace, now);
     if (violation == null) {
       violation = engine.sourcesViolation(namespace.getUid(), columns);
+    }
+    if (violation == null && !engine.history().isEnabled() && !journal.allowsHistory()) {
+      violation = Format2Limits.violation(columns);
     }
     if (violation != null) {
       submission.answer(BatchResponses.invalid(violation));

@@ -38,11 +38,16 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.query.scan.RangeScan;
 import org.tallyring.shardserver.engine.Rows.Row;
 import org.tallyring.shardserver.engine.Scans.Breakdown;
+import org.tallyring.shardserver.engine.batch.BatchViolation;
+import org.tallyring.shardserver.engine.batch.Format2Limits;
+import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
+import org.tallyring.topology.name.KeyRules;
+import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
@@ -366,6 +371,32 @@ class HistoryTest {
         Scans.of(flushing.engine).breakdown(UID, "sales", ALL, "country", Map.of(), new byte[0]);
     assertThat(all.counts()).hasSize(1_000).containsEntry("new", 5L);
     assertThat(all.unknown()).as("over the limit of the first day").isEqualTo(201 + 7);
+  }
+
+  @Test
+  void theLongestKeysAndLabelValuesNeedFormat3AndSurviveASnapshot() {
+    String key = "k".repeat(KeyRules.MAX_LENGTH);
+    String value = "v".repeat(LabelRules.MAX_LENGTH);
+    JournalEntry entry =
+        Rows.entry(
+            NOON,
+            List.of(
+                new Row("sales", "k".repeat(512), NOON, 1, Map.of("country", "v".repeat(128)), 1),
+                new Row("sales", key, NOON, 2, Map.of("country", value, "device", value), 2),
+                new Row("sales", "lamp", NOON, 4, Map.of("device", "v".repeat(129)), 3)));
+    FlushingEngine flushing = started(definition(1));
+    flushing.apply(entry);
+    flushing.engine.history().freeze();
+    RangeEngine restored =
+        RangeEngine.restore(FlushingEngine.RANGE, flushing.engine.snapshot(CHUNK_BYTES));
+
+    assertThat(Scans.of(restored).breakdown(UID, "sales", ALL, "device", Map.of(), bytes(key)))
+        .isEqualTo(new Breakdown(Map.of(value, 2L), 0));
+    BatchViolation violation =
+        Format2Limits.violation(Batches.columns(entry.getBatches().getBatches(0)));
+    assertThat(Objects.requireNonNull(violation).rows())
+        .extracting(RowViolation::row)
+        .containsExactly(1, 2);
   }
 
   @Test

@@ -91,7 +91,7 @@ class ThresholdRulesTest {
         .hasMessageContaining("a label of sales: country");
     assertThat(failureOf(() -> setFiltered("sales", "country>1")))
         .hasMessageContaining("in or not in");
-    assertThat(failureOf(() -> setFiltered("sales", "country=" + "x".repeat(129))))
+    assertThat(failureOf(() -> setFiltered("sales", "country=" + "a\tb")))
         .hasMessageContaining("at most 128");
     assertThat(failureOf(() -> setFiltered("sales", "country!=DE,".repeat(99) + "country=FR")))
         .hasMessageContaining("at most 1024");

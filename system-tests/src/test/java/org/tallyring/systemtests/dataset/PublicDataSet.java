@@ -52,8 +52,8 @@ public enum PublicDataSet implements DataSet {
     }
   },
 
-  /** A web server's access log. One of its request targets has 595 bytes, which no key may have. */
-  APACHE_LOGS("apache-logs", "apache_logs.gz", 10_000, 1, "--format combined"),
+  /** A web server's access log. One of its request targets has 595 bytes. */
+  APACHE_LOGS("apache-logs", "apache_logs.gz", 10_000, 0, "--format combined"),
 
   /** Sessions of a shop's page views, in the SPMF form, with CR LF and without times. */
   BMS_WEBVIEW_2("bms-webview-2", "BMS2.txt.gz", 358_278, 0, "--format items --metric click"),

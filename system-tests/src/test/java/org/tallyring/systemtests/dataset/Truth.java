@@ -10,7 +10,7 @@ import java.util.Map;
 public interface Truth {
 
   /** The longest valid key. The cluster must reject events with longer keys. */
-  int LONGEST_KEY_BYTES = 512;
+  int LONGEST_KEY_BYTES = 2_048;
 
   /** Returns the count of every valid key, by metric. */
   Map<String, Map<String, Long>> counts();

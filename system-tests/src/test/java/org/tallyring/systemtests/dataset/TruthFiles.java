@@ -20,7 +20,7 @@ import java.util.zip.GZIPInputStream;
  * with sort and uniq, without any product code.
  *
  * <p>The type {@code *} of the truth files, all types together, is left out: no metric adds up
- * others, and every increment is of a type that is checked. Keys over 512 bytes are left out too:
+ * others, and every increment is of a type that is checked. Keys over 2,048 bytes are left out too:
  * they must have been rejected.
  */
 final class TruthFiles implements Truth {

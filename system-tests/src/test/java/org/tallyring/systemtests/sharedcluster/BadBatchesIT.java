@@ -118,7 +118,7 @@ final class BadBatchesIT {
     return Stream.of(
         malformed("an empty key", ErrorReason.ERROR_REASON_BAD_KEY, batch("", 1)),
         malformed(
-            "a key of 513 bytes", ErrorReason.ERROR_REASON_BAD_KEY, batch("k".repeat(513), 1)),
+            "a key of 2049 bytes", ErrorReason.ERROR_REASON_BAD_KEY, batch("k".repeat(2049), 1)),
         malformed("a control character", ErrorReason.ERROR_REASON_BAD_KEY, batch("a\nb", 1)),
         malformed(
             "a key that is not UTF-8",

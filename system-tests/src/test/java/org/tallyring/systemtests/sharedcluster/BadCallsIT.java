@@ -91,7 +91,7 @@ final class BadCallsIT {
     long tooLate = Instant.now().plus(Duration.ofMinutes(6)).toEpochMilli();
     return Stream.of(
         bad("key", ErrorReason.ERROR_REASON_BAD_KEY, keyed(new byte[0])),
-        bad("key", ErrorReason.ERROR_REASON_BAD_KEY, increment("k".repeat(513))),
+        bad("key", ErrorReason.ERROR_REASON_BAD_KEY, increment("k".repeat(2049))),
         bad("key", ErrorReason.ERROR_REASON_BAD_KEY, increment("a\tb")),
         bad("key", ErrorReason.ERROR_REASON_BAD_KEY, increment("\u0000")),
         bad("key", ErrorReason.ERROR_REASON_BAD_KEY, increment("\u0085")),

@@ -55,13 +55,13 @@ final class BadLinesIT {
       lines.writeBytes(line("word-delta," + TIME + ",clicks,none"));
       lines.writeBytes(line("huge-delta," + TIME + ",clicks,9223372036854775808"));
       lines.writeBytes(line("control\u0001," + TIME + ",clicks,1"));
-      lines.writeBytes(line("k".repeat(513) + "," + TIME + ",clicks,1"));
+      lines.writeBytes(line("k".repeat(2049) + "," + TIME + ",clicks,1"));
       lines.writeBytes(new byte[] {(byte) 0xC3, (byte) 0x28});
       lines.writeBytes(line("," + TIME + ",clicks,1"));
       lines.writeBytes(line("bad-metric," + TIME + "," + "m".repeat(65) + ",1"));
       lines.writeBytes(line("\"never closed," + TIME + ",clicks,1"));
       lines.writeBytes(line("good," + TIME + ",clicks,-2"));
-      lines.writeBytes(line("k".repeat(512) + "," + TIME + ",clicks,1"));
+      lines.writeBytes(line("k".repeat(2048) + "," + TIME + ",clicks,1"));
       Files.write(file, lines.toByteArray());
     }
 
@@ -90,8 +90,8 @@ final class BadLinesIT {
         .as("the first rejected lines, by number")
         .contains("bad.csv:3:", "bad.csv:4:", "bad.csv:5:");
     assertCounts(
-        "bad-csv", List.of("good\t4", "k".repeat(512) + "\t1", "word-delta\t0", "far-future\t0"));
-    assertTop("bad-csv", List.of("1\tgood\t4", "2\t" + "k".repeat(512) + "\t1"));
+        "bad-csv", List.of("good\t4", "k".repeat(2048) + "\t1", "word-delta\t0", "far-future\t0"));
+    assertTop("bad-csv", List.of("1\tgood\t4", "2\t" + "k".repeat(2048) + "\t1"));
   }
 
   @Test

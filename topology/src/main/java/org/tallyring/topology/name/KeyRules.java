@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 public final class KeyRules {
 
   /** The most bytes a key can have. */
-  public static final int MAX_LENGTH = 512;
+  public static final int MAX_LENGTH = 2_048;
 
   /*
    * Every increment passes here twice, in the client and in the shard, so the common case, ASCII,

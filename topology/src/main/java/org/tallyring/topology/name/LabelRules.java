@@ -13,7 +13,7 @@ public final class LabelRules {
   public static final int MAX_LABELS = 4;
 
   /** The most bytes that a value can have. */
-  public static final int MAX_LENGTH = 128;
+  public static final int MAX_LENGTH = 1_024;
 
   /** What increments without a value count under. */
   public static final String NONE = "none";

@@ -24,7 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class KeyRulesTest {
 
-  private static final String RULE = " (expected: 1-512 bytes of UTF-8 without control characters)";
+  private static final String RULE =
+      " (expected: 1-2048 bytes of UTF-8 without control characters)";
 
   @ParameterizedTest
   @ValueSource(
@@ -106,13 +107,13 @@ final class KeyRulesTest {
 
   @Test
   void theLengthIsCountedInBytes() {
-    byte[] longest = new byte[512];
+    byte[] longest = new byte[2048];
     Arrays.fill(longest, (byte) 'x');
     assertThat(violation(longest)).isNull();
-    assertThat(violation(Arrays.copyOf(longest, 513))).isEqualTo("key: 513 bytes" + RULE);
-    assertThat(violation("ü".repeat(256).getBytes(StandardCharsets.UTF_8))).isNull();
-    assertThat(violation("ü".repeat(257).getBytes(StandardCharsets.UTF_8)))
-        .isEqualTo("key: 514 bytes" + RULE);
+    assertThat(violation(Arrays.copyOf(longest, 2049))).isEqualTo("key: 2049 bytes" + RULE);
+    assertThat(violation("ü".repeat(1024).getBytes(StandardCharsets.UTF_8))).isNull();
+    assertThat(violation("ü".repeat(1025).getBytes(StandardCharsets.UTF_8)))
+        .isEqualTo("key: 2050 bytes" + RULE);
     assertThat(violation(new byte[0])).isEqualTo("key: 0 bytes" + RULE);
   }
 
@@ -197,7 +198,7 @@ final class KeyRulesTest {
   }
 
   private static boolean isTextWithoutControls(byte[] key) {
-    if (key.length == 0 || key.length > 512) {
+    if (key.length == 0 || key.length > 2048) {
       return false;
     }
     try {

@@ -10,9 +10,9 @@ class LabelRulesTest {
   void aValueIsATextOfSoManyBytes() {
     assertThat(LabelRules.violation("country", "DE")).isNull();
     assertThat(LabelRules.violation("country", "")).isNull();
-    assertThat(LabelRules.violation("country", "\u00e9".repeat(64))).isNull();
-    assertThat(LabelRules.violation("country", "\u00e9".repeat(64) + "x"))
-        .isEqualTo("country: 129 bytes (expected: at most 128)");
+    assertThat(LabelRules.violation("country", "\u00e9".repeat(512))).isNull();
+    assertThat(LabelRules.violation("country", "\u00e9".repeat(512) + "x"))
+        .isEqualTo("country: 1025 bytes (expected: at most 1024)");
     assertThat(LabelRules.violation("country", "D\tE")).startsWith("country: control character");
   }
 

@@ -203,7 +203,9 @@ public final class BatchValidator {
           "label_set_values",
           "not that of label_values",
           "for each set one for each of 1 to 4 label_names, 0 or the number of one of label_values,"
-              + " which have at most 128 bytes");
+              + " which have at most "
+              + LabelRules.MAX_LENGTH
+              + " bytes");
     }
     int metrics = columns.metricCount();
     for (int row = 0; row < columns.metricIndexes.size(); row++) {

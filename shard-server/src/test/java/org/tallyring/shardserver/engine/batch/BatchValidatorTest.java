@@ -139,10 +139,10 @@ class BatchValidatorTest {
     RecordBatch tooLong =
         german
             .clone()
-            .setLabelSets(0, LabelSet.newBuilder().putLabels("device", "x".repeat(129)))
+            .setLabelSets(0, LabelSet.newBuilder().putLabels("device", "x".repeat(1025)))
             .build();
     assertThat(Objects.requireNonNull(validate(tooLong, labelled)).message())
-        .isEqualTo("labels.device: 129 bytes (expected: at most 128)");
+        .isEqualTo("labels.device: 1025 bytes (expected: at most 1024)");
     assertStructural(
         german.clone().setLabelSetIndexes(1, 2),
         ErrorReason.ERROR_REASON_BAD_BATCH,

@@ -132,7 +132,7 @@ class CompactBatchTest {
         batch.eventId("e" + random.nextInt(400));
       }
       if (random.nextInt(4) > 0) {
-        String device = "d".repeat(random.nextInt(5) == 0 ? 128 : random.nextInt(4));
+        String device = "d".repeat(random.nextInt(5) == 0 ? 1024 : random.nextInt(4));
         batch.labels("country", "c" + random.nextInt(countries), "device", device);
       } else if (random.nextBoolean()) {
         batch.labels("device", "phone");
@@ -194,7 +194,7 @@ class CompactBatchTest {
     assertThat(violation(batch.toBuilder().setLabelSetValues(0, 3))).contains("label_set_values");
     assertThat(violation(batch.toBuilder().addLabelSetValues(1))).contains("label_set_values");
     assertThat(violation(batch.toBuilder().clearLabelNames())).contains("label_set_values");
-    assertThat(violation(batch.toBuilder().setLabelValues(0, "x".repeat(129))))
+    assertThat(violation(batch.toBuilder().setLabelValues(0, "x".repeat(1025))))
         .contains("label_set_values");
     assertThat(violation(batch.toBuilder().setLabelNames(0, "colour"))).contains("labels.colour");
     assertThat(violation(batch.toBuilder().clearLabelSetValues()))
