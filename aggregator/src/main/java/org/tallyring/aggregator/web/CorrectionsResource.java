@@ -55,7 +55,7 @@ final class CorrectionsResource {
     if (PathKey.isInQuery(context)) {
       return deleteKey(PathKey.fromQuery(context), namespace);
     }
-    Parameters parameters = new Parameters(context, List.of(PREFIX, DRY_RUN));
+    Parameters parameters = new Parameters(context, List.of(PREFIX, "key", DRY_RUN));
     return delete(
         context,
         parameters,

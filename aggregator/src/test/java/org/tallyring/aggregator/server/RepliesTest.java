@@ -101,8 +101,8 @@ final class RepliesTest {
       delimiter = '|',
       value = {
         "/top-k                                    | OPTIONS, GET, HEAD",
-        "/v1/namespaces/default                    | OPTIONS, GET, HEAD, DELETE",
-        "/v1/namespaces/default/metrics/clicks     | OPTIONS, GET, HEAD, PUT",
+        "/v1/namespaces/default                    | OPTIONS, GET, HEAD, PATCH, DELETE",
+        "/v1/namespaces/default/metrics/clicks     | OPTIONS, GET, HEAD, PUT, DELETE",
         "/v1/namespaces/default/events             | OPTIONS, POST",
       })
   void aPathSaysWhichMethodsItTakes(String path, String methods) throws Exception {
