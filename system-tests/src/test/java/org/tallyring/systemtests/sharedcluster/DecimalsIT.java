@@ -48,9 +48,6 @@ final class DecimalsIT {
   private static final String REVENUE = PATH + "/metrics/revenue/";
   private static final Duration LIMIT = Duration.ofSeconds(30);
 
-  /** Its day is final, so it can be exported. */
-  private static final Instant TIME = Instant.now().minus(Duration.ofDays(2));
-
   @RegisterExtension static final Processes processes = Processes.besideShared();
 
   @SuppressWarnings("NullAway.Init")
@@ -59,6 +56,8 @@ final class DecimalsIT {
   @BeforeAll
   static void sell() {
     cluster = Standalone.shared(processes);
+    // Its day is final, so it can be exported.
+    Instant time = Instant.now().minus(Duration.ofDays(2));
     assertThat(
             cluster
                 .api()
@@ -74,7 +73,7 @@ final class DecimalsIT {
             tally(
                 "threshold", "set", "big", "--window", "all", "--limit", "30.5", "--output", "tsv"))
         .containsExactly("big\trevenue\tall\t30.50\t30.50\t");
-    tally("record", "lamp", "--delta", "19.99", "--label", "country=DE", "--time", TIME.toString());
+    tally("record", "lamp", "--delta", "19.99", "--label", "country=DE", "--time", time.toString());
     assertThat(
             cluster
                 .api()
@@ -84,7 +83,7 @@ final class DecimalsIT {
         [{"metric": "revenue", "key": "mug", "delta": 8, "time": "%1$s"},
          {"metric": "revenue", "key": "lamp", "delta": 9.99, "time": "%1$s"},
          {"metric": "orders", "key": "lamp", "delta": 2}, {"metric": "orders", "key": "mug"}]"""
-                        .formatted(TIME))
+                        .formatted(time))
                 .status())
         .isEqualTo(200);
     try (TallyringClient client = client()) {
@@ -92,7 +91,7 @@ final class DecimalsIT {
           .recordAsync(
               Increment.builder("revenue", "lamp")
                   .delta(1_000)
-                  .eventTimeMillis(TIME.toEpochMilli())
+                  .eventTimeMillis(time.toEpochMilli())
                   .build())
           .join();
     }
