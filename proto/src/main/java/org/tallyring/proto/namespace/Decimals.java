@@ -1,6 +1,5 @@
 package org.tallyring.proto.namespace;
 
-import com.google.common.math.LongMath;
 import java.math.BigDecimal;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -17,6 +16,8 @@ public final class Decimals {
 
   /** Bounds the work that one number can cause. */
   private static final int MAX_DIGITS = 40;
+
+  private static final long[] UNITS = {1, 10, 100, 1_000, 10_000, 100_000, 1_000_000};
 
   private Decimals() {}
 
@@ -63,7 +64,7 @@ public final class Decimals {
 
   /** The number of minor units in 1. */
   public static long unit(int scale) {
-    return LongMath.pow(10, scale);
+    return UNITS[scale];
   }
 
   /** Describes what {@link #minorUnits} accepts, for error messages. */
