@@ -92,7 +92,7 @@ class ThresholdRulesTest {
     assertThat(failureOf(() -> setFiltered("sales", "country>1")))
         .hasMessageContaining("in or not in");
     assertThat(failureOf(() -> setFiltered("sales", "country=" + "a\tb")))
-        .hasMessageContaining("at most 128");
+        .hasMessageContaining("control character");
     assertThat(failureOf(() -> setFiltered("sales", "country!=DE,".repeat(99) + "country=FR")))
         .hasMessageContaining("at most 1024");
     upgraded = false;
