@@ -31,6 +31,10 @@ final class ExpectedDocument {
 
   private static Map<String, Object> metadata(QuerySpec query, Interval interval) {
     Map<String, Object> fields = new HashMap<>(Map.of("exact", true));
+    int scale = query.shop().scale(query.metric());
+    if (scale > 0 && !query.is("cohorts") && !query.is("funnel")) {
+      fields.put("scale", scale);
+    }
     if (!query.time().isAllTime()) {
       fields.put("start", Interval.text(interval.start()));
     }
@@ -65,10 +69,10 @@ final class ExpectedDocument {
     }
     document.putAll(root(query, rows, now));
     if (query.has("by")) {
-      document.put("others", now.total(GroupId.ROOT).count(query.metric()) - listed);
+      document.put("others", query.amount(now.total(GroupId.ROOT).count(query.metric()) - listed));
     }
     if (!query.key().isEmpty() && !query.isRank()) {
-      document.put("count", now.total(GroupId.ROOT).count(query.metric()));
+      document.put("count", query.amount(now.total(GroupId.ROOT)));
       if (!query.has("by")) {
         document.remove("total");
       }
@@ -92,14 +96,13 @@ final class ExpectedDocument {
     Map<String, Object> fields = rows.group(groups, GroupId.ROOT);
     if (query.has("by") || !query.ranksKeys()) {
       fields.remove("count");
-      fields.put("total", groups.total(GroupId.ROOT).count(query.metric()));
+      fields.put("total", query.amount(groups.total(GroupId.ROOT)));
       return fields;
     }
     fields.keySet().retainAll(Set.of("keys"));
     if (!query.isRank() && !query.is("trending")) {
       fields.put(
-          "total_count",
-          Sums.of("", groups.keysBeforeConditions(GroupId.ROOT)).count(query.metric()));
+          "total_count", query.amount(Sums.of("", groups.keysBeforeConditions(GroupId.ROOT))));
     }
     return fields;
   }

@@ -148,7 +148,7 @@ final class ExpectedRows {
         Map<String, Object> compared = group(earlier.get(), before.get());
         // Released series have only the compared count.
         if (query.step().isPresent()) {
-          row.put("compared_count", earlier.get().total(before.get()).count(query.metric()));
+          row.put("compared_count", query.amount(earlier.get().total(before.get())));
         }
         if (query.step().isEmpty() || compared.size() > 1 || query.has("score")) {
           row.put("compared", compared);
@@ -218,18 +218,19 @@ final class ExpectedRows {
   }
 
   private Map<String, Object> measures(Sums sums) {
-    Map<String, Object> fields = new HashMap<>(Map.of("count", sums.count(query.metric())));
+    Map<String, Object> fields = new HashMap<>(Map.of("count", query.amount(sums)));
     if (ranker.hasScore()) {
       ranker.value(sums).ifPresent(score -> fields.put("score", score));
     }
     if (query.has("include")) {
       fields.put(
           "included",
-          query.list("include").stream().collect(Collectors.toMap(name -> name, sums::count)));
+          query.list("include").stream()
+              .collect(Collectors.toMap(name -> name, name -> query.amount(name, sums))));
     }
     if (query.is("trending")) {
-      fields.put("baseline_count", sums.baseline());
-      fields.put("baseline_mean", sums.baseline() / (double) baselineHours);
+      fields.put("baseline_count", query.amount(sums.baseline()));
+      fields.put("baseline_mean", query.amount(sums.baseline()).doubleValue() / baselineHours);
     }
     return fields;
   }

@@ -41,7 +41,11 @@ final class FilterSql {
   static String conditions(QuerySpec query, UnaryOperator<String> count) {
     return query.where().stream()
         .filter(Where::isCondition)
-        .map(condition -> " AND " + condition.sql(count.apply(condition.name())))
+        .map(
+            condition -> {
+              String unit = query.shop().amount(condition.name(), 1).toPlainString();
+              return " AND " + condition.sql(unit + " * " + count.apply(condition.name()));
+            })
         .collect(Collectors.joining("", "true", ""));
   }
 

@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.queries;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.math.BigDecimal;
 import java.util.Locale;
 import java.util.Set;
 import org.tallyring.client.EarlierTime;
@@ -32,7 +33,10 @@ final class JavaQueries {
     } else if (!spec.key().isEmpty()) {
       query = query.keys(spec.key());
     } else if (spec.is("trending")) {
-      query = query.trending(spec.number("min_count", 10));
+      BigDecimal minCount = BigDecimal.valueOf(spec.number("min_count", 10));
+      query =
+          query.trending(
+              minCount.movePointRight(spec.shop().scale(spec.metric())).longValueExact());
     } else if (spec.ranksKeys()) {
       query = query.rankKeys();
     }

@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.queries;
 
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -7,6 +8,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 
 /**
  * Generates queries over retained times, without the combinations that are documented as rejected.
@@ -53,8 +55,8 @@ final class QueryGenerator {
               || command.equals("rank")
               || (command.equals("series") && chance(50));
       String key = !keyed ? "" : chance(5) ? "never counted" : pick(Shop.KEYS);
-      Map<String, String> options = options(command, metric);
-      List<Where> where = where(metric);
+      Map<String, String> options = options(shop, command, metric);
+      List<Where> where = where(shop, metric);
       for (int attempt = 0; attempt < 20; attempt++) {
         SelectedTime time =
             command.equals("trending")
@@ -117,7 +119,7 @@ final class QueryGenerator {
     return buckets.plus(interval.start(), MAX_BUCKETS).isAfter(interval.end());
   }
 
-  private Map<String, String> options(String command, String metric) {
+  private Map<String, String> options(Shop shop, String command, String metric) {
     Map<String, String> options = new TreeMap<>();
     if (!command.equals("count")) {
       maybe(options, 15, "prefix", "/blog/", "/", "lamp", "/shop/st", "nothing");
@@ -129,7 +131,7 @@ final class QueryGenerator {
           maybe(options, 100, "steps", "views,carts,sales", "views,carts", "views,sales,carts");
       default -> {
         List<String> metrics = grouping(options, command, metric);
-        measures(options, command, metrics);
+        measures(options, shop, command, metrics);
         order(options, command);
       }
     }
@@ -160,7 +162,8 @@ final class QueryGenerator {
     return metrics;
   }
 
-  private void measures(Map<String, String> options, String command, List<String> metrics) {
+  private void measures(
+      Map<String, String> options, Shop shop, String command, List<String> metrics) {
     String a = pick(metrics);
     String b = pick(metrics);
     maybe(options, 35, "include", a, String.join(",", metrics));
@@ -168,7 +171,8 @@ final class QueryGenerator {
       maybe(options, 85, "min_count", "1", "1", "3");
       maybe(options, 15, "baseline_hours", "1", "24", "168");
     } else {
-      maybe(options, 10, "score", a + "/" + b, a + "/" + b, "0.000001*" + a);
+      String smallestWeight = BigDecimal.valueOf(1, 6 - shop.scale(a)).toPlainString();
+      maybe(options, 10, "score", a + "/" + b, a + "/" + b, smallestWeight + "*" + a);
       if (!a.equals(b)) {
         maybe(options, 30, "score", a + "/" + b, "0.1*" + a + "+10*" + b, "1*" + a + "+-2*" + b);
       }
@@ -194,7 +198,7 @@ final class QueryGenerator {
     }
   }
 
-  private List<Where> where(String metric) {
+  private List<Where> where(Shop shop, String metric) {
     List<Where> where = new ArrayList<>();
     for (String label : Shop.labels(metric)) {
       if (chance(35)) {
@@ -204,7 +208,12 @@ final class QueryGenerator {
     }
     while (where.size() < 4 && chance(25)) {
       String operator = pick(List.of(">=", ">=", "<=", ">", "<", "=", "!=", "in", "not in"));
-      where.add(filter(pick(Shop.METRICS), operator, List.of("-1", "0", "1", "2", "3", "10")));
+      String name = pick(Shop.METRICS);
+      List<String> limits =
+          Stream.of(-1, 0, 1, 2, 3, 10)
+              .map(times -> shop.amount(name, times * shop.denomination(name)).toPlainString())
+              .toList();
+      where.add(filter(name, operator, limits));
     }
     return where;
   }

@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.queries;
 
+import java.math.BigDecimal;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -41,6 +42,19 @@ record QuerySpec(
 
   List<String> list(String name) {
     return has(name) ? List.of(option(name).split(",", -1)) : List.of();
+  }
+
+  /** The decimal value of a count of its metric. */
+  BigDecimal amount(long minorUnits) {
+    return shop.amount(metric, minorUnits);
+  }
+
+  BigDecimal amount(Sums sums) {
+    return amount(metric, sums);
+  }
+
+  BigDecimal amount(String name, Sums sums) {
+    return shop.amount(name, sums.count(name));
   }
 
   Optional<String> label() {

@@ -30,35 +30,35 @@ record Ranker(QuerySpec query, double elapsedShare) {
 
   /** The score or else the count; empty if a denominator is 0. */
   Optional<BigDecimal> value(Sums sums) {
-    long count = sums.count(query.metric());
+    BigDecimal count = query.amount(sums);
     if (query.is("trending")) {
-      double now = Math.sqrt(Math.max(0, count) + 0.375);
-      double before = Math.sqrt(elapsedShare * (Math.max(0, sums.baseline()) + 0.375));
+      double now = Math.sqrt(Math.max(0, count.doubleValue()) + 0.375);
+      double baseline = query.amount(sums.baseline()).doubleValue();
+      double before = Math.sqrt(elapsedShare * (Math.max(0, baseline) + 0.375));
       double z = 2 * (now - before) / Math.sqrt(1 + elapsedShare);
       return Optional.of(BigDecimal.valueOf(z).setScale(6, RoundingMode.HALF_UP));
     }
     String score = query.option("score");
     if (score.contains("/")) {
       String[] metrics = score.split("/", -1);
-      return Optional.of(BigDecimal.valueOf(sums.count(metrics[1])))
+      return Optional.of(query.amount(metrics[1], sums))
           .filter(denominator -> denominator.signum() != 0)
           .map(
               denominator ->
-                  BigDecimal.valueOf(sums.count(metrics[0]))
-                      .divide(denominator, 6, RoundingMode.HALF_UP));
+                  query.amount(metrics[0], sums).divide(denominator, 6, RoundingMode.HALF_UP));
     }
     if (score.isEmpty()) {
-      return Optional.of(BigDecimal.valueOf(count));
+      return Optional.of(count);
     }
     return Stream.of(score.split("\\+", -1))
         .map(term -> term.split("\\*", -1))
-        .map(term -> new BigDecimal(term[0]).multiply(BigDecimal.valueOf(sums.count(term[1]))))
+        .map(term -> new BigDecimal(term[0]).multiply(query.amount(term[1], sums)))
         .reduce(BigDecimal::add);
   }
 
   boolean isRanked(Sums sums) {
     if (query.is("trending")) {
-      return sums.count(query.metric()) >= query.number("min_count", 10)
+      return query.amount(sums).doubleValue() >= query.number("min_count", 10)
           && value(sums).orElseThrow().signum() > 0;
     }
     return value(sums)

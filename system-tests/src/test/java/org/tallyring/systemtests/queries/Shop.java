@@ -1,5 +1,6 @@
 package org.tallyring.systemtests.queries;
 
+import java.math.BigDecimal;
 import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
@@ -18,7 +19,7 @@ import java.util.stream.Stream;
 enum Shop {
   UTC("UTC", false),
   BERLIN("Europe/Berlin", false),
-  /** Its hours start at half past those of UTC, and its summer is in January. */
+  /** Its hours start at half past those of UTC, its summer is in January, and it has decimals. */
   ADELAIDE("Australia/Adelaide", false),
   NEW_YORK("America/New_York", true);
 
@@ -53,6 +54,20 @@ enum Shop {
     };
   }
 
+  int scale(String metric) {
+    return this == ADELAIDE ? List.of("carts", "views", "sales").indexOf(metric) : 0;
+  }
+
+  /** The decimal value of a count, which the oracle keeps in minor units. */
+  BigDecimal amount(String metric, long minorUnits) {
+    return BigDecimal.valueOf(minorUnits, scale(metric));
+  }
+
+  /** The minor units that most deltas are a multiple of: 1, 0.7 or 0.33. */
+  long denomination(String metric) {
+    return List.of(1L, 7L, 33L).get(scale(metric));
+  }
+
   String namespace() {
     return name().toLowerCase(Locale.ROOT);
   }
@@ -66,7 +81,9 @@ enum Shop {
     definition.put("name", namespace());
     definition.put(
         "metrics",
-        METRICS.stream().map(name -> Map.of("name", name, "labels", labels(name))).toList());
+        METRICS.stream()
+            .map(name -> Map.of("name", name, "labels", labels(name), "scale", scale(name)))
+            .toList());
     if (this != UTC) {
       definition.put("time_zone", zone.getId());
     }
@@ -105,7 +122,8 @@ enum Shop {
       }
       labels.values().remove("none");
       String key = KEYS.get(Math.min(random.nextInt(KEYS.size()), random.nextInt(2 * KEYS.size())));
-      long delta = random.nextInt(1, 4) * (random.nextInt(6) == 0 ? -1L : 1L);
+      long delta =
+          random.nextInt(1, 4) * (random.nextInt(6) == 0 ? -1L : 1L) * denomination(metric);
       facts.add(new Fact(metric, key, randomTime(random).toInstant(), delta, labels));
     }
     // Keys that come and go, without which all keys would be in the first cohort.

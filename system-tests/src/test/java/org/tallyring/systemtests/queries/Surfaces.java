@@ -34,7 +34,11 @@ record Surfaces(Standalone cluster) {
             .forEach(
                 row ->
                     first.put(
-                        "others", first.path("others").asLong() - row.path("count").asLong()));
+                        "others",
+                        first
+                            .path("others")
+                            .decimalValue()
+                            .subtract(row.path("count").decimalValue())));
       }
     }
     first.remove("next_page_token");
