@@ -131,6 +131,9 @@ public final class FakeShards {
   /** Whether scans get no response. */
   public volatile boolean holdsScans;
 
+  /** Range 0 is missing from scans that end at this time or before. */
+  public volatile long firstRangeMissingUntilMillis = Long.MIN_VALUE;
+
   /** Whether probes get no response either. */
   public volatile boolean holdsProbes;
 
@@ -395,8 +398,13 @@ public final class FakeShards {
                 .getOrDefault(request.getNamespace(), NamespaceDefinition.getDefaultInstance())
                 .getUid();
         List<Interval> needed = scan.bounds().values().stream().flatMap(List::stream).toList();
+        boolean lacksFirstRange =
+            !needed.isEmpty()
+                && needed.stream()
+                    .allMatch(time -> time.endMillis() <= firstRangeMissingUntilMillis);
         for (FakeRange range : ranges) {
           if (!range.owner.equals(shardId)
+              || (range.id == 0 && lacksFirstRange)
               || range.epoch < request.getMinEpochs(range.id)
               || (request.getRangesCount() > 0 && !request.getRangesList().contains(range.id))) {
             continue;

@@ -114,6 +114,18 @@ final class SpanQuestionsTest {
   }
 
   @Test
+  void aRangeThatIsMissingOnlyFromTheEarlierPeriodMakesTheResultIncomplete() throws Exception {
+    String day = CLICKS + "/top-k?start=2026-01-03&end=2026-01-04&require_complete=true";
+    running.shards.firstRangeMissingUntilMillis = millis("2026-01-03T00:00:00Z");
+    try {
+      assertThat(running.get(day).statusCode()).isEqualTo(200);
+      assertThat(running.get(day + "&compare=period").body()).contains("\"INCOMPLETE\"");
+    } finally {
+      running.shards.firstRangeMissingUntilMillis = Long.MIN_VALUE;
+    }
+  }
+
+  @Test
   void aRankIsComparedInBucketsThatAreKeptForBothDays() {
     GetRankResponse alone = rank(last(Duration.ofDays(1)), false);
     assertThat(alone.getLabel().getBucket()).isEqualTo(Window.WINDOW_MINUTE);
