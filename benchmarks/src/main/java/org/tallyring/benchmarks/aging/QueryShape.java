@@ -91,7 +91,7 @@ record QueryShape(String name, Query query, String sql) {
               "weekly cohorts",
               Query.cohorts(ShopTables.VIEWS, CalendarPeriod.WEEK),
               """
-              WITH active AS (SELECT DISTINCT key, week FROM daily),
+              WITH active AS (SELECT DISTINCT key, week FROM daily WHERE views > 0),
                 cohorts AS (SELECT key, min(week) cohort FROM active GROUP BY key)
               SELECT count(*) n FROM active JOIN cohorts USING (key)
               WHERE cohort >= (SELECT min(week) FROM daily WHERE day = $first)
