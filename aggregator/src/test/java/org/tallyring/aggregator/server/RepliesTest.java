@@ -110,7 +110,7 @@ final class RepliesTest {
     assertThat(asked.statusCode()).isEqualTo(204);
     assertThat(asked.headers().firstValue("allow")).hasValue(methods);
 
-    HttpResponse<String> refused = method("PATCH", path);
+    HttpResponse<String> refused = method(methods.contains("PATCH") ? "PUT" : "PATCH", path);
     assertThat(refused.statusCode()).isEqualTo(405);
     assertThat(refused.headers().firstValue("allow")).hasValue(methods);
   }

@@ -43,6 +43,9 @@ final class RestAuthorizerTest {
       """
       DELETE /v1/bookies/{bookie}: admin:*
       DELETE /v1/namespaces/{namespace}: admin:shop admin:*
+      DELETE /v1/namespaces/{namespace}/keys: admin:shop admin:*
+      DELETE /v1/namespaces/{namespace}/keys/{key}: admin:shop admin:*
+      DELETE /v1/namespaces/{namespace}/metrics/{metric}: admin:shop admin:*
       DELETE /v1/namespaces/{namespace}/thresholds/{rule}: admin:shop admin:*
       DELETE /v1/namespaces/{namespace}/webhooks/{webhook}: admin:shop admin:*
       DELETE /v1/session: everybody
@@ -79,6 +82,7 @@ final class RestAuthorizerTest {
       GET /v1/session: everybody who is known
       GET /v1/shards: everybody who is known
       GET /v1/snapshots: admin:shop read:* admin:*
+      PATCH /v1/namespaces/{namespace}: admin:shop admin:*
       POST /v1/batch: write:shop admin:shop admin:*
       POST /v1/namespaces: admin:shop admin:*
       POST /v1/namespaces/{namespace}/events: write:shop admin:shop admin:*
@@ -92,6 +96,7 @@ final class RestAuthorizerTest {
       POST /v1/track: write:shop admin:shop admin:*
       PUT /v1/namespaces/{namespace}/limits: admin:*
       PUT /v1/namespaces/{namespace}/metrics/{metric}: admin:shop admin:*
+      PUT /v1/namespaces/{namespace}/metrics/{metric}/labels/{label}: admin:shop admin:*
       PUT /v1/namespaces/{namespace}/thresholds/{rule}: admin:shop admin:*
       PUT /v1/namespaces/{namespace}/webhooks/{webhook}: admin:shop admin:*
       """;

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.linecorp.armeria.server.annotation.Delete;
 import com.linecorp.armeria.server.annotation.Get;
+import com.linecorp.armeria.server.annotation.Patch;
 import com.linecorp.armeria.server.annotation.Post;
 import com.linecorp.armeria.server.annotation.Put;
 import com.tngtech.archunit.core.domain.JavaMethod;
@@ -31,7 +32,8 @@ final class RoutesTest {
   /** It is served by a library, and its text is no JSON. */
   private static final String METRICS = "GET /metrics";
 
-  private static final Pattern IN_MANUAL = Pattern.compile("`(GET|POST|PUT|DELETE) (/[^`?]*)`");
+  private static final Pattern IN_MANUAL =
+      Pattern.compile("`(GET|POST|PUT|PATCH|DELETE) (/[^`?]*)`");
 
   @Test
   void theDescriptionHasTheRoutesThatAreServed() throws IOException {
@@ -79,6 +81,7 @@ final class RoutesTest {
                   add(routes, method, Get.class, Get::value);
                   add(routes, method, Post.class, Post::value);
                   add(routes, method, Put.class, Put::value);
+                  add(routes, method, Patch.class, Patch::value);
                   add(routes, method, Delete.class, Delete::value);
                 });
     return routes;
