@@ -84,14 +84,17 @@ final class CorrectionsIT {
       cluster.process().kill9();
       cluster.restart();
       interrupted.join();
-      // A TTL counts from when it is set, so the watermark must move on in every range.
-      for (int i = 0; i < 100; i++) {
-        client.record(
-            Increment.builder("first", "lamp-" + i)
-                .eventTime(FIRST.plus(Duration.ofDays(30)))
-                .build());
+      // A TTL counts from when it is set, so the watermark must move on in every range. Its steps
+      // are shorter than the TTL, or the first lamp of a range would expire the others.
+      for (int day : List.of(18, 22, 26)) {
+        for (int i = 0; i < 100; i++) {
+          client.record(
+              Increment.builder("first", "lamp-" + i)
+                  .eventTime(FIRST.plus(Duration.ofDays(day)))
+                  .build());
+        }
+        client.flush();
       }
-      client.flush();
 
       assertThat(replay(tally, events)).isEqualTo(new ReplayTotals(0, EVENTS, 0));
       Query sales = Query.of("sales").requireComplete();
