@@ -210,7 +210,7 @@ final class BadCallsIT {
   @CsvSource({
     "/top-k?window=all&k=0, 400, INVALID_ARGUMENT, BAD_K",
     "/top-k?window=all&k=1001, 400, INVALID_ARGUMENT, BAD_K",
-    "/top-k?window=week, 400, INVALID_ARGUMENT, BAD_WINDOW",
+    "/top-k?window=fortnight, 400, INVALID_ARGUMENT, BAD_WINDOW",
     "/top-k?last=0, 400, INVALID_ARGUMENT, BAD_WINDOW",
     "/top-k?last=0ms, 400, INVALID_ARGUMENT, BAD_WINDOW",
     "/top-k?last=1500ms, 400, INVALID_ARGUMENT, BAD_WINDOW",

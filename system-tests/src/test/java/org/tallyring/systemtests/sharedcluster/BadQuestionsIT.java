@@ -373,9 +373,10 @@ final class BadQuestionsIT {
   }
 
   @Test
-  void aCursorWhoseVersionIsRetiredIsRefused() {
+  void otherRankingsDoNotExpireAPageToken() {
     String token = api.rankings().listRanking(page("shop").build()).getNextPageToken();
-    // A range keeps the views of eight questions.
+    ListRankingRequest second = page("shop").setPageToken(token).build();
+    var rows = api.rankings().listRanking(second).getRowsList();
     long now = Instant.now().getEpochSecond();
     for (int days = 1; days <= 12; days++) {
       WindowSelector span =
@@ -385,10 +386,7 @@ final class BadQuestionsIT {
               .build();
       api.rankings().listRanking(page("shop").setWindow(span).build());
     }
-    assertRefused(
-        page("shop").setPageToken(token),
-        Code.FAILED_PRECONDITION,
-        ErrorReason.ERROR_REASON_CURSOR_EXPIRED);
+    assertThat(api.rankings().listRanking(second).getRowsList()).hasSize(2).isEqualTo(rows);
   }
 
   private static ListRankingRequest.Builder page(String namespace) {
