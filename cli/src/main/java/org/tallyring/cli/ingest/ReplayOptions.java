@@ -92,7 +92,7 @@ final class ReplayOptions {
       names = "--exact-keys",
       description =
           "Leave keys, users and names of metrics as they are. Otherwise surrounding whitespace"
-              + " and invisible characters are removed, and accents are normalized.")
+              + " and zero-width spaces are removed, and accents are normalized.")
   private boolean exactKeys;
 
   /**

@@ -11,7 +11,7 @@ final class TextNormalizer {
   /** Below this one no character changes when it is composed with another. */
   private static final char FIRST_COMBINING = '\u0300';
 
-  private static final String INVISIBLE = "\u00AD\u200B\u200E\u200F\u2060\uFEFF";
+  private static final String INVISIBLE = "\u200B\u2060\uFEFF";
   private static final String NO_BREAK = "\u00A0\u2007\u202F";
 
   private final boolean exact;
@@ -26,14 +26,14 @@ final class TextNormalizer {
     this.exact = exact;
   }
 
-  /** The string without surrounding whitespace and invisible characters, in Unicode NFC. */
+  /** The string without surrounding whitespace and zero-width spaces, in Unicode NFC. */
   String of(String text) {
     if (exact) {
       return text;
     }
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);
-      if (c >= FIRST_COMBINING || c == '\u00A0' || c == '\u00AD') {
+      if (c >= FIRST_COMBINING || c == '\u00A0') {
         return Normalizer.normalize(strip(visible(text)), Normalizer.Form.NFC);
       }
     }
@@ -41,8 +41,8 @@ final class TextNormalizer {
   }
 
   /**
-   * Removes zero-width spaces, soft hyphens and direction marks, and replaces no-break spaces with
-   * plain ones. Joiners stay, because they change how emoji and some scripts are rendered.
+   * Removes zero-width spaces, and replaces no-break spaces with plain ones. Joiners, soft hyphens
+   * and direction marks stay, because they belong to real names.
    */
   private static String visible(String text) {
     StringBuilder visible = new StringBuilder(text.length());
