@@ -1213,7 +1213,7 @@
       </properties>
     </profile>
     <profile>
-      <!-- The long run of faults and nothing else: see docs/faults.md. -->
+      <!-- The long run of faults and nothing else: see docs/internals/fault-testing.md. -->
       <id>chaos</id>
       <properties>
         <test.process.timeout>0</test.process.timeout>
@@ -1244,7 +1244,7 @@
       </build>
     </profile>
     <profile>
-      <!-- An upgrade of a running cluster from an earlier release and nothing else: see docs/operations.md. -->
+      <!-- An upgrade of a running cluster from an earlier release and nothing else: see docs/guides/operations.md. -->
       <id>upgrade</id>
       <properties>
         <test.process.timeout>0</test.process.timeout>

@@ -71,7 +71,7 @@ tests:
           - exp_labels: {cluster: "c", instance: "a:1", job: "tallyring-shard", severity: "critical"}
             exp_annotations:
               summary: "a:1 does not answer Prometheus."
-              runbook: docs/operations.md#tallyringdown
+              runbook: docs/guides/operations.md#tallyringdown
 
   - name: TallyringAnswersLackRanges
     interval: 15s
@@ -87,7 +87,7 @@ tests:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "critical"}
             exp_annotations:
               summary: "Answers of a:1 lack ranges."
-              runbook: docs/operations.md#tallyringanswerslackranges
+              runbook: docs/guides/operations.md#tallyringanswerslackranges
 
   - name: TallyringAnswersAreOld
     interval: 15s
@@ -101,7 +101,7 @@ tests:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "warning"}
             exp_annotations:
               summary: "a:1 answers with counts 9 s old."
-              runbook: docs/operations.md#tallyringanswersareold
+              runbook: docs/guides/operations.md#tallyringanswersareold
 
   - name: TallyringRangesNotServed
     interval: 15s
@@ -117,7 +117,7 @@ tests:
           - exp_labels: {cluster: "c", severity: "critical"}
             exp_annotations:
               summary: "Some ranges are served by no shard."
-              runbook: docs/operations.md#tallyringrangesnotserved
+              runbook: docs/guides/operations.md#tallyringrangesnotserved
 
   - name: TallyringOutOfTouch
     interval: 15s
@@ -131,7 +131,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "critical"}
             exp_annotations:
               summary: "shard-1 cannot reach ZooKeeper."
-              runbook: docs/operations.md#tallyringoutoftouch
+              runbook: docs/guides/operations.md#tallyringoutoftouch
 
   - name: TallyringRangesLost
     interval: 15s
@@ -145,7 +145,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "warning"}
             exp_annotations:
               summary: "shard-1 has lost ranges."
-              runbook: docs/operations.md#tallyringrangeslost
+              runbook: docs/guides/operations.md#tallyringrangeslost
 
   - name: TallyringOverloaded
     interval: 15s
@@ -159,7 +159,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "warning"}
             exp_annotations:
               summary: "shard-1 refuses increments: producers are faster than bookies."
-              runbook: docs/operations.md#tallyringoverloaded
+              runbook: docs/guides/operations.md#tallyringoverloaded
 
   - name: TallyringProducerIsWrong
     interval: 15s
@@ -173,7 +173,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", reason: "BAD_KEY", severity: "warning"}
             exp_annotations:
               summary: "shard-1 refuses increments: BAD_KEY."
-              runbook: docs/operations.md#tallyringproduceriswrong
+              runbook: docs/guides/operations.md#tallyringproduceriswrong
 
   - name: TallyringJournalIsSlow
     interval: 15s
@@ -193,7 +193,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "warning"}
             exp_annotations:
               summary: "One append in a hundred to the journal of shard-1 takes more than 0.1 s."
-              runbook: docs/operations.md#tallyringjournalisslow
+              runbook: docs/guides/operations.md#tallyringjournalisslow
 
   - name: TallyringSnapshotsFail
     interval: 15s
@@ -207,7 +207,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", outcome: "failed", severity: "warning"}
             exp_annotations:
               summary: "shard-1 could not store a snapshot."
-              runbook: docs/operations.md#tallyringsnapshotsfail
+              runbook: docs/guides/operations.md#tallyringsnapshotsfail
 
   - name: TallyringStateIsWrong
     interval: 15s
@@ -221,7 +221,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "critical"}
             exp_annotations:
               summary: "A state of shard-1 is not what its journal says."
-              runbook: docs/operations.md#tallyringstateiswrong
+              runbook: docs/guides/operations.md#tallyringstateiswrong
 
   - name: TallyringMemoryRunsShort
     interval: 15s
@@ -237,7 +237,7 @@ tests:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "warning"}
             exp_annotations:
               summary: "a:1 will soon refuse new keys."
-              runbook: docs/operations.md#tallyringmemoryrunsshort
+              runbook: docs/guides/operations.md#tallyringmemoryrunsshort
 
   - name: TallyringMemoryWillRunShort
     interval: 15s
@@ -253,7 +253,7 @@ tests:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "warning"}
             exp_annotations:
               summary: "At this pace a:1 will refuse new keys within a week."
-              runbook: docs/operations.md#tallyringmemorywillrunshort
+              runbook: docs/guides/operations.md#tallyringmemorywillrunshort
 
   - name: TallyringWritesFail
     interval: 15s
@@ -268,7 +268,7 @@ tests:
           - exp_labels: {cluster: "c", severity: "critical"}
             exp_annotations:
               summary: "64 ranges of c take no writes."
-              runbook: docs/operations.md#tallyringwritesfail
+              runbook: docs/guides/operations.md#tallyringwritesfail
 
   - name: TallyringWebhookBacklog
     interval: 15s
@@ -283,7 +283,7 @@ tests:
           - exp_labels: {cluster: "c", severity: "warning"}
             exp_annotations:
               summary: "3 webhook messages of c wait."
-              runbook: docs/operations.md#tallyringwebhookbacklog
+              runbook: docs/guides/operations.md#tallyringwebhookbacklog
 
   - name: TallyringWebhookFails
     interval: 15s
@@ -299,7 +299,7 @@ tests:
           - exp_labels: {cluster: "c", severity: "warning"}
             exp_annotations:
               summary: "A webhook of c takes no messages."
-              runbook: docs/operations.md#tallyringwebhookfails
+              runbook: docs/guides/operations.md#tallyringwebhookfails
 
   - name: TallyringCertificateExpiresSoon
     interval: 15s
@@ -313,7 +313,7 @@ tests:
           - exp_labels: {instance: "a", severity: "warning"}
             exp_annotations:
               summary: "The TLS certificate of a expires within 21 days."
-              runbook: docs/operations.md#tallyringcertificateexpiressoon
+              runbook: docs/guides/operations.md#tallyringcertificateexpiressoon
 
   - name: TallyringDiskRunsFull
     interval: 15s
@@ -329,7 +329,7 @@ tests:
           - exp_labels: {instance: "b", severity: "warning"}
             exp_annotations:
               summary: "The disk of b is nine tenths full."
-              runbook: docs/operations.md#tallyringdiskrunsfull
+              runbook: docs/guides/operations.md#tallyringdiskrunsfull
 
   - name: TallyringClockIsWrong
     interval: 15s
@@ -345,7 +345,7 @@ tests:
           - exp_labels: {shard: "shard-1", severity: "warning"}
             exp_annotations:
               summary: "The clock of shard-1 differs from those of the other shards."
-              runbook: docs/operations.md#tallyringclockiswrong
+              runbook: docs/guides/operations.md#tallyringclockiswrong
 
   - name: TallyringEventsComeTooLate
     interval: 15s
@@ -359,7 +359,7 @@ tests:
           - exp_labels: {cluster: "c", namespace: "n", metric: "m", severity: "warning"}
             exp_annotations:
               summary: "Events of n/m come later than the finest buckets are kept."
-              runbook: docs/operations.md#tallyringeventscometoolate
+              runbook: docs/guides/operations.md#tallyringeventscometoolate
 
   - name: TallyringHistoryIsFailing
     interval: 15s
@@ -375,4 +375,4 @@ tests:
           - exp_labels: {instance: "a", severity: "warning"}
             exp_annotations:
               summary: "a cannot read or cache history files."
-              runbook: docs/operations.md#tallyringhistoryisfailing
+              runbook: docs/guides/operations.md#tallyringhistoryisfailing

@@ -1,4 +1,4 @@
-# For Prometheus. The runbook of each alert is a paragraph of docs/operations.md.
+# For Prometheus. The runbook of each alert is a paragraph of docs/guides/operations.md.
 groups:
   - name: tallyring
     rules:
@@ -16,7 +16,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer Prometheus."
-          runbook: docs/operations.md#tallyringdown
+          runbook: docs/guides/operations.md#tallyringdown
 
       - alert: TallyringAnswersLackRanges
         expr: tallyring_collection_ranges_included < tallyring_collection_ranges
@@ -24,7 +24,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Answers of {{ $labels.instance }} lack ranges."
-          runbook: docs/operations.md#tallyringanswerslackranges
+          runbook: docs/guides/operations.md#tallyringanswerslackranges
 
       - alert: TallyringAnswersAreOld
         expr: tallyring_collection_staleness_seconds > 5
@@ -32,7 +32,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} answers with counts {{ $value }} s old."
-          runbook: docs/operations.md#tallyringanswersareold
+          runbook: docs/guides/operations.md#tallyringanswersareold
 
       - alert: TallyringRangesNotServed
         expr: |
@@ -42,7 +42,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Some ranges are served by no shard."
-          runbook: docs/operations.md#tallyringrangesnotserved
+          runbook: docs/guides/operations.md#tallyringrangesnotserved
 
       - alert: TallyringWritesFail
         expr: max by (cluster) (tallyring_unserved_ranges) > 0
@@ -50,7 +50,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value }} ranges of {{ $labels.cluster }} take no writes."
-          runbook: docs/operations.md#tallyringwritesfail
+          runbook: docs/guides/operations.md#tallyringwritesfail
 
       - alert: TallyringOutOfTouch
         expr: tallyring_coordination_connected == 0
@@ -58,14 +58,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.shard }} cannot reach ZooKeeper."
-          runbook: docs/operations.md#tallyringoutoftouch
+          runbook: docs/guides/operations.md#tallyringoutoftouch
 
       - alert: TallyringRangesLost
         expr: increase(tallyring_lost_ranges_total[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.shard }} has lost ranges."
-          runbook: docs/operations.md#tallyringrangeslost
+          runbook: docs/guides/operations.md#tallyringrangeslost
 
       - alert: TallyringOverloaded
         expr: sum by (cluster, shard) (rate(tallyring_refused_increments_total{reason="OVERLOADED"}[5m])) > 0
@@ -73,7 +73,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.shard }} refuses increments: producers are faster than bookies."
-          runbook: docs/operations.md#tallyringoverloaded
+          runbook: docs/guides/operations.md#tallyringoverloaded
 
       - alert: TallyringProducerIsWrong
         expr: |
@@ -84,7 +84,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.shard }} refuses increments: {{ $labels.reason }}."
-          runbook: docs/operations.md#tallyringproduceriswrong
+          runbook: docs/guides/operations.md#tallyringproduceriswrong
 
       - alert: TallyringJournalIsSlow
         expr: tallyring:journal_append_seconds:p99 > 0.1
@@ -92,14 +92,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "One append in a hundred to the journal of {{ $labels.shard }} takes more than 0.1 s."
-          runbook: docs/operations.md#tallyringjournalisslow
+          runbook: docs/guides/operations.md#tallyringjournalisslow
 
       - alert: TallyringSnapshotsFail
         expr: increase(tallyring_snapshot_duration_seconds_count{outcome="failed"}[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.shard }} could not store a snapshot."
-          runbook: docs/operations.md#tallyringsnapshotsfail
+          runbook: docs/guides/operations.md#tallyringsnapshotsfail
 
       - alert: TallyringWebhookFails
         expr: |
@@ -109,7 +109,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "A webhook of {{ $labels.cluster }} takes no messages."
-          runbook: docs/operations.md#tallyringwebhookfails
+          runbook: docs/guides/operations.md#tallyringwebhookfails
 
       - alert: TallyringWebhookBacklog
         expr: sum by (cluster) (tallyring_webhook_backlog) > 0
@@ -117,14 +117,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} webhook messages of {{ $labels.cluster }} wait."
-          runbook: docs/operations.md#tallyringwebhookbacklog
+          runbook: docs/guides/operations.md#tallyringwebhookbacklog
 
       - alert: TallyringStateIsWrong
         expr: increase(tallyring_verify_mismatch_total[1d]) > 0
         labels: {severity: critical}
         annotations:
           summary: "A state of {{ $labels.shard }} is not what its journal says."
-          runbook: docs/operations.md#tallyringstateiswrong
+          runbook: docs/guides/operations.md#tallyringstateiswrong
 
       - alert: TallyringMemoryRunsShort
         expr: tallyring_state_memory_used_bytes > 0.8 * tallyring_state_memory_limit_bytes
@@ -132,7 +132,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} will soon refuse new keys."
-          runbook: docs/operations.md#tallyringmemoryrunsshort
+          runbook: docs/guides/operations.md#tallyringmemoryrunsshort
 
       - alert: TallyringMemoryWillRunShort
         expr: predict_linear(tallyring_state_memory_used_bytes[6h], 7 * 86400) > tallyring_state_memory_limit_bytes
@@ -140,7 +140,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "At this pace {{ $labels.instance }} will refuse new keys within a week."
-          runbook: docs/operations.md#tallyringmemorywillrunshort
+          runbook: docs/guides/operations.md#tallyringmemorywillrunshort
 
       - alert: TallyringDiskRunsFull
         expr: tallyring_disk_free_bytes < 0.1 * tallyring_disk_total_bytes
@@ -148,7 +148,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} is nine tenths full."
-          runbook: docs/operations.md#tallyringdiskrunsfull
+          runbook: docs/guides/operations.md#tallyringdiskrunsfull
 
       - alert: TallyringCertificateExpiresSoon
         expr: tallyring_certificate_left_seconds < 21 * 86400
@@ -156,7 +156,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The TLS certificate of {{ $labels.instance }} expires within 21 days."
-          runbook: docs/operations.md#tallyringcertificateexpiressoon
+          runbook: docs/guides/operations.md#tallyringcertificateexpiressoon
 
       - alert: TallyringClockIsWrong
         expr: abs(tallyring_clock_error_seconds) > 1
@@ -164,7 +164,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The clock of {{ $labels.shard }} differs from those of the other shards."
-          runbook: docs/operations.md#tallyringclockiswrong
+          runbook: docs/guides/operations.md#tallyringclockiswrong
 
       - alert: TallyringEventsComeTooLate
         expr: sum by (cluster, namespace, metric) (rate(tallyring_beyond_retention_increments_total[1h])) > 0
@@ -172,7 +172,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Events of {{ $labels.namespace }}/{{ $labels.metric }} come later than the finest buckets are kept."
-          runbook: docs/operations.md#tallyringeventscometoolate
+          runbook: docs/guides/operations.md#tallyringeventscometoolate
 
       - alert: TallyringHistoryIsFailing
         expr: increase(tallyring_history_read_failures_total[10m]) > 0 or increase(tallyring_history_cache_failures_total[10m]) > 0
@@ -180,4 +180,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot read or cache history files."
-          runbook: docs/operations.md#tallyringhistoryisfailing
+          runbook: docs/guides/operations.md#tallyringhistoryisfailing

@@ -13,7 +13,7 @@ image:
 # The domain of the Kubernetes cluster, with which the names of its services end.
 clusterDomain: cluster.local
 
-# How connections are encrypted and callers are known; see docs/security.md.
+# How connections are encrypted and callers are known; see docs/guides/security.md.
 security:
   # Whether they are: true or false. Empty: yes, but a release that was installed without goes on without.
   enabled: ""
@@ -21,7 +21,7 @@ security:
   # start, RELEASE-security, and gets its next certificate when the release is upgraded.
   existingSecret: ""
   # A secret with tls.crt, tls.key and ca.crt, as cert-manager writes it, to use instead of the generated
-  # certificate. Callers and tokens stay in the secret above. See "cert-manager" in docs/security.md.
+  # certificate. Callers and tokens stay in the secret above. See "cert-manager" in docs/guides/security.md.
   tlsSecret: ""
   # Further names under which the aggregators are reached, for example of a load balancer.
   hosts: []
@@ -39,7 +39,7 @@ separateNodes: true
 
 zookeeper:
   # How many servers: 1, 3, 5 or 7. Three do without any one of them. Read "From one server to three" in
-  # docs/operations.md before it is changed.
+  # docs/guides/operations.md before it is changed.
   replicas: 3
   # Where it keeps who is there and who owns which range: little.
   storage:

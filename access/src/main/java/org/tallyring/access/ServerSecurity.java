@@ -91,13 +91,13 @@ public record ServerSecurity(
       return Optional.of(
           "whoever reaches "
               + host
-              + " may read and delete everything; docs/security.md says how to change that");
+              + " may read and delete everything; docs/guides/security.md says how to change that");
     }
     return certificates == null
         ? Optional.of(
             "tokens and counts can be read on their way to "
                 + host
-                + ", as nothing is encrypted; docs/security.md says how to change that")
+                + ", as nothing is encrypted; docs/guides/security.md says how to change that")
         : Optional.empty();
   }
 

@@ -24,7 +24,7 @@ import org.tallyring.topology.window.WindowLevel;
  * }</pre>
  *
  * <p>A malformed argument causes a {@link TallyringException} at once. The server checks limits and
- * combinations. docs/queries.md defines the options.
+ * combinations. docs/reference/queries.md defines the options.
  */
 public final class Query {
   private final QueryRequest request;

@@ -23,8 +23,8 @@ import org.tallyring.systemtests.process.Processes;
 
 /**
  * Three ZooKeeper servers of an earlier release, which encrypt for their clients alone, come to
- * encrypt among themselves: server by server, as docs/security.md says. Run by the Maven profile
- * {@code upgrade}, with {@code upgrade.from}.
+ * encrypt among themselves: server by server, as docs/guides/security.md says. Run by the Maven
+ * profile {@code upgrade}, with {@code upgrade.from}.
  */
 final class EnsembleUpgradeRun {
 

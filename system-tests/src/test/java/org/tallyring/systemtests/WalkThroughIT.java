@@ -23,7 +23,7 @@ final class WalkThroughIT {
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void everyBlockPrintsWhatThePageShows() throws IOException {
-    Scenes scenes = Scenes.of("walk-through.md");
+    Scenes scenes = Scenes.of("getting-started/walk-through.md");
     assertThat(scenes.size()).isEqualTo(8);
     scenes.run(
         processes,

@@ -188,7 +188,7 @@ public final class CertificateAuthority {
               + directory
               + " expired at "
               + expiry()
-              + "; see \"Replacing the CA\" in docs/security.md");
+              + "; see \"Replacing the CA\" in docs/guides/security.md");
     }
     KeyPair pair = newPair();
     // The expiry alert watches the server certificate, and so also covers the CA.

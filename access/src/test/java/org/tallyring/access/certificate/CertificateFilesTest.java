@@ -121,7 +121,7 @@ final class CertificateFilesTest {
     assertThat(open().end()).contains(CertificateAuthority.in(folder, Instant.now()).expiry());
   }
 
-  /** Follows "Replacing the CA" in docs/security.md. */
+  /** Follows "Replacing the CA" in docs/guides/security.md. */
   @Test
   void aBundleTrustsBothCasWhileOneReplacesTheOther(@TempDir Path next) throws Exception {
     Path nextCertificate = next.resolve("server.pem");

@@ -43,7 +43,8 @@ final class RoutesTest {
   @Test
   void theManualHasTheRoutesThatAreServed() throws IOException {
     Set<String> manual = new TreeSet<>();
-    for (Matcher route = IN_MANUAL.matcher(Files.readString(Path.of("..", "docs", "rest.md")));
+    for (Matcher route =
+            IN_MANUAL.matcher(Files.readString(Path.of("..", "docs", "reference", "rest.md")));
         route.find(); ) {
       manual.add(route.group(1) + " " + route.group(2));
     }

@@ -35,7 +35,7 @@ record ParameterHelp(String valueLabel, String description) {
       case "filter_scope" ->
           new ParameterHelp(
               "SCOPE",
-              "all: apply label filters also to --include and count conditions. metric: only to the ranked metric. See docs/queries.md for the default.");
+              "all: apply label filters also to --include and count conditions. metric: only to the ranked metric. See docs/reference/queries.md for the default.");
       case "by" -> new ParameterHelp("LABEL", by(form));
       case "step" -> new ParameterHelp("STEP", step(form));
       case "steps" -> new ParameterHelp("METRICS", "The steps, instead of the argument METRICS.");

@@ -173,7 +173,7 @@ public record SecurityDirectory(Path path) {
           certificate()
               + " expires at "
               + current.getNotAfter().toInstant()
-              + " and cannot be renewed here; renew it with its CA, or see \"Replacing the CA\" in docs/security.md");
+              + " and cannot be renewed here; renew it with its CA, or see \"Replacing the CA\" in docs/guides/security.md");
     }
     List<String> names = hosts();
     List<String> missing = hosts.stream().filter(host -> !covers(names, host)).toList();

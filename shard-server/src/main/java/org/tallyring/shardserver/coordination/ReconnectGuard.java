@@ -142,7 +142,7 @@ final class ReconnectGuard implements ConnectionStateListener, AutoCloseable {
         "After a reconnect, ZooKeeper at %s %s. The shard stops to protect its data. Check"
                 .formatted(client.getZookeeperClient().getCurrentConnectionString(), mismatch)
             + " zookeeper.connect, and start ZooKeeper on the newest copy of its data directory"
-            + " before you start the shard again (docs/disaster-recovery.md)";
+            + " before you start the shard again (docs/guides/disaster-recovery.md)";
     log.error(message);
     rejected.completeExceptionally(new CoordinationException(message));
   }

@@ -19,7 +19,7 @@ final class DisasterRecoveryPageIT {
 
   @Test
   void everyBlockPrintsWhatThePageShows() throws IOException {
-    Scenes scenes = Scenes.of("disaster-recovery.md");
+    Scenes scenes = Scenes.of("guides/disaster-recovery.md");
     assertThat(scenes.size()).isEqualTo(7);
 
     scenes.run(

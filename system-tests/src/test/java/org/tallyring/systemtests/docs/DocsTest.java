@@ -125,7 +125,7 @@ final class DocsTest {
 
   @Test
   void everyReasonForARefusalIsListedAndNoOther() {
-    String page = pages.get(Path.of("docs/refusals.md"));
+    String page = pages.get(Path.of("docs/reference/errors.md"));
     Set<String> listed = new TreeSet<>();
     for (String row : String.valueOf(page).lines().filter(line -> line.startsWith("|")).toList()) {
       String reasons = row.substring(row.lastIndexOf('|', row.length() - 2));

@@ -67,14 +67,14 @@ final class MonitoringIT {
 
   @Test
   void eachAlertHasAParagraphAndEachParagraphAnAlert() throws IOException {
-    String page = Files.readString(BuildPaths.root().resolve("docs/operations.md"));
+    String page = Files.readString(BuildPaths.root().resolve("docs/guides/operations.md"));
     List<String> alerts = new ArrayList<>();
     List<String> runbooks = new ArrayList<>();
     for (Matcher alert = ALERT.matcher(MonitoringFiles.rules()); alert.find(); ) {
       alerts.add(alert.group(1));
     }
     for (Matcher runbook = RUNBOOK.matcher(MonitoringFiles.rules()); runbook.find(); ) {
-      assertThat(runbook.group(1)).isEqualTo("docs/operations.md");
+      assertThat(runbook.group(1)).isEqualTo("docs/guides/operations.md");
       runbooks.add(runbook.group(2));
     }
     assertThat(alerts).hasSizeGreaterThan(10);

@@ -24,7 +24,7 @@ final class OperationsPageIT {
 
   @Test
   void everyBlockPrintsWhatThePageShows() throws IOException {
-    Scenes scenes = Scenes.of("operations.md");
+    Scenes scenes = Scenes.of("guides/operations.md");
     assertThat(scenes.size()).isEqualTo(3);
     scenes.run(
         processes,

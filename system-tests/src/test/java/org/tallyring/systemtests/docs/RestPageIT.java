@@ -16,7 +16,7 @@ final class RestPageIT {
 
   @Test
   void everyBlockPrintsWhatThePageShows() throws IOException {
-    Scenes scenes = Scenes.of("rest.md");
+    Scenes scenes = Scenes.of("reference/rest.md");
     assertThat(scenes.size()).isEqualTo(4);
     try (Standalone cluster = Standalone.start(processes)) {
       scenes.run(processes, Map.of("TALLYRING", "http://" + cluster.address()));

@@ -176,7 +176,7 @@ final class QueryOptionsIT {
     assertThat(wider.path("wider").asBoolean()).isTrue();
   }
 
-  /** The table "Rejected combinations" of docs/queries.md. */
+  /** The table "Rejected combinations" of docs/reference/queries.md. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

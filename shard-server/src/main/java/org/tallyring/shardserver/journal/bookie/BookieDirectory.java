@@ -121,7 +121,7 @@ final class BookieDirectory {
           "%s: data of another cluster, %s (expected: of %s). Is the address of ZooKeeper right?"
                   .formatted(where, instance(cookie), instance(expected))
               + " If ZooKeeper was started on an empty directory, put its data back"
-              + " (docs/disaster-recovery.md)");
+              + " (docs/guides/disaster-recovery.md)");
     }
     if (directories(cookie) != directories(expected)) {
       throw new IllegalStateException(

@@ -11,6 +11,6 @@ final class StaleMetadataException extends IllegalStateException {
                 .formatted(bookie, evidence)
             + " or delete acknowledged increments. Stop all processes, put the newest copy of"
             + " ZooKeeper's data directory back, and start them again. If that copy is lost, restore a"
-            + " backup into a new cluster (docs/disaster-recovery.md)");
+            + " backup into a new cluster (docs/guides/disaster-recovery.md)");
   }
 }
