@@ -17,8 +17,10 @@ final class Intake {
 
   /** What became of an increment. */
   enum Taken {
-    /** It begins a batch, which somebody has to seal in time. */
+    /** It begins a batch, which the recorder must seal in time. */
     FIRST,
+    /** It is the first row of its batch whose result is awaited; it may also begin the batch. */
+    FIRST_AWAITED,
     /** It is another row of the batch. */
     ADDED,
     /** It repeats a row of the batch, and takes no room. */
@@ -47,6 +49,9 @@ final class Intake {
 
   private int lastRowBytes;
   private boolean closed;
+
+  /** Whether the open batch has a future. The loop reads it for every range, without the lock. */
+  private volatile boolean awaited;
 
   /**
    * @param nanoTime the loop's clock
@@ -117,6 +122,7 @@ final class Intake {
       open.setPlace(place);
     }
     bytes += rowBytes;
+    boolean firstAwaited = future != null && futures == null;
     if (future != null) {
       keep(future, open.rows() - 1);
     }
@@ -124,6 +130,10 @@ final class Intake {
         || open.rowBytes() >= RecordingSettings.BATCH_KEY_BYTES) {
       seal();
       return Taken.ADDED;
+    }
+    if (firstAwaited) {
+      awaited = true;
+      return Taken.FIRST_AWAITED;
     }
     return begins ? Taken.FIRST : Taken.ADDED;
   }
@@ -168,6 +178,7 @@ final class Intake {
     index.clear();
     columns = null;
     futures = null;
+    awaited = false;
     bytes = 0;
   }
 
@@ -178,9 +189,14 @@ final class Intake {
     }
   }
 
-  /** How many rows the batch has that is being built; 0 if none is. */
-  synchronized int rows() {
-    return columns == null ? 0 : columns.rows();
+  /** Whether a batch is being built. */
+  synchronized boolean isBuilding() {
+    return columns != null;
+  }
+
+  /** Whether a caller awaits the result of a row of the batch being built. */
+  boolean isAwaited() {
+    return awaited;
   }
 
   /** How many increments came in so far. */

@@ -68,7 +68,7 @@ final class Lane {
   private final ShardStreams streams;
   private final Results results;
   private final Supplier<@Nullable ClusterTopology> topology;
-  private final Linger linger;
+
   private final RecordingCounts counts;
   private final Backoff backoff;
   private final Intake intake;
@@ -112,7 +112,6 @@ final class Lane {
       ShardStreams streams,
       Results results,
       Supplier<@Nullable ClusterTopology> topology,
-      Linger linger,
       RecordingCounts counts,
       RandomGenerator random) {
     this.rangeId = rangeId;
@@ -121,7 +120,7 @@ final class Lane {
     this.streams = streams;
     this.results = results;
     this.topology = topology;
-    this.linger = linger;
+
     this.counts = counts;
     backoff = new Backoff(FIRST_DELAY, LONGEST_DELAY, random);
     intake = new Intake(loop::nanoTime, batch -> loop.execute(() -> accept(batch)));
@@ -220,10 +219,7 @@ final class Lane {
       return;
     }
     switch (response.getOutcome()) {
-      case OUTCOME_APPLIED -> {
-        linger.noteAnswer(loop.nanoTime() - batch.pendingSince);
-        settle(batch, duplicateRows(response, batch.columns.rows()));
-      }
+      case OUTCOME_APPLIED -> settle(batch, duplicateRows(response, batch.columns.rows()));
       // The session is the lane's own, so it was an earlier send of the batch that was applied.
       // Which of its event ids had counted even before, only the lost answer said.
       case OUTCOME_DUPLICATE -> settle(batch, batch.columns.rowsWithEventId());
@@ -258,7 +254,14 @@ final class Lane {
 
   /** How long a batch waits for more rows now. */
   long lingerNanos() {
-    return linger.nanos(idle);
+    return (idle ? RecordingSettings.LINGER : RecordingSettings.LINGER_WHILE_BUSY).toNanos();
+  }
+
+  /** Seals a batch whose result is awaited, unless a request to its shard is in flight. */
+  void sealIfAwaited() {
+    if (intake.isAwaited() && idle && (stream == null || stream.isIdle())) {
+      intake.seal();
+    }
   }
 
   /** The rows whose event ids had counted already. */

@@ -1,6 +1,5 @@
 package org.tallyring.client.recording;
 
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +27,10 @@ import org.tallyring.topology.range.RangeTable;
 /**
  * Records the increments of one namespace: the way in to the lanes, of which there is one for each
  * range. Thread-safe.
+ *
+ * <p>A batch is sealed when it is full or has lingered. If a caller awaits one of its results, it
+ * is also sealed as soon as no request to its shard is in flight. A lone caller therefore waits for
+ * no timer, and concurrent callers share the batches that collect during a round trip.
  *
  * <p>Rows are taken as valid; they were checked before.
  */
@@ -58,8 +61,9 @@ public final class Recorder implements AutoCloseable {
   private final ShardStreams streams;
   private final ThreadLocal<KeyHash> hash;
   private final Consumer<ClusterTopology> listener = this::topologyChanged;
-  private final Linger linger = new Linger();
+
   private final AtomicBoolean lingering = new AtomicBoolean();
+  private final AtomicBoolean sealingAwaited = new AtomicBoolean();
   private final AtomicBoolean closing = new AtomicBoolean();
   private final CompletableFuture<Ring> firstRing = new CompletableFuture<>();
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
@@ -214,6 +218,7 @@ public final class Recorder implements AutoCloseable {
     }
     switch (taken) {
       case FIRST -> armLinger();
+      case FIRST_AWAITED -> sealAwaitedSoon(lane);
       case REPEATED -> budget.release(bytes);
       case ADDED -> {}
     }
@@ -244,10 +249,33 @@ public final class Recorder implements AutoCloseable {
     }
   }
 
+  /**
+   * A busy lane needs no wake-up: it becomes idle before its stream reports that it has drained.
+   * The timer bounds the wait on a stream that never drains.
+   */
+  private void sealAwaitedSoon(Lane lane) {
+    if (lane.isIdle() && !sealingAwaited.get() && sealingAwaited.compareAndSet(false, true)) {
+      loop.execute(
+          () -> {
+            // Before the scan, so that a row that the scan misses requests another one.
+            sealingAwaited.set(false);
+            sealAwaited();
+          });
+    }
+    armLinger();
+  }
+
+  private void sealAwaited() {
+    Ring known = ring;
+    if (known != null) {
+      known.lanes.forEach(Lane::sealIfAwaited);
+    }
+  }
+
   /** One timer serves all lanes; it runs only while somewhere a batch is being built. */
   private void armLinger() {
     if (!lingering.get() && lingering.compareAndSet(false, true)) {
-      loop.schedule(this::linger, Duration.ofNanos(linger.nanos(true)));
+      loop.schedule(this::linger, RecordingSettings.LINGER);
     }
   }
 
@@ -263,19 +291,16 @@ public final class Recorder implements AutoCloseable {
       return;
     }
     long now = loop.nanoTime();
-    int building = 0;
-    int rows = 0;
+
     boolean left = false;
     for (Lane lane : known.lanes) {
-      int waiting = lane.intake().rows();
-      building += waiting > 0 ? 1 : 0;
-      rows += waiting;
+
       if (!lane.isBackedUp()) {
         lane.intake().sealIfBegunBy(lane.isIdle() ? now : now - lane.lingerNanos());
       }
-      left |= lane.intake().rows() > 0;
+      left |= lane.intake().isBuilding();
     }
-    linger.noteBuilding(building, rows);
+
     if (left) {
       armLinger();
     }
@@ -426,8 +451,7 @@ public final class Recorder implements AutoCloseable {
     }
     List<Lane> lanes = new ArrayList<>();
     for (int range = 0; range < picture.rangeTable().rangeCount(); range++) {
-      lanes.add(
-          new Lane(range, settings, loop, streams, results, feed::current, linger, counts, random));
+      lanes.add(new Lane(range, settings, loop, streams, results, feed::current, counts, random));
     }
     Ring first = new Ring(picture.rangeTable(), List.copyOf(lanes));
     if (openUnlessClosed(first)) {
@@ -464,6 +488,11 @@ public final class Recorder implements AutoCloseable {
       if (known != null && range >= 0 && range < known.lanes.size()) {
         known.lanes.get(range).answered(stream, response);
       }
+    }
+
+    @Override
+    public void drained(ShardStream stream) {
+      sealAwaited();
     }
 
     @Override

@@ -25,14 +25,16 @@ public record RecordingSettings(
   /** A batch is sealed when it has this many rows. */
   static final int BATCH_ROWS = 1000;
 
-  /** How long a batch waits for more rows while nothing else of its range is on its way. */
-  static final Duration LINGER = Duration.ofMillis(2);
+  /**
+   * How long a batch waits for more rows while no batch of its range is in flight. A message, a
+   * journal entry and an fsync cost as much as fifty increments, so this wait sets the CPU cost of
+   * moderate traffic. A batch whose result is awaited leaves earlier, once its shard is idle.
+   */
+  static final Duration LINGER = Duration.ofMillis(6);
 
   /**
-   * How long it waits otherwise. When the answer to the last batch on its way comes in, the next
-   * one leaves at once, so under load batches grow with the cluster's response time instead of
-   * arriving as a crowd of small ones. While sealed batches wait for their turn it waits without
-   * limit, for it would only wait behind them.
+   * How long it waits while one is in flight, so that under load batches grow with the cluster's
+   * latency instead of multiplying. While sealed batches are queued, it waits without limit.
    */
   static final Duration LINGER_WHILE_BUSY = Duration.ofMillis(20);
 

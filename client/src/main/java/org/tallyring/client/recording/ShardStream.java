@@ -23,6 +23,9 @@ final class ShardStream
     /** A batch was answered. */
     void answered(ShardStream stream, RecordStreamResponse response);
 
+    /** Every batch that was sent has its response. */
+    void drained(ShardStream stream);
+
     /** There is room to send again. */
     void ready(ShardStream stream);
 
@@ -43,6 +46,9 @@ final class ShardStream
   private final List<EncodedStreamRequest> leaving = new ArrayList<>();
 
   private int leavingBytes;
+
+  /** The number of batches that were sent and have no response yet. */
+  private int inFlight;
 
   /** Whether the shard has said that it takes several batches in a message. */
   private boolean takesTogether;
@@ -66,8 +72,14 @@ final class ShardStream
     return !ended && open != null && open.isReady();
   }
 
+  /** Whether no batch is in flight. */
+  boolean isIdle() {
+    return inFlight == 0;
+  }
+
   /** Sends a batch. Only while {@link #isReady()}: what is sent otherwise piles up in memory. */
   void send(EncodedStreamRequest request) {
+    inFlight++;
     int bytes = request.getBatch().size();
     if (!takesTogether || bytes > SMALL_BYTES) {
       leave();
@@ -142,8 +154,12 @@ final class ShardStream
         () -> {
           if (!ended) {
             takesTogether |= response.getTakesTogether();
+            inFlight -= 1 + response.getTogetherCount();
             listener.answered(this, response);
             response.getTogetherList().forEach(each -> listener.answered(this, each));
+            if (isIdle()) {
+              listener.drained(this);
+            }
           }
         });
   }

@@ -86,6 +86,11 @@ final class ShardStreams implements ShardStream.Listener {
   }
 
   @Override
+  public void drained(ShardStream stream) {
+    lanes.drained(stream);
+  }
+
+  @Override
   public void ready(ShardStream stream) {
     // The first time says that the connection is there.
     if (connected.add(stream)) {

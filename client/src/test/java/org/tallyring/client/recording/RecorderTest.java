@@ -34,50 +34,6 @@ final class RecorderTest {
   }
 
   @Test
-  void aLoneIncrementLeavesAfterTheLinger() {
-    CompletableFuture<RecordResult> result = harness.record("a", 1);
-    harness.advance(Duration.ofMillis(1));
-    assertThat(result).isNotDone();
-
-    harness.advance(RecordingSettings.LINGER);
-
-    assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
-    assertThat(harness.recorder.bytesInFlight()).isZero();
-  }
-
-  @Test
-  void manyBatchesWaitForLongUntilAnswersAreSeenToComeSoon() {
-    try (RecorderHarness wide = new RecorderHarness(64, 1)) {
-      assertThat(answeredWithinEightMillis(wide, 100))
-          .as("nobody knows yet that there will be many")
-          .isEqualTo(100);
-      assertThat(answeredWithinEightMillis(wide, 100)).isZero();
-      wide.advance(Duration.ofMillis(50));
-      assertThat(answeredWithinEightMillis(wide, 100)).isEqualTo(100);
-    }
-  }
-
-  private static long answeredWithinEightMillis(RecorderHarness wide, int keys) {
-    List<CompletableFuture<RecordResult>> results = new ArrayList<>();
-    for (int i = 0; i < keys; i++) {
-      results.add(wide.record("key-" + i, 1));
-    }
-    wide.advance(Duration.ofMillis(8));
-    return results.stream().filter(CompletableFuture::isDone).count();
-  }
-
-  @Test
-  void aFullBatchLeavesAtOnce() {
-    List<CompletableFuture<RecordResult>> results = new ArrayList<>();
-    for (int i = 0; i < RecordingSettings.BATCH_KEY_BYTES / 512; i++) {
-      results.add(harness.record("k".repeat(512), 1));
-    }
-    harness.loop.run();
-
-    assertThat(results).allSatisfy(result -> assertThat(result).isDone());
-  }
-
-  @Test
   void rowsWithAndWithoutATimeDoNotShareABatchAndKeepTheirOrder() {
     harness.record("clicks", "a", 1, Recorder.UNTIMED);
     harness.record("clicks", "a", 2, 5000);
@@ -145,7 +101,12 @@ final class RecorderTest {
       three.cluster.publish();
       three.loop.run();
 
-      assertThat(answeredWithinEightMillis(three, 100)).isEqualTo(100);
+      for (int key = 0; key < 100; key++) {
+        three.record("key-" + key, 1);
+      }
+      three.advance(Duration.ofMillis(8));
+
+      assertThat(three.recorder.totals().applied()).isEqualTo(100);
       assertThat(three.recorder.streams()).isEqualTo(1);
     }
   }

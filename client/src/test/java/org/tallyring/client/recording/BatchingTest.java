@@ -1,0 +1,148 @@
+package org.tallyring.client.recording;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.tallyring.client.RecordResult;
+import org.tallyring.client.fake.Fault;
+import org.tallyring.topology.hash.KeyHash;
+import org.tallyring.topology.range.RangeTable;
+
+/** When batches are sent, on a manual clock. Shard 0 owns the even ranges, shard 1 the odd ones. */
+final class BatchingTest {
+
+  private static final int RANGES = 4;
+  private static final Duration ROUND_TRIP = Duration.ofMillis(1);
+
+  @AutoClose private final RecorderHarness harness = new RecorderHarness(RANGES, 2);
+
+  /** The number of rows of each batch that a shard has processed. */
+  private final List<Integer> batchRows = new ArrayList<>();
+
+  @BeforeEach
+  void connectEveryRange() {
+    for (int range = 0; range < RANGES; range++) {
+      harness.record(key(range, 0), 1);
+    }
+    harness.advance(Duration.ofSeconds(1));
+    harness.cluster.faults(
+        request -> {
+          batchRows.add(request.getBatch().getKeyLengthsCount());
+          return Fault.NONE;
+        });
+  }
+
+  @Test
+  void anAwaitedIncrementIsSentWithoutTimePassing() {
+    long before = harness.loop.nanoTime();
+    for (int call = 0; call < 10; call++) {
+      CompletableFuture<RecordResult> result = harness.record("key-" + call, 1);
+      harness.loop.run();
+      assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
+    }
+    assertThat(harness.loop.nanoTime()).isEqualTo(before);
+    assertThat(harness.recorder.bytesInFlight()).isZero();
+  }
+
+  @Test
+  void callersShareBatchesWhileARequestToTheirShardIsInFlight() {
+    harness.cluster.delays(() -> ROUND_TRIP);
+    List<CompletableFuture<RecordResult>> results = new ArrayList<>();
+    for (int caller = 0; caller < 51; caller++) {
+      results.add(harness.record(key(caller % 2 * 2, caller), 1));
+      harness.loop.run();
+    }
+
+    harness.advance(ROUND_TRIP.multipliedBy(3));
+
+    assertThat(batchRows).containsExactly(1, 25, 25);
+    assertThat(results).allSatisfy(result -> assertThat(result).isCompleted());
+  }
+
+  @Test
+  void aSlowShardDoesNotDelayTheCallersOfAnother() {
+    harness.cluster.delays(() -> Duration.ofSeconds(1));
+    CompletableFuture<RecordResult> slow = harness.record(key(0, 0), 1);
+    harness.loop.run();
+    harness.cluster.delays(() -> Duration.ZERO);
+
+    CompletableFuture<RecordResult> fast = harness.record(key(1, 0), 1);
+    harness.loop.run();
+
+    assertThat(fast).isCompleted();
+    assertThat(slow).isNotDone();
+  }
+
+  @Test
+  void aLostResponseDelaysTheOtherRangesOfItsShardByTheLingerAtMost() {
+    harness.cluster.faults(
+        request -> request.getBatch().getRangeId() == 0 ? Fault.ANSWER_LOST : Fault.NONE);
+    harness.record(key(0, 0), 1);
+    harness.loop.run();
+
+    CompletableFuture<RecordResult> behind = harness.record(key(2, 0), 1);
+    harness.advance(RecordingSettings.LINGER);
+
+    assertThat(behind).isCompleted();
+  }
+
+  @Test
+  void anIncrementThatIsNotAwaitedLingers() {
+    recordWithoutResult(key(0, 0));
+    harness.advance(RecordingSettings.LINGER.minusNanos(1));
+    assertThat(batchRows).isEmpty();
+
+    harness.advance(Duration.ofNanos(1));
+    assertThat(batchRows).containsExactly(1);
+  }
+
+  @Test
+  void anAwaitedIncrementTakesTheLingeringRowsOfItsRangeAlong() {
+    recordWithoutResult(key(0, 0));
+    recordWithoutResult(key(2, 0));
+    harness.record(key(0, 1), 1);
+    harness.loop.run();
+
+    assertThat(batchRows).containsExactly(2);
+  }
+
+  @Test
+  void aFullBatchIsSentWithoutTimePassing() {
+    for (int row = 0; row < RecordingSettings.BATCH_ROWS; row++) {
+      byte[] key = key(0, 0).getBytes(StandardCharsets.UTF_8);
+      harness.recorder.record("clicks", key, Recorder.NO_USER, row + 1, Recorder.UNTIMED, null);
+    }
+    harness.loop.run();
+
+    assertThat(batchRows).containsExactly(RecordingSettings.BATCH_ROWS);
+  }
+
+  private void recordWithoutResult(String key) {
+    harness.recorder.record(
+        "clicks",
+        key.getBytes(StandardCharsets.UTF_8),
+        Recorder.NO_USER,
+        1,
+        Recorder.UNTIMED,
+        null);
+  }
+
+  /** Returns a key of a range; different numbers give different keys. */
+  private static String key(int range, int number) {
+    KeyHash hash = new KeyHash("shop");
+    RangeTable table = new RangeTable(RANGES);
+    for (int attempt = 0; ; attempt++) {
+      String key = number + "-" + attempt;
+      if (table.rangeOf(hash.hash(key.getBytes(StandardCharsets.UTF_8))) == range) {
+        return key;
+      }
+    }
+  }
+}
