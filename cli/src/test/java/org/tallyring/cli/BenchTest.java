@@ -37,7 +37,7 @@ final class BenchTest {
 
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
     assertThat(outcome.err())
-        .isEqualTo("tally: namespace load: made, with the metrics views, clicks\n");
+        .isEqualTo("tally: created namespace load with the metrics views, clicks\n");
     assertThat(cluster.metrics("load")).containsExactly("views", "clicks");
     JsonNode json = new ObjectMapper().readTree(outcome.out());
     assertThat(json.path("increments_per_s").asLong()).isBetween(1_000L, 3_000L);
@@ -59,13 +59,24 @@ final class BenchTest {
   }
 
   @Test
+  void waitingCallersAreVerifiedToo() throws IOException {
+    Shell.Outcome outcome = bench(" --callers 20");
+
+    assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
+    JsonNode json = new ObjectMapper().readTree(outcome.out());
+    assertThat(json.path("ack_p50_ms").asDouble()).isPositive();
+    assertThat(json.path("verified_counts").asLong()).isEqualTo(100);
+    assertThat(json.path("differing_counts").asLong()).isZero();
+  }
+
+  @Test
   void aMetricThatIsMissingIsMade() {
     shell.run("namespace", "create", "load", "--metrics", "views", "--server", cluster.address());
 
     Shell.Outcome outcome = bench("");
 
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
-    assertThat(outcome.err()).isEqualTo("tally: metric clicks: made, in the namespace load\n");
+    assertThat(outcome.err()).isEqualTo("tally: created metric clicks in namespace load\n");
   }
 
   @Test

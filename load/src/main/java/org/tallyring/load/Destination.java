@@ -4,14 +4,15 @@ import java.util.List;
 import org.tallyring.client.TallyringClient;
 
 /**
- * Where in a cluster increments go, and by which way.
+ * The target of a load in a cluster, and how it is called.
  *
  * @param server an aggregator, {@code host:port}
  * @param visitor as whom they come
  * @param namespace the namespace, which exists
  * @param metrics its metrics, which exist; increments take turns among them
  * @param connections how many clients, or how many channels of unary calls
- * @param depth how many unary calls a channel has under way; 0 to use the client library's streams
+ * @param style how increments are sent
+ * @param depth how many unary calls a channel has in flight
  * @param labelled whether each increment carries the labels {@link #LABELS}, which the metrics have
  */
 public record Destination(
@@ -20,6 +21,7 @@ public record Destination(
     String namespace,
     List<String> metrics,
     int connections,
+    CallStyle style,
     int depth,
     boolean labelled) {
 
@@ -36,25 +38,22 @@ public record Destination(
       throw new IllegalArgumentException(
           "connections: " + connections + " (expected: 1 to " + MAX_CONNECTIONS + ")");
     }
-    if (depth < 0 || depth > MAX_DEPTH) {
+    if (depth < 1 || depth > MAX_DEPTH) {
       throw new IllegalArgumentException("depth: " + depth + " (expected: 1 to " + MAX_DEPTH + ")");
     }
-    if (labelled && depth > 0) {
-      throw new IllegalArgumentException("labels: given with --unary (expected: one of them)");
+    if (labelled && style == CallStyle.UNARY) {
+      throw new IllegalArgumentException("labels cannot be used with --unary");
     }
   }
 
   /** The same cluster by one client of the library. */
   Destination overOneStream() {
-    return new Destination(server, visitor, namespace, metrics, 1, 0, labelled);
+    return new Destination(
+        server, visitor, namespace, metrics, 1, CallStyle.PIPELINED, 1, labelled);
   }
 
   /** A client of the library, yet to be built. */
   TallyringClient.Builder client() {
     return visitor.clients().apply(TallyringClient.builder()).servers(server).namespace(namespace);
-  }
-
-  boolean isUnary() {
-    return depth > 0;
   }
 }

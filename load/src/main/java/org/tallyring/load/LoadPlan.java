@@ -26,9 +26,12 @@ public record LoadPlan(
     boolean fill,
     int sampling) {
 
+  /** The largest number of sending threads. */
+  public static final int MAX_THREADS = 1_000;
+
   private static final int MAX_KEYS = 20_000_000;
   private static final int MAX_SKEW = 4;
-  private static final int MAX_THREADS = 256;
+
   private static final double MAX_RATE = 1e9;
 
   /** Checks the bounds. */

@@ -25,6 +25,7 @@ public final class LoadRun {
   private final Outcomes outcomes;
   private final Clock clock;
   private final LoadWatcher watcher;
+  private final SentCounts sent;
   private final List<Worker> beside = new ArrayList<>();
   private final List<Sender> senders = new ArrayList<>();
   private final OperatingSystemMXBean process =
@@ -46,6 +47,7 @@ public final class LoadRun {
     this.outcomes = outcomes;
     this.clock = clock;
     this.watcher = watcher;
+    sent = new SentCounts(plan);
   }
 
   /** Compares every key's count with what was sent, at the end. */
@@ -86,7 +88,7 @@ public final class LoadRun {
       Mark begin = mark();
       pass("load", from, window.untilNanos(), working);
       Mark end = mark();
-      watcher.phase("last answers", Duration.ZERO);
+      watcher.phase("last responses", Duration.ZERO);
       for (Future<?> worker : working) {
         get(worker);
       }
@@ -94,10 +96,7 @@ public final class LoadRun {
       return report(
           begin,
           end,
-          before == null || after == null
-              ? null
-              : Verification.of(
-                  before, after, senders.stream().map(Sender::sent).toList(), outcomes));
+          before == null || after == null ? null : Verification.of(before, after, sent, outcomes));
     } finally {
       threads.shutdownNow();
     }
@@ -121,13 +120,7 @@ public final class LoadRun {
   private void makeSenders() {
     RankStream ranks = new RankStream(plan.keys(), plan.skew(), SEED);
     for (int i = 0; i < plan.threads(); i++) {
-      senders.add(
-          new Sender(
-              plan,
-              ranks,
-              i,
-              target.producer(i, plan.threads()),
-              new SentCounts(plan.metrics(), plan.keys())));
+      senders.add(new Sender(plan, ranks, i, target.producer(i, plan.threads()), sent));
     }
   }
 

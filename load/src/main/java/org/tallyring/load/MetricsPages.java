@@ -112,14 +112,14 @@ public final class MetricsPages implements Supplier<ServerFigures> {
       HttpResponse<String> response = send(uri);
       if (response.statusCode() != 200) {
         throw new IllegalStateException(
-            "metrics-url: " + uri + " answers " + response.statusCode() + " (expected: 200)");
+            "metrics-url: " + uri + " returned " + response.statusCode() + " (expected: 200)");
       }
       return response.body();
     } catch (IOException e) {
-      throw new IllegalStateException("metrics-url: " + uri + " does not answer: " + e, e);
+      throw new IllegalStateException("metrics-url: " + uri + " is unreachable: " + e, e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IllegalStateException("interrupted while asking " + uri, e);
+      throw new IllegalStateException("interrupted while reading " + uri, e);
     }
   }
 }

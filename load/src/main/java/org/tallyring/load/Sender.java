@@ -74,8 +74,4 @@ final class Sender implements Worker {
   long unsent() {
     return unsent;
   }
-
-  SentCounts sent() {
-    return sent;
-  }
 }

@@ -1,16 +1,28 @@
 package org.tallyring.load;
 
-/** How often one sender sent each key. Written by one thread, read after it has ended. */
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+
+/** Counts how often each key was sent. The senders share it; it is read after they have ended. */
 final class SentCounts {
 
-  private final int[][] byMetric;
+  private static final VarHandle COUNT = MethodHandles.arrayElementVarHandle(int[].class);
 
-  SentCounts(int metrics, int keys) {
-    byMetric = new int[metrics][keys];
+  private final int[][] byMetric;
+  private final boolean concurrent;
+
+  SentCounts(LoadPlan plan) {
+    byMetric = new int[plan.metrics()][plan.keys()];
+    concurrent = plan.threads() > 1;
   }
 
   void add(int metric, int rank) {
-    byMetric[metric][rank]++;
+    // An atomic update waits for its cache miss, which would slow a single sender at its peak.
+    if (concurrent) {
+      int unused = (int) COUNT.getAndAdd(byMetric[metric], rank, 1);
+    } else {
+      byMetric[metric][rank]++;
+    }
   }
 
   long of(int metric, int rank) {

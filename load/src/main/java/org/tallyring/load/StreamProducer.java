@@ -3,6 +3,8 @@ package org.tallyring.load;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
@@ -14,8 +16,8 @@ import org.tallyring.load.keys.ZipfKeys;
 /**
  * Through the client library, as a service does it: with the key of each increment made just then.
  * Made beforehand, a million keys would be read from memory that no cache holds, and how long the
- * driver waits for that would be taken for the library's time. Only increments whose latency is
- * noted have a future.
+ * driver waits for that would be taken for the library's time. Unless callers wait, only increments
+ * whose latency is sampled have a future.
  */
 final class StreamProducer implements TallyringTarget.Way {
 
@@ -88,6 +90,7 @@ final class StreamProducer implements TallyringTarget.Way {
   private final class ClientProducer implements Producer {
 
     private final List<TallyringClient> mine;
+    private final boolean waits = destination.style() == CallStyle.WAITING;
     private int next;
 
     /** Whose labels are next. */
@@ -104,11 +107,12 @@ final class StreamProducer implements TallyringTarget.Way {
       String name = destination.metrics().get(metric);
       String key = ZipfKeys.key(rank);
       try {
-        if (sampled) {
+        if (waits) {
+          ended(metric, rank, dueNanos, await(client.recordAsync(increment(name, key))));
+        } else if (sampled) {
           var unused =
               client
-                  .recordAsync(
-                      destination.labelled() ? labelled(name, key) : Increment.of(name, key))
+                  .recordAsync(increment(name, key))
                   .whenComplete((result, failure) -> ended(metric, rank, dueNanos, failure));
         } else if (destination.labelled()) {
           client.record(labelled(name, key));
@@ -119,6 +123,20 @@ final class StreamProducer implements TallyringTarget.Way {
       } catch (TallyringException refused) {
         outcomes.failed(FailureReasons.of(refused));
         return false;
+      }
+    }
+
+    private Increment increment(String metric, String key) {
+      return destination.labelled() ? labelled(metric, key) : Increment.of(metric, key);
+    }
+
+    /** Waits for the result, and returns its failure or null. */
+    private static @Nullable Throwable await(CompletableFuture<?> result) {
+      try {
+        result.join();
+        return null;
+      } catch (CompletionException failure) {
+        return failure.getCause();
       }
     }
 
@@ -142,7 +160,7 @@ final class StreamProducer implements TallyringTarget.Way {
 
     @Override
     public int burst() {
-      return BURST;
+      return waits ? 1 : BURST;
     }
 
     @Override

@@ -30,7 +30,7 @@ public record TallyringLoad(
       throws InterruptedException {
     Outcomes outcomes = new Outcomes();
     LoadPlan plan = this.plan;
-    if (plan.fill() && destination.isUnary()) {
+    if (plan.fill() && destination.style() != CallStyle.PIPELINED) {
       // By single calls a million keys would take minutes, of which nothing is measured.
       try (Target streams =
           TallyringTarget.open(destination.overOneStream(), plan.keys(), outcomes, accounts)) {

@@ -33,7 +33,7 @@ public final class TallyringTarget implements Target {
   public static TallyringTarget open(
       Destination destination, int keys, Outcomes outcomes, Supplier<ServerFigures> accounts) {
     return new TallyringTarget(
-        destination.isUnary()
+        destination.style() == CallStyle.UNARY
             ? UnaryProducer.open(destination, keys, outcomes)
             : new StreamProducer(destination, outcomes),
         accounts);

@@ -35,19 +35,16 @@ public record Verification(long keys, long differing, List<Difference> first) {
    *
    * @param before the counts before anything was sent
    * @param after the counts when everything that was sent has ended
-   * @param sent what each sender sent
+   * @param sent what was sent
    * @param outcomes knows which of that failed
    */
-  static Verification of(
-      CountTable before, CountTable after, List<SentCounts> sent, Outcomes outcomes) {
+  static Verification of(CountTable before, CountTable after, SentCounts sent, Outcomes outcomes) {
     long differing = 0;
     List<Difference> first = new ArrayList<>();
     for (int metric = 0; metric < after.metrics(); metric++) {
       for (int rank = 0; rank < after.keys(); rank++) {
-        long most = before.count(metric, rank) - outcomes.lost(metric, rank);
-        for (SentCounts one : sent) {
-          most += one.of(metric, rank);
-        }
+        long most =
+            before.count(metric, rank) + sent.of(metric, rank) - outcomes.lost(metric, rank);
         long least = most - outcomes.inDoubt(metric, rank);
         long counted = after.count(metric, rank);
         if (counted < least || counted > most) {

@@ -57,7 +57,7 @@ final class SenderTest {
   private Sender sender(double rate) {
     LoadPlan plan =
         new LoadPlan(rate, Duration.ZERO, Duration.ofSeconds(10), 10, 1.0, 1, 1, false, 1);
-    return new Sender(plan, ranks, 0, producer, new SentCounts(1, 10));
+    return new Sender(plan, ranks, 0, producer, new SentCounts(plan));
   }
 
   private Window window() {
@@ -143,17 +143,13 @@ final class SenderTest {
   @Test
   void aFillSendsEachKeyOnceAcrossAllSenders() {
     LoadPlan plan = new LoadPlan(0, Duration.ZERO, Duration.ofSeconds(1), 10, 1.0, 2, 3, true, 1);
-    List<SentCounts> sent = new ArrayList<>();
+    SentCounts sent = new SentCounts(plan);
     for (int i = 0; i < 3; i++) {
-      Sender sender = new Sender(plan, ranks, i, producer, new SentCounts(2, 10));
-      sender.fill(clock);
-      sent.add(sender.sent());
+      new Sender(plan, ranks, i, producer, sent).fill(clock);
     }
     for (int metric = 0; metric < 2; metric++) {
       for (int rank = 0; rank < 10; rank++) {
-        int key = rank;
-        int which = metric;
-        assertThat(sent.stream().mapToLong(one -> one.of(which, key)).sum()).isEqualTo(1);
+        assertThat(sent.of(metric, rank)).isEqualTo(1);
       }
     }
   }

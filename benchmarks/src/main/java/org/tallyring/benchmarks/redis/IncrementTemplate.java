@@ -22,7 +22,7 @@ final class IncrementTemplate {
   /**
    * The template of a recipe.
    *
-   * @param scriptHash the hash of {@link Recipe#SCRIPT}
+   * @param scriptHash the hash of {@link Recipe#script}
    */
   IncrementTemplate(Recipe recipe, String scriptHash) {
     ByteArrayOutputStream commands = new ByteArrayOutputStream();
@@ -30,6 +30,17 @@ final class IncrementTemplate {
       for (String set : Recipe.SETS) {
         commands.writeBytes(RespConnection.encode("ZINCRBY", set, "1", MEMBER));
       }
+    } else if (recipe == Recipe.SCRIPTED) {
+      commands.writeBytes(
+          RespConnection.encode(
+              "EVALSHA",
+              scriptHash,
+              "4",
+              Recipe.SETS.get(0),
+              Recipe.SETS.get(1),
+              Recipe.SETS.get(2),
+              Recipe.SETS.get(3),
+              MEMBER));
     } else {
       commands.writeBytes(
           RespConnection.encode(

@@ -6,6 +6,8 @@ import java.util.List;
 enum Recipe {
   /** A {@code ZINCRBY} for each window. A repeat counts again. */
   SORTED_SETS,
+  /** The same commands in one script. */
+  SCRIPTED,
   /**
    * A script that sets a key for the event, with a time to live, and does the same if it was not
    * there. A repeat within that time counts once.
@@ -19,7 +21,16 @@ enum Recipe {
   /** As long as Tallyring knows an event by default, in seconds. */
   static final String EVENT_LIFE = "3600";
 
-  static final String SCRIPT =
+  private static final String COUNTING_SCRIPT =
+      """
+      redis.call('ZINCRBY', KEYS[1], 1, ARGV[1])
+      redis.call('ZINCRBY', KEYS[2], 1, ARGV[1])
+      redis.call('ZINCRBY', KEYS[3], 1, ARGV[1])
+      redis.call('ZINCRBY', KEYS[4], 1, ARGV[1])
+      return 1
+      """;
+
+  private static final String IDEMPOTENT_SCRIPT =
       """
       if redis.call('SET', KEYS[5], '1', 'NX', 'EX', ARGV[2]) then
         redis.call('ZINCRBY', KEYS[1], 1, ARGV[1])
@@ -30,6 +41,11 @@ enum Recipe {
       end
       return 0
       """;
+
+  /** The script to load; {@link #SORTED_SETS} does not call it. */
+  String script() {
+    return this == IDEMPOTENT ? IDEMPOTENT_SCRIPT : COUNTING_SCRIPT;
+  }
 
   /** How many replies an increment has. */
   int replies() {

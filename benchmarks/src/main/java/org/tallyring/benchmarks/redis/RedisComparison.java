@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.load.CallStyle;
 import org.tallyring.load.Clock;
 import org.tallyring.load.Destination;
 import org.tallyring.load.LoadCredentials;
@@ -61,7 +62,7 @@ public final class RedisComparison implements Callable<Integer> {
       paramLabel = "NAME,…",
       split = ",",
       defaultValue =
-          "pipelined_everysec,pipelined_always,idempotent_always,unary_everysec,unary_always",
+          "pipelined_everysec,pipelined_always,idempotent_always,unary_everysec,unary_always,callers_always",
       description = "Of ${COMPLETION-CANDIDATES}. Default: all.")
   private List<Scenario> scenarios = List.of(Scenario.values());
 
@@ -106,6 +107,13 @@ public final class RedisComparison implements Callable<Integer> {
       defaultValue = "50",
       description = "How many connections the unary scenarios have. Default: ${DEFAULT-VALUE}.")
   private int connections = 50;
+
+  @Option(
+      names = "--callers",
+      paramLabel = "N",
+      defaultValue = "50",
+      description = "The number of waiting threads in callers_always. Default: ${DEFAULT-VALUE}.")
+  private int callers = 50;
 
   @Option(
       names = "--heap",
@@ -192,10 +200,12 @@ public final class RedisComparison implements Callable<Integer> {
               LoadCredentials.NOBODY,
               "default",
               List.of("clicks"),
-              scenario.isUnary() ? connections : 1,
-              scenario.isUnary() ? 1 : 0,
+              scenario.style() == CallStyle.UNARY ? connections : 1,
+              scenario.style(),
+              1,
               false);
-      return new TallyringLoad(plan(true), destination, new ReadPlan(0, 0, 0, 1), false, false)
+      return new TallyringLoad(
+              plan(scenario, true), destination, new ReadPlan(0, 0, 0, 1), false, false)
           .run(cluster.accounts(Credentials.NONE), progress);
     }
   }
@@ -207,17 +217,21 @@ public final class RedisComparison implements Callable<Integer> {
         RedisTarget target =
             RedisTarget.open(
                 server,
-                scenario.recipe(),
+                scenario,
                 keys,
-                scenario.isUnary() ? connections : 1,
-                scenario.isUnary() ? 1 : PIPELINE_DEPTH,
+                switch (scenario.style()) {
+                  case PIPELINED -> 1;
+                  case WAITING -> callers;
+                  case UNARY -> connections;
+                },
+                scenario.style() == CallStyle.PIPELINED ? PIPELINE_DEPTH : 1,
                 outcomes)) {
-      return new LoadRun(plan(false), target, outcomes, Clock.SYSTEM, progress).run();
+      return new LoadRun(plan(scenario, false), target, outcomes, Clock.SYSTEM, progress).run();
     }
   }
 
   /** Redis is filled by a way of its own, with many members a call. */
-  private LoadPlan plan(boolean fill) {
+  private LoadPlan plan(Scenario scenario, boolean fill) {
     return new LoadPlan(
         0,
         Duration.ofSeconds(warmUp),
@@ -225,7 +239,7 @@ public final class RedisComparison implements Callable<Integer> {
         keys,
         skew,
         1,
-        1,
+        scenario.style() == CallStyle.WAITING ? callers : 1,
         fill,
         SAMPLING);
   }
@@ -253,7 +267,7 @@ public final class RedisComparison implements Callable<Integer> {
   }
 
   private static String figure(@Nullable Double value) {
-    return value == null ? "unknown" : String.format(Locale.ROOT, "%,.1f", value);
+    return value == null ? "unknown" : String.format(Locale.ROOT, "%,.2f", value);
   }
 
   private static double mean(List<LoadReport> reports) {

@@ -7,6 +7,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import org.tallyring.load.CallStyle;
 import org.tallyring.load.Outcomes;
 import org.tallyring.load.Producer;
 import org.tallyring.load.ServerFigures;
@@ -21,9 +22,11 @@ final class RedisTarget implements Target {
   private final RespConnection control;
   private final List<Pipeline> pipelines = new ArrayList<>();
   private final byte[][] members;
+  private final boolean waits;
   private final LongAdder acknowledged = new LongAdder();
 
-  private RedisTarget(RedisServer server, RespConnection control, int keys) {
+  private RedisTarget(RedisServer server, RespConnection control, int keys, boolean waits) {
+    this.waits = waits;
     this.server = server;
     this.control = control;
     members = new byte[keys][];
@@ -38,14 +41,21 @@ final class RedisTarget implements Target {
    * @param depth how many increments each may have under way
    */
   static RedisTarget open(
-      RedisServer server, Recipe recipe, int keys, int connections, int depth, Outcomes outcomes)
+      RedisServer server,
+      Scenario scenario,
+      int keys,
+      int connections,
+      int depth,
+      Outcomes outcomes)
       throws IOException {
     RespConnection control = server.connect();
-    RedisTarget target = new RedisTarget(server, control, keys);
-    String hash = control.call("SCRIPT", "LOAD", Recipe.SCRIPT);
+    RedisTarget target =
+        new RedisTarget(server, control, keys, scenario.style() == CallStyle.WAITING);
+    String hash = control.call("SCRIPT", "LOAD", scenario.recipe().script());
     for (int i = 0; i < connections; i++) {
       target.pipelines.add(
-          new Pipeline(server.connect(), recipe, hash, depth, outcomes, target.acknowledged));
+          new Pipeline(
+              server.connect(), scenario.recipe(), hash, depth, outcomes, target.acknowledged));
     }
     return target;
   }
@@ -110,7 +120,10 @@ final class RedisTarget implements Target {
       Pipeline pipeline = mine.get(next);
       next = next + 1 == mine.size() ? 0 : next + 1;
       try {
-        pipeline.send(members[rank], rank, event++, dueNanos, sampled);
+        pipeline.send(members[rank], rank, event++, dueNanos, sampled || waits);
+        if (waits) {
+          pipeline.awaitAtMost(0);
+        }
         return true;
       } catch (IOException e) {
         throw new UncheckedIOException(e);

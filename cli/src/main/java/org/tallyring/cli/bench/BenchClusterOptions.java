@@ -22,27 +22,27 @@ final class BenchClusterOptions {
   @Option(
       names = "--heap",
       paramLabel = "SIZE",
-      description = "The heap of the fresh cluster. Default: " + DEFAULT_HEAP + ".")
+      description = "The maximum heap of the new standalone. Default: " + DEFAULT_HEAP + ".")
   private @Nullable String heap;
 
   @Option(
       names = "--java-opts",
       paramLabel = "OPTIONS",
-      description = "Further options of the fresh cluster's virtual machine, in one word.")
+      description = "Additional JVM flags of the new standalone, as one argument.")
   private @Nullable String javaOptions;
 
   @Option(
       names = "--shards",
       paramLabel = "N",
-      description = "How many shards the fresh cluster has. Default: " + DEFAULT_SHARDS + ".")
+      description = "The number of shards of the new standalone. Default: " + DEFAULT_SHARDS + ".")
   private @Nullable Integer shards;
 
   @Option(
       names = "--ranges",
       paramLabel = "N",
       description = {
-        "Into how many ranges the fresh cluster's keys are cut, a power of two, 1 to 4096."
-            + " Default: 8, or as many as there are processors."
+        "The number of its ranges: a power of two from 1 to 4096."
+            + " Default: the smallest that is at least 8 and the number of cores."
       })
   private @Nullable Integer ranges;
 
@@ -50,17 +50,16 @@ final class BenchClusterOptions {
       names = "--data",
       paramLabel = "DIR",
       description = {
-        "Where the fresh cluster's own directory is made, and deleted. Default: that for temporary"
-            + " files.",
-        "The disk that it is on decides the figures."
+        "The parent of its temporary data directory, on the disk to measure.",
+        "Default: the system's temporary directory."
       })
   private @Nullable Path data;
 
   @Option(
       names = "--secure",
       description = {
-        "Encrypt the fresh cluster's connections, and show it a token with each call.",
-        "The same load with and without shows what that costs."
+        "Use TLS, and send a token with each call.",
+        "Compare with a run without it to see the cost."
       })
   private boolean secure;
 
@@ -99,8 +98,7 @@ final class BenchClusterOptions {
         || data != null
         || secure) {
       throw CliException.usage(
-          "--heap, --java-opts, --shards, --ranges, --data and --secure: with --server (expected:"
-              + " without, they are for a fresh cluster)");
+          "--heap, --java-opts, --shards, --ranges, --data and --secure cannot be used with --server");
     }
   }
 
@@ -115,7 +113,8 @@ final class BenchClusterOptions {
                   .getLocation()
                   .toURI());
       if (!Files.isRegularFile(jar)) {
-        throw CliException.failed("this program is not run from its jar; name a --server");
+        throw CliException.failed(
+            "cannot start a standalone, because tally does not run from its jar; use --server");
       }
       return jar;
     } catch (URISyntaxException e) {

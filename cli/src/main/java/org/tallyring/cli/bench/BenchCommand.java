@@ -35,15 +35,16 @@ import picocli.CommandLine.Spec;
     name = "bench",
     sortOptions = false,
     description = {
-      "Loads a cluster with increments and shows how fast it takes them, and at what cost.",
-      "Without --server it starts a fresh cluster in a process of its own, and ends it afterwards.",
-      "Latency is measured from when an increment was due, so a stall costs what it costs."
+      "Measure the throughput, latency and CPU cost of a cluster under load.",
+      "Without --server, start a standalone in a new process and stop it afterwards.",
+      "Latency is measured from when an increment was due, so it includes stalls."
     },
     footer = {
       "",
       "Examples:",
       "  tally bench",
       "  tally bench --rate 500000 --readers 2 --read-rate 100 --visibility",
+      "  tally bench --callers 50 --keys 20000",
       "  tally bench --unary --connections 50 --depth 1",
       "  tally bench --fill --verify --output json",
       "  tally bench --secure",
@@ -58,15 +59,15 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--server",
       paramLabel = "HOST:PORT",
-      description = "The aggregator of a running cluster. Without it: a fresh standalone cluster.")
+      description = "The aggregator of a running cluster. Default: a new standalone.")
   private @Nullable String server;
 
   @Option(
       names = "--metrics-url",
       paramLabel = "URL",
       description = {
-        "A page for Prometheus of the running cluster, one for each of its processes.",
-        "What servers use is known only from these."
+        "The /metrics URL of a process of the running cluster; repeat it for each process.",
+        "Server CPU and bytes are reported only with these."
       })
   private List<URI> metricsUrls = new ArrayList<>();
 
@@ -104,11 +105,11 @@ public final class BenchCommand implements Callable<Integer> {
 
   private LoadReport runOnFreshCluster() throws InterruptedException {
     if (!metricsUrls.isEmpty()) {
-      throw CliException.usage("--metrics-url: without --server (expected: both)");
+      throw CliException.usage("--metrics-url requires --server");
     }
     for (String option : LoginOptions.NAMES) {
       if (spec.commandLine().getParseResult().hasMatchedOption(option)) {
-        throw CliException.usage(option + ": without --server (expected: both)");
+        throw CliException.usage(option + " requires --server");
       }
     }
     // Before the cluster is started: what is wrong is told at once.

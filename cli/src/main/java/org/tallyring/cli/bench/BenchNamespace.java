@@ -48,7 +48,7 @@ final class BenchNamespace {
           CreateNamespaceRequest.newBuilder().setNamespace(definition).build();
       call(connection, stub -> stub.createNamespace(request));
       notes.accept(
-          "namespace " + namespace + ": made, with the metrics " + String.join(", ", metrics));
+          "created namespace " + namespace + " with the metrics " + String.join(", ", metrics));
       return;
     }
     List<String> known =
@@ -61,7 +61,7 @@ final class BenchNamespace {
                 .setMetric(MetricDefinition.newBuilder().setName(metric).addAllLabels(labels))
                 .build();
         call(connection, stub -> stub.createMetric(request));
-        notes.accept("metric " + metric + ": made, in the namespace " + namespace);
+        notes.accept("created metric " + metric + " in namespace " + namespace);
       }
     }
   }

@@ -1,11 +1,14 @@
 package org.tallyring.cli.bench;
 
+import static java.util.Objects.requireNonNullElse;
+
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.load.CallStyle;
 import org.tallyring.load.Destination;
 import org.tallyring.load.LoadCredentials;
 import org.tallyring.load.LoadPlan;
@@ -21,7 +24,7 @@ final class BenchOptions {
       names = "--namespace",
       paramLabel = "NAME",
       defaultValue = "bench",
-      description = "The namespace, made if it is missing. Default: ${DEFAULT-VALUE}.")
+      description = "The namespace, created if it is missing. Default: ${DEFAULT-VALUE}.")
   private String namespace = "bench";
 
   @Option(
@@ -29,10 +32,8 @@ final class BenchOptions {
       paramLabel = "NAME,…",
       split = ",",
       defaultValue = "clicks",
-      description = {
-        "The metrics among which increments take turns, made if they are missing. Default:"
-            + " ${DEFAULT-VALUE}."
-      })
+      description =
+          "The metrics, used in turn and created if they are missing. Default: ${DEFAULT-VALUE}.")
   private List<String> metrics = List.of("clicks");
 
   @Option(
@@ -40,8 +41,8 @@ final class BenchOptions {
       paramLabel = "N",
       defaultValue = "0",
       description = {
-        "Increments a second, sent when they are due whatever became of those before.",
-        "0 is as fast as the cluster takes them. Default: ${DEFAULT-VALUE}."
+        "Increments per second, sent on schedule whatever the latency.",
+        "0 sends as fast as the cluster accepts them. Default: ${DEFAULT-VALUE}."
       })
   private double rate;
 
@@ -49,64 +50,70 @@ final class BenchOptions {
       names = "--seconds",
       paramLabel = "N",
       defaultValue = "10",
-      description = "How long to measure. Default: ${DEFAULT-VALUE}.")
+      description = "Seconds to measure. Default: ${DEFAULT-VALUE}.")
   private int seconds = 10;
 
   @Option(
       names = "--warm-up",
       paramLabel = "N",
       defaultValue = "5",
-      description = "How many seconds to send before that. Default: ${DEFAULT-VALUE}.")
+      description = "Seconds of load before the measurement. Default: ${DEFAULT-VALUE}.")
   private int warmUp = 5;
 
   @Option(
       names = "--keys",
       paramLabel = "N",
       defaultValue = "1000000",
-      description = "How many different keys, of 16 bytes each. Default: ${DEFAULT-VALUE}.")
+      description = "The number of 16-byte keys, up to 20,000,000. Default: ${DEFAULT-VALUE}.")
   private int keys = 1_000_000;
 
   @Option(
       names = "--skew",
       paramLabel = "S",
       defaultValue = "1.0",
-      description = "Zipf's exponent; 0 is all keys alike. Default: ${DEFAULT-VALUE}.")
+      description = "The Zipf exponent, from 0 (uniform) to 4. Default: ${DEFAULT-VALUE}.")
   private double skew = 1.0;
 
   @Option(
       names = "--labels",
-      description = {
-        "Each increment has two labels, a country of 20 and a device of 5,",
-        "both by Zipf's law."
-      })
+      description = "Add two Zipf-distributed labels: one of 20 countries and one of 5 devices.")
   private boolean labels;
 
-  @Option(names = "--fill", description = "Count every key once beforehand.")
+  @Option(names = "--fill", description = "Increment every key once before the load.")
   private boolean fill;
 
   @Option(
       names = "--connections",
       paramLabel = "N",
       defaultValue = "1",
-      description = "How many clients, or connections of --unary. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The number of clients, or of connections with --unary. Default: ${DEFAULT-VALUE}.")
   private int connections = 1;
 
   @Option(
       names = "--threads",
       paramLabel = "N",
-      defaultValue = "1",
-      description = "How many threads send. Default: ${DEFAULT-VALUE}.")
-  private int threads = 1;
+      description = "The number of sending threads, up to 1,000. Default: 1.")
+  private @Nullable Integer threads;
+
+  @Option(
+      names = "--callers",
+      paramLabel = "N",
+      description = {
+        "Send from N threads, up to 1,000, that each wait for an acknowledgement",
+        "before the next increment, as the request threads of a web service do."
+      })
+  private @Nullable Integer callers;
 
   @Option(
       names = "--unary",
-      description = "One increment a call, without the client library and its batches.")
+      description = "Send one increment per gRPC call, without the client library.")
   private boolean unary;
 
   @Option(
       names = "--depth",
       paramLabel = "N",
-      description = "How many calls each connection of --unary has under way. Default: 1.")
+      description = "Calls in flight per connection with --unary. Default: 1.")
   private @Nullable Integer depth;
 
   @Option(
@@ -114,8 +121,8 @@ final class BenchOptions {
       paramLabel = "N",
       defaultValue = "500",
       description = {
-        "Of how many increments one has its latency noted; a call of --unary always has.",
-        "Default: ${DEFAULT-VALUE}."
+        "Measure the latency of every Nth increment, which is sent with recordAsync.",
+        "--callers and --unary measure every increment. Default: ${DEFAULT-VALUE}."
       })
   private int sampling = 500;
 
@@ -123,44 +130,43 @@ final class BenchOptions {
       names = "--readers",
       paramLabel = "N",
       defaultValue = "0",
-      description = "How many threads read the top K meanwhile. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The number of threads that read the top K during the load. Default: ${DEFAULT-VALUE}.")
   private int readers;
 
   @Option(
       names = "--read-rate",
       paramLabel = "N",
       defaultValue = "0",
-      description = {
-        "Readings a second of all of them, each when it is due; 0 is as fast as it goes.",
-        "Default: ${DEFAULT-VALUE}."
-      })
+      description =
+          "Reads per second of all readers together; 0 is unlimited. Default: ${DEFAULT-VALUE}.")
   private double readRate;
 
   @Option(
       names = "--watchers",
       paramLabel = "N",
       defaultValue = "0",
-      description = "How many follow the top K meanwhile. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The number of subscribers to the top K during the load. Default: ${DEFAULT-VALUE}.")
   private int watchers;
 
   @Option(
       names = {"-k", "--k"},
       paramLabel = "K",
       defaultValue = "100",
-      description = "How many rows all of these read. Default: ${DEFAULT-VALUE}.")
+      description = "The number of rows per read or subscription. Default: ${DEFAULT-VALUE}.")
   private int k = 100;
 
   @Option(
       names = "--visibility",
-      description = "Measure how soon the top K shows what was acknowledged.")
+      description = "Measure how soon the top K shows an acknowledged increment.")
   private boolean visibility;
 
   @Option(
       names = "--verify",
       description = {
-        "Compare every key's count with what was sent; nobody else may count in the namespace"
-            + " meanwhile.",
-        "Ends with 1 if any differs."
+        "Compare the count of every key with what was sent, and exit with 1 if any differs.",
+        "No other client may write to the namespace meanwhile."
       })
   private boolean verify;
 
@@ -198,11 +204,13 @@ final class BenchOptions {
    */
   TallyringLoad load(String server, LoadCredentials visitor) {
     if (depth != null && !unary) {
-      throw CliException.usage("--depth: without --unary (expected: both)");
+      throw CliException.usage("--depth requires --unary");
     }
-    int callsUnderWay = depth == null ? 1 : depth;
-    if (callsUnderWay < 1) {
-      throw CliException.usage("--depth", callsUnderWay, "at least 1");
+    if (callers != null && (unary || threads != null)) {
+      throw CliException.usage("--callers cannot be used with --unary or --threads");
+    }
+    if (callers != null && (callers < 1 || callers > LoadPlan.MAX_THREADS)) {
+      throw CliException.usage("--callers", callers, "1 to " + LoadPlan.MAX_THREADS);
     }
     try {
       return new TallyringLoad(
@@ -213,7 +221,7 @@ final class BenchOptions {
               keys,
               skew,
               metrics().size(),
-              threads,
+              callers != null ? callers : requireNonNullElse(threads, 1),
               fill,
               sampling),
           new Destination(
@@ -222,7 +230,8 @@ final class BenchOptions {
               namespace(),
               metrics(),
               connections,
-              unary ? callsUnderWay : 0,
+              style(),
+              requireNonNullElse(depth, 1),
               labels),
           new ReadPlan(readers, readRate, watchers, k),
           visibility,
@@ -230,5 +239,12 @@ final class BenchOptions {
     } catch (IllegalArgumentException e) {
       throw CliException.usage("--" + e.getMessage());
     }
+  }
+
+  private CallStyle style() {
+    if (unary) {
+      return CallStyle.UNARY;
+    }
+    return callers == null ? CallStyle.PIPELINED : CallStyle.WAITING;
   }
 }

@@ -98,7 +98,8 @@ final class BenchPrinter {
     if (report.unsent() > 0) {
       line(
           "not sent",
-          String.format(Locale.ROOT, "%,d that were due, as no more were taken", report.unsent()));
+          String.format(
+              Locale.ROOT, "%,d that were due, because of backpressure", report.unsent()));
     }
     line(
         "acknowledgement",
@@ -153,6 +154,6 @@ final class BenchPrinter {
   private static String each(@Nullable Double value, String unit) {
     return value == null
         ? "unknown"
-        : String.format(Locale.ROOT, "%,.1f %s an increment", value, unit);
+        : String.format(Locale.ROOT, "%,.1f %s per increment", value, unit);
   }
 }

@@ -87,7 +87,7 @@ public final class ServerProcess implements AutoCloseable {
         List<String> lines = Files.readAllLines(output);
         throw new IOException(
             "server: "
-                + (process.isAlive() ? "not ready within " + limit : "ended at once")
+                + (process.isAlive() ? "not ready within " + limit : "exited during startup")
                 + "; it wrote: "
                 + String.join(
                     " | ", lines.subList(Math.max(0, lines.size() - SHOWN_LINES), lines.size())));

@@ -46,7 +46,7 @@ final class ServerProcessTest {
   void whatAServerThatEndsAtOnceWroteIsTold() {
     assertThatThrownBy(() -> start("sh", "-c", "echo the port is taken >&2; exit 1"))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("ended at once")
+        .hasMessageContaining("exited during startup")
         .hasMessageContaining("the port is taken");
     assertThat(parent).isEmptyDirectory();
   }
