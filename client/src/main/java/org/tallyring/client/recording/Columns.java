@@ -309,7 +309,8 @@ final class Columns {
    *
    * @param compact whether every shard reads a batch that names keys, and values of labels, once
    */
-  ByteString encode(String namespace, int rangeId, long sequence, boolean compact) {
+  ByteString encode(
+      String namespace, int rangeId, long sequence, boolean rejectionIsFinal, boolean compact) {
     LabelDictionary dictionary = compact && labels != null ? labels.dictionary() : null;
     // Both or neither: a shard that knows no dictionary must not take a row for one without a key.
     Keys ofRows = keys(dictionary != null);
@@ -318,6 +319,7 @@ final class Columns {
           batch.text(RecordBatch.NAMESPACE_FIELD_NUMBER, namespace);
           batch.uint64(RecordBatch.RANGE_ID_FIELD_NUMBER, rangeId);
           batch.uint64(RecordBatch.SEQUENCE_FIELD_NUMBER, sequence);
+          batch.uint64(RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER, rejectionIsFinal ? 1 : 0);
           for (String metric : metrics) {
             batch.element(RecordBatch.METRICS_FIELD_NUMBER, metric);
           }

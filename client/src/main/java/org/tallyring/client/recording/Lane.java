@@ -194,10 +194,15 @@ final class Lane {
     batch.pendingSince = loop.nanoTime();
     ClusterTopology picture = topology.get();
     boolean compact = picture != null && picture.readsCompactBatches();
+    // Rows with source positions are deduplicated in any session, and may wait for memory in this
+    // one.
+    boolean rejectionIsFinal = batch.doubtful && !batch.columns.hasPlaces();
     open.send(
         EncodedStreamRequest.newBuilder()
             .setSessionId(batches.session())
-            .setBatch(batch.columns.encode(settings.namespace(), rangeId, batch.sequence, compact))
+            .setBatch(
+                batch.columns.encode(
+                    settings.namespace(), rangeId, batch.sequence, rejectionIsFinal, compact))
             .build());
   }
 

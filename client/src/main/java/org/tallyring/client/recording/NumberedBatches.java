@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
  * <p>So a batch that is dropped for good (its metric does not exist) leaves no hole: it and all
  * that follow it were refused, since the range saw a gap, and the numbering goes on where the range
  * stands. Only if one of them is doubtful a new session begins. In the old one the number of the
- * dropped batch stays missing, which bars every old attempt behind it.
+ * dropped batch stays missing, which bars every old attempt behind it. An old attempt of the batch
+ * itself gets the same rejection, because the retry asked for a final one.
  */
 final class NumberedBatches {
 

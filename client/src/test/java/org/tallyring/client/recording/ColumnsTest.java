@@ -223,7 +223,7 @@ final class ColumnsTest {
   private static RecordBatch message(
       Columns columns, String namespace, int rangeId, long sequence, boolean compact) {
     try {
-      return RecordBatch.parseFrom(columns.encode(namespace, rangeId, sequence, compact));
+      return RecordBatch.parseFrom(columns.encode(namespace, rangeId, sequence, false, compact));
     } catch (InvalidProtocolBufferException damaged) {
       throw new AssertionError(damaged);
     }

@@ -338,6 +338,22 @@ final class RecorderTest {
   }
 
   @Test
+  void onlyTheRetryOfAnAttemptInDoubtAsksForAFinalRejection() {
+    List<Fault> faults = List.of(Fault.OVERLOADED, Fault.CUT_BEFORE, Fault.NONE);
+    List<Boolean> asked = new ArrayList<>();
+    harness.cluster.faults(
+        request -> {
+          asked.add(request.getBatch().getRejectionIsFinal());
+          return faults.get(asked.size() - 1);
+        });
+    CompletableFuture<RecordResult> result = harness.record("a", 1);
+    harness.advance(Duration.ofSeconds(5));
+
+    assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
+    assertThat(asked).containsExactly(false, false, true);
+  }
+
+  @Test
   void aLostAnswerIsAskedForAgainAndCountsOnce() {
     harness.cluster.faults(request -> Fault.CUT_AFTER);
     CompletableFuture<RecordResult> result = harness.record("a", 1);

@@ -87,6 +87,7 @@ final class RangeIntake {
   private final RangeLimits limits;
   private final ArrayDeque<Submission> waitingForQuiet = new ArrayDeque<>();
   private final AdmittedSessions admitted;
+  private final FinalRejections finalRejections = new FinalRejections();
   private final AdmittedEventIds admittedEventIds = new AdmittedEventIds();
   private final AdmittedDecrements admittedDecrements = new AdmittedDecrements();
 
@@ -244,7 +245,12 @@ final class RangeIntake {
       received.answer(BatchResponses.invalid(malformed));
       return;
     }
-    Submission submission = admitted.scoped(received);
+    RecordStreamResponse rejected = finalRejections.of(received);
+    if (rejected != null) {
+      received.answer(rejected.toBuilder());
+      return;
+    }
+    Submission submission = admitted.scoped(finalRejections.watched(received));
     if (admitted.conflicts(submission)) {
       submission.answer(BatchResponses.requestIdConflict());
       return;

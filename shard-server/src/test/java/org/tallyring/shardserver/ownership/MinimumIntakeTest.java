@@ -203,6 +203,30 @@ class MinimumIntakeTest {
     assertThat(outcomes).containsExactly("applied");
   }
 
+  @Test
+  void aDelayedAttemptDoesNotCountAfterItsRetryWasRejected() {
+    ByteString session = ByteString.copyFromUtf8("sixteen-bytes-id");
+    submit(rows(-1, -4).setSequence(1).setRejectionIsFinal(true), session);
+    submit(rows(10));
+    acknowledge();
+
+    submit(rows(-1, -4).setSequence(1), session);
+    acknowledge();
+
+    assertThat(outcomes).containsExactly("BELOW_MINIMUM [1]", "applied", "BELOW_MINIMUM [1]");
+    assertThat(stock()).isEqualTo(13);
+  }
+
+  @Test
+  void theSequenceOfAnyOtherRejectedBatchCanBeUsedAgain() {
+    ByteString session = ByteString.copyFromUtf8("sixteen-bytes-id");
+    submit(rows(-4).setSequence(1), session);
+    submit(rows(-3).setSequence(1), session);
+    acknowledge();
+
+    assertThat(outcomes).containsExactly("BELOW_MINIMUM [0]", "applied");
+  }
+
   private void acknowledge() {
     journal.release();
     journal.hold();

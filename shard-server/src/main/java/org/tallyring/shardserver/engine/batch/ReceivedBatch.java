@@ -22,6 +22,7 @@ import org.tallyring.proto.v1.RecordBatch;
  *     one
  * @param hasEventIds whether it says anything of event ids
  * @param requestFingerprint 0 unless its session is a request id
+ * @param rejectionIsFinal whether a rejection of rows also applies to delayed attempts
  */
 public record ReceivedBatch(
     ByteString bytes,
@@ -31,7 +32,8 @@ public record ReceivedBatch(
     List<String> metrics,
     long increments,
     boolean hasEventIds,
-    long requestFingerprint) {
+    long requestFingerprint,
+    boolean rejectionIsFinal) {
 
   private static final int NUMBER = WireFormat.WIRETYPE_VARINT;
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -68,6 +70,7 @@ public record ReceivedBatch(
     long increments = 0;
     boolean hasEventIds = false;
     long requestFingerprint = 0;
+    boolean rejectionIsFinal = false;
     for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
       switch (tag) {
         case RecordBatch.NAMESPACE_FIELD_NUMBER << 3 | BYTES ->
@@ -91,6 +94,8 @@ public record ReceivedBatch(
         }
         case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
             requestFingerprint = input.readFixed64();
+        case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | NUMBER ->
+            rejectionIsFinal = input.readBool();
         default -> BatchColumns.pass(input, tag);
       }
     }
@@ -102,7 +107,8 @@ public record ReceivedBatch(
         List.copyOf(metrics),
         increments,
         hasEventIds,
-        requestFingerprint);
+        requestFingerprint,
+        rejectionIsFinal);
   }
 
   /** How many numbers a column has. */
