@@ -233,7 +233,8 @@ final class FakeRange {
     }
 
     @Override
-    public void visit(Interval interval, boolean labelled, Visitor visitor) {
+    public void visit(Interval interval, Grain grain, Visitor visitor) {
+      boolean labelled = grain != Grain.KEYS;
       for (int slot = 0; slot < visible.size() && !labelled; slot++) {
         ByteString key = visible.get(slot);
         visitor.count(

@@ -80,7 +80,11 @@ final class ColumnReader {
     }
     GroupColumn group = new GroupColumn(mode, keys);
     Router router = new Router(new GroupColumn[] {group}, new int[] {0}, null);
-    visit(time, false, mode == GroupColumn.Mode.SUM && matching == null ? group : null, router);
+    visit(
+        time,
+        MetricCells.Grain.KEYS,
+        mode == GroupColumn.Mode.SUM && matching == null ? group : null,
+        router);
     return group;
   }
 
@@ -92,7 +96,11 @@ final class ColumnReader {
     Arrays.setAll(groups, group -> new GroupColumn(mode, keys));
     boolean measures = unknown == null && groupTime.equals(scan.period());
     GroupColumn labelled = measures ? new GroupColumn(GroupColumn.Mode.SUM, keys) : null;
-    visit(time, true, null, new Router(groups, route.groups().toArray(), labelled));
+    MetricCells.Grain grain =
+        mode == GroupColumn.Mode.SUM && matching == null
+            ? MetricCells.Grain.LABELS
+            : MetricCells.Grain.KEYS_AND_LABELS;
+    visit(time, grain, null, new Router(groups, route.groups().toArray(), labelled));
     if (labelled != null) {
       unknown = difference(unlabelled(time, GroupColumn.Mode.SUM), labelled);
     }
@@ -136,7 +144,8 @@ final class ColumnReader {
    *
    * @param total takes the stored total of an interval instead of its cells, if there is one
    */
-  private void visit(BucketSet time, boolean labelled, @Nullable GroupColumn total, Router router) {
+  private void visit(
+      BucketSet time, MetricCells.Grain grain, @Nullable GroupColumn total, Router router) {
     if (cells == null) {
       return;
     }
@@ -147,14 +156,14 @@ final class ColumnReader {
         total.add(0, stored.getAsLong());
       } else if (baseline != null && cells.kind() == MetricCells.Kind.DISTINCT) {
         Router ofInterval = router.empty();
-        cells.visit(interval, labelled, ofInterval);
+        cells.visit(interval, grain, ofInterval);
         router.addEstimates(ofInterval);
       } else {
-        cells.visit(interval, labelled, router);
+        cells.visit(interval, grain, router);
       }
     }
     router.sign = -1;
-    time.subtracted().forEach(interval -> cells.visit(interval, labelled, router));
+    time.subtracted().forEach(interval -> cells.visit(interval, grain, router));
   }
 
   /** The count over the whole period that has no label values; 0 if labels were not read. */

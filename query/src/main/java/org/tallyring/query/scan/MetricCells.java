@@ -22,6 +22,14 @@ public interface MetricCells {
     HEAVY_HITTERS
   }
 
+  /** What the cells of a visit must distinguish. */
+  enum Grain {
+    KEYS,
+    KEYS_AND_LABELS,
+    /** Cells may be summed over keys, so their slots are meaningless. */
+    LABELS
+  }
+
   /** Receives cells. One cell may arrive in several parts, which add up. */
   interface Visitor {
     /** Receives a part of an additive cell. */
@@ -44,7 +52,7 @@ public interface MetricCells {
   String value(int combination, String label);
 
   /** Visits the cells of an interval. Not for heavy hitters. */
-  void visit(Interval interval, boolean labelled, Visitor visitor);
+  void visit(Interval interval, Grain grain, Visitor visitor);
 
   /** The counts of heavy hitters by slot. */
   IntToLongFunction heavyHitters(Interval interval);

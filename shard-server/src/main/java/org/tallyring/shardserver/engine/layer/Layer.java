@@ -13,7 +13,7 @@ public interface Layer {
   /** Receives cells. */
   interface CellConsumer {
 
-    /** Receives one cell, whose count is not 0. */
+    /** Receives one cell. Only a subtotal can be 0. */
     void accept(int slot, int combination, long count);
   }
 
@@ -34,6 +34,11 @@ public interface Layer {
 
   /** Visits all cells in any order. */
   void forEach(CellConsumer consumer);
+
+  /** Visits cells that add up to the sum of each combination. Their slots are meaningless. */
+  default void forEachSubtotal(CellConsumer consumer) {
+    forEach(consumer);
+  }
 
   /** Visits the cells of one slot. */
   void forEachOf(int slot, CellConsumer consumer);

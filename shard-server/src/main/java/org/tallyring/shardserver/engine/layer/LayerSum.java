@@ -11,6 +11,12 @@ public record LayerSum(List<Layer> added, List<Layer> subtracted) {
     subtracted.forEach(layer -> layer.forEach(negating(consumer)));
   }
 
+  /** Visits cells that add up to the sum of each combination. Blocks. */
+  public void forEachSubtotal(Layer.CellConsumer consumer) {
+    added.forEach(layer -> layer.forEachSubtotal(consumer));
+    subtracted.forEach(layer -> layer.forEachSubtotal(negating(consumer)));
+  }
+
   /** Visits the cells of one slot. Blocks. */
   public void forEachOf(int slot, Layer.CellConsumer consumer) {
     added.forEach(layer -> layer.forEachOf(slot, consumer));

@@ -8,7 +8,8 @@ import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
  * A layer in a history file: encoded {@link CellBlock}s, then an index with the first slot and the
- * offset of each block. Offsets are relative to the layer, so compaction copies it as bytes.
+ * offset of each block, then optional {@link Subtotals}. Offsets are relative to the layer, so
+ * compaction copies it as bytes.
  */
 public final class StoredLayer implements Layer {
 
@@ -24,7 +25,9 @@ public final class StoredLayer implements Layer {
     this.reference = reference;
     if (reference.getCells() <= 0
         || reference.getOffset() < 0
-        || reference.getLength() <= (long) blocks() * INDEX_ENTRY_BYTES
+        || reference.getSubtotalBytes() < 0
+        || reference.getLength()
+            <= (long) blocks() * INDEX_ENTRY_BYTES + reference.getSubtotalBytes()
         || reference.getOffset() + reference.getLength() > reference.getFileBytes()) {
       throw new IllegalArgumentException("the snapshot has a layer that lies outside its file");
     }
@@ -39,6 +42,7 @@ public final class StoredLayer implements Layer {
   static LayerReference.Builder write(CellCursor cells, CellBlock block, HistoryFileWriter file) {
     long start = file.size();
     ByteArrayOutputStream index = new ByteArrayOutputStream();
+    Subtotals subtotals = new Subtotals();
     long count = 0;
     long total = 0;
     boolean more = true;
@@ -49,6 +53,7 @@ public final class StoredLayer implements Layer {
         block.counts[block.size++] = cells.count();
       }
       count += block.size;
+      subtotals.add(block);
       total = RunningTotal.add(total, RunningTotal.of(block.counts, 0, block.size));
       index.writeBytes(
           ByteBuffer.allocate(INDEX_ENTRY_BYTES)
@@ -59,10 +64,13 @@ public final class StoredLayer implements Layer {
       file.append(encoded, encoded.length);
     }
     file.append(index.toByteArray(), index.size());
+    byte[] trailer = subtotals.encode();
+    file.append(trailer, trailer.length);
     return LayerReference.newBuilder()
         .setFile(file.id())
         .setOffset(start)
         .setLength(Math.toIntExact(file.size() - start))
+        .setSubtotalBytes(trailer.length)
         .setCells(count)
         .setTotal(total);
   }
@@ -114,6 +122,16 @@ public final class StoredLayer implements Layer {
   }
 
   @Override
+  public void forEachSubtotal(CellConsumer consumer) {
+    int bytes = reference.getSubtotalBytes();
+    if (bytes == 0) {
+      forEach(consumer);
+    } else {
+      Subtotals.forEach(read(reference.getLength() - bytes, bytes), consumer);
+    }
+  }
+
+  @Override
   public void forEachOf(int slot, CellConsumer consumer) {
     Blocks blocks = new Blocks();
     for (int i = blocks.lastBefore(slot); i < blocks() && blocks.firstSlot(i) <= slot; i++) {
@@ -161,7 +179,8 @@ public final class StoredLayer implements Layer {
   /** Reads blocks in ascending order. */
   private final class Blocks {
 
-    private final int indexOffset = reference.getLength() - blocks() * INDEX_ENTRY_BYTES;
+    private final int indexOffset =
+        reference.getLength() - reference.getSubtotalBytes() - blocks() * INDEX_ENTRY_BYTES;
     private final ByteBuffer index =
         ByteBuffer.wrap(read(indexOffset, blocks() * INDEX_ENTRY_BYTES));
     private final CellBlock block = new CellBlock();

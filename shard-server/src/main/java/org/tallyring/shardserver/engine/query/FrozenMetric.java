@@ -138,8 +138,8 @@ final class FrozenMetric implements MetricCells {
   }
 
   @Override
-  public void visit(Interval interval, boolean byLabel, Visitor visitor) {
-    Source source = byLabel ? labelled : plain;
+  public void visit(Interval interval, Grain grain, Visitor visitor) {
+    Source source = grain == Grain.KEYS ? plain : labelled;
     if (source == null) {
       return;
     }
@@ -154,7 +154,9 @@ final class FrozenMetric implements MetricCells {
     LayeredCounts layered = LayeredCounts.of(source.counts.parts(interval));
     layered.heads().forEach(head -> visitHead(source, head, visitor));
     Map<Integer, Integer> indexes = named;
-    if (indexes == null) {
+    if (indexes == null && grain == Grain.LABELS) {
+      layered.layers().forEachSubtotal(visitor::count);
+    } else if (indexes == null) {
       layered.layers().forEach(visitor::count);
     } else if (indexes.size() <= LOOKUPS_PER_SCAN) {
       indexes.forEach(

@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.layer;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
@@ -9,6 +10,7 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Random;
 import java.util.TreeMap;
+import net.jqwik.api.Example;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.tallyring.proto.internal.v1.LayerReference;
@@ -22,14 +24,7 @@ class StoredLayerTest {
   void everyCellIsReadBack(@ForAll long seed) {
     Random random = new Random(seed);
     NavigableMap<Long, Long> cells = cells(random);
-    InMemoryHistory files = new InMemoryHistory();
-    HistoryFileWriter file = files.create(1);
-    file.append(new byte[7], random.nextInt(7));
-    CellCursor input = cursor(cells);
-    assertThat(input.next()).isTrue();
-    LayerReference.Builder reference = StoredLayer.write(input, new CellBlock(), file);
-    file.finish();
-    StoredLayer layer = new StoredLayer(files, reference.setFileBytes(file.size()).build());
+    StoredLayer layer = write(cells, random.nextInt(7));
 
     Map<Long, Long> scanned = new TreeMap<>();
     layer.forEach(
@@ -49,6 +44,50 @@ class StoredLayerTest {
       assertThat(found)
           .isEqualTo(cells.subMap(CellCursor.cellOf(slot, 0), CellCursor.cellOf(slot + 1, 0)));
     }
+  }
+
+  @Property(tries = 300)
+  void subtotalsAreTheSumsOfEachCombination(@ForAll long seed) {
+    Random random = new Random(seed);
+    NavigableMap<Long, Long> cells = cells(random);
+    Map<Integer, BigInteger> expected = new TreeMap<>();
+    cells.forEach(
+        (cell, count) ->
+            expected.merge(cell.intValue(), BigInteger.valueOf(count), BigInteger::add));
+
+    Map<Integer, BigInteger> sums = new TreeMap<>();
+    write(cells, random.nextInt(7))
+        .forEachSubtotal(
+            (slot, combination, count) ->
+                sums.merge(combination, BigInteger.valueOf(count), BigInteger::add));
+
+    assertThat(sums).isEqualTo(expected);
+  }
+
+  @Example
+  void aLargeLayerHasOneSubtotalPerCombinationEvenIfItIsZero() {
+    Map<Long, Long> cells = new TreeMap<>();
+    for (int slot = 0; slot < 5_000; slot++) {
+      cells.put(CellCursor.cellOf(slot, 1), 3L);
+      cells.put(CellCursor.cellOf(slot, 4), slot % 2 == 0 ? 7L : -7L);
+    }
+
+    List<String> visited = new ArrayList<>();
+    write(cells, 0)
+        .forEachSubtotal((slot, combination, count) -> visited.add(combination + "=" + count));
+
+    assertThat(visited).containsExactly("1=15000", "4=0");
+  }
+
+  private static StoredLayer write(Map<Long, Long> cells, int offset) {
+    InMemoryHistory files = new InMemoryHistory();
+    HistoryFileWriter file = files.create(1);
+    file.append(new byte[offset], offset);
+    CellCursor input = cursor(cells);
+    assertThat(input.next()).isTrue();
+    LayerReference.Builder reference = StoredLayer.write(input, new CellBlock(), file);
+    file.finish();
+    return new StoredLayer(files, reference.setFileBytes(file.size()).build());
   }
 
   private static NavigableMap<Long, Long> cells(Random random) {
