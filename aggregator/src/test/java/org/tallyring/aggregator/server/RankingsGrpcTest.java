@@ -104,7 +104,7 @@ final class RankingsGrpcTest {
       assertRefused(
           question, Status.Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_STRATEGY);
       assertThatThrownBy(question)
-          .hasMessageContaining("metric: hot counts by heavy_hitters (expected: ");
+          .hasMessageContaining("metric: hot uses heavy_hitters (expected: ");
     }
     assertThat(top(request -> request.setMetric("hot")).getItemsList()).isEmpty();
     running.shards.count(ALL, "a", 1);

@@ -99,7 +99,7 @@ final class ByteBudget {
               ErrorReason.ERROR_REASON_OVERLOADED,
               "maxBytesInFlight: "
                   + limit
-                  + " bytes wait for their answers (expected: room for "
+                  + " bytes are in flight (expected: room for "
                   + bytes
                   + " more before the deadline)");
         }

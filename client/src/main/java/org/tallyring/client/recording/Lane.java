@@ -376,7 +376,8 @@ final class Lane {
                 results.fail(
                     batch,
                     TallyringException.inDoubt(
-                        "no definite answer, and the range cannot say any more: " + why)));
+                        "the outcome is unknown, and the range can no longer deduplicate a retry: "
+                            + why)));
   }
 
   /** Sends again, from the first unanswered batch on. */
@@ -485,7 +486,7 @@ final class Lane {
           batches.sent().stream()
               .anyMatch(batch -> batch.pendingOn == open && isOver(batch.pendingSince, now));
       if (silent || (blocked && isOver(blockedSince, now))) {
-        open.abort("no answer within " + RecordingSettings.ANSWER_LIMIT.toSeconds() + " s");
+        open.abort("no response within " + RecordingSettings.ANSWER_LIMIT.toSeconds() + " s");
       }
     }
     if (idle) {
@@ -509,7 +510,7 @@ final class Lane {
         || now - head.firstSentAt < RecordingSettings.SESSION_TRUST.toNanos()) {
       return;
     }
-    abandonSession("it was sent too long ago to be sent again");
+    abandonSession("its producer session may have expired");
     if (state != LaneState.WAITING) {
       flow();
     }
@@ -525,7 +526,7 @@ final class Lane {
       if (!batch.givenUp && now - batch.begunAt >= deadline) {
         TallyringException late =
             TallyringException.inDoubt(
-                "no definite answer within " + settings.deadline() + " after it was sent");
+                "no definite response within " + settings.deadline() + " after it was sent");
         results.giveUp(batch, late);
         if (batch.columns.hasPlaces()) {
           results.breakOff(late);
@@ -541,9 +542,9 @@ final class Lane {
               ErrorReason.ERROR_REASON_DEADLINE,
               "not sent within "
                   + settings.deadline()
-                  + ", as range "
+                  + ", because range "
                   + rangeId
-                  + " took nothing for so long");
+                  + " accepted no writes. Check the cluster with tally shards");
       results.fail(batch, late);
       breakOffBehind(batch, late);
     }
@@ -555,7 +556,7 @@ final class Lane {
     state = state.become(LaneState.CLOSED);
     for (Batch batch : batches.sent()) {
       results.fail(
-          batch, TallyringException.inDoubt("the client was closed before there was an answer"));
+          batch, TallyringException.inDoubt("the client was closed before the response arrived"));
     }
     batches.unsent().forEach(batch -> results.fail(batch, closed()));
     batches.clear();

@@ -233,10 +233,10 @@ public final class Recorder implements AutoCloseable {
           arrival.completeExceptionally(
               TallyringException.definite(
                   ErrorReason.ERROR_REASON_NOT_READY,
-                  "servers: none told the topology within "
+                  "no server returned the topology within "
                       + settings.deadline()
                       + (trouble == null ? "" : "; " + trouble)
-                      + " (expected: the address of a live shard or aggregator)"));
+                      + ". Check that servers has the address of a live shard or aggregator"));
         },
         settings.deadline());
     try {

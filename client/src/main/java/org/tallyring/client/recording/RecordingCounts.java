@@ -94,7 +94,7 @@ final class RecordingCounts {
     try {
       listener.run();
     } catch (RuntimeException broken) {
-      logger.error("A meter failed; what was recorded is not affected.", broken);
+      logger.error("A metrics listener failed; recording is not affected.", broken);
     }
   }
 }

@@ -62,7 +62,7 @@ record Refusal(
       error =
           error.toBuilder()
               .setCode(Code.UNKNOWN.value())
-              .setMessage("refused without error")
+              .setMessage("rejected without an error status")
               .build();
     }
     ErrorReason reason = Errors.reasonOf(error);

@@ -106,8 +106,7 @@ final class ShardStreams implements ShardStream.Listener {
     connections = connected.size();
     if (warned.add(stream.address())) {
       logger.warn(
-          "Lost the stream to {}: {}. What was not answered is sent again, there or to the next"
-              + " owner; nothing needs to be done unless this lasts.",
+          "Lost the stream to {}: {}. Unacknowledged batches are retried; no action is needed unless this persists.",
           stream.address(),
           failure == null ? "the server ended it" : failure.getMessage());
     }

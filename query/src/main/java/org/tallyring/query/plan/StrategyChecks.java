@@ -37,11 +37,11 @@ final class StrategyChecks {
           && (deciding.contains(column) || scan.getKind() != ScanPlan.Kind.KIND_GROUPS)) {
         throw QueryErrors.strategy(
             metric,
-            "counts by heavy_hitters (expected: a strategy that holds every key, for ranks, scores, filters and trending; to stand beside, include it)");
+            "uses heavy_hitters (expected: a strategy that retains every key, for ranks, scores, filters and trending; include can still show it)");
       }
       if (metric.hasHeavyHitters() && !ofNamedKeys && !isOneRanking) {
         throw QueryErrors.strategy(
-            metric, "holds heavy hitters only (expected: a metric whose counts add up)");
+            metric, "retains only heavy hitters (expected: a metric whose counts add up)");
       }
       if (metric.hasDistinct() && request.getCohorts()) {
         throw QueryErrors.strategy(

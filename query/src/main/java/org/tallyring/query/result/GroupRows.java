@@ -61,7 +61,7 @@ final class GroupRows {
                       Errors.of(
                           Status.Code.OUT_OF_RANGE,
                           ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
-                          "total: over 64 bits (expected: a shorter time)"));
+                          "the total overflows 64 bits. Query a shorter time range"));
     }
     return counts;
   }

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 import static org.junit.jupiter.params.provider.Arguments.arguments;
 
+import com.google.common.collect.Sets;
 import com.google.protobuf.ByteString;
 import java.io.BufferedReader;
 import java.io.IOException;
@@ -195,7 +196,8 @@ final class ApproximationIT {
           large.add(answer.getValue(), users);
         }
       }
-      assertThat(answered.keySet()).containsAll(type.getValue().keySet());
+      // AssertJ's containsAll is quadratic, which takes a minute for the hours of a year.
+      assertThat(Sets.difference(type.getValue().keySet(), answered.keySet())).isEmpty();
     }
     Figures.print(
         "distinct users of %s by type, all time and each day and hour: %s; of %d or more: %s;"
