@@ -1,17 +1,17 @@
-# A whole cluster on one machine, with Prometheus and Grafana: docker compose up --wait
+# A complete cluster on one machine, with Prometheus and Grafana: docker compose up --wait
 #
-#   https://127.0.0.1:7070   its pages, REST and gRPC; the second aggregator is on 7170
+#   https://127.0.0.1:7070   web UI, REST and gRPC; the second aggregator is on 7170
 #   http://127.0.0.1:9090    Prometheus
 #   http://127.0.0.1:3000    Grafana, with the dashboard
 #
-# docker compose exec aggregator-1 tally shards    shows how the shards stand.
+# docker compose exec aggregator-1 tally shards    shows the status of the shards.
 # docker compose exec aggregator-1 cat /etc/tallyring/security/admin.token
-#                                                  shows the token that the pages ask for.
+#                                                  prints the token for the web UI.
 #
-# Connections are encrypted and callers asked for a token, both made at the first start; open.yaml beside this
-# file is for a cluster without.
+# TLS and token authentication are enabled. Certificates and tokens are generated at the first start.
+# To disable both, add open.yaml.
 #
-# What is in a cluster from its beginning is made by the first bookie and the first shard that start.
+# The first bookie and the first shard to start initialize the cluster.
 name: tallyring
 
 x-process: &process
@@ -21,14 +21,14 @@ x-process: &process
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
-  # Libraries unpack their native parts here.
+  # Libraries unpack their native code here.
   tmpfs: ["/tmp:exec"]
 
 x-storage-health: &storage-health
   test: [CMD, curl, --fail, --silent, "http://127.0.0.1:7300/readyz"]
   interval: 2s
   timeout: 5s
-  # Not ready for a minute and a half.
+  # Unhealthy after about 90 s of failed checks.
   retries: 45
 
 x-shard-health: &shard-health
@@ -74,7 +74,7 @@ x-shard: &shard
 
 x-aggregator: &aggregator
   <<: [*tls, *callers]
-  # As whom tally asks that is run in this container.
+  # Credentials for tally commands run in this container.
   TALLY_CA: *authority
   TALLY_TOKEN_FILE: /etc/tallyring/security/admin.token
   TALLY_AGGREGATOR_HOST: 0.0.0.0
@@ -99,8 +99,8 @@ x-after-shards: &after-shards
   shard-3: {condition: service_healthy}
 
 services:
-  # Makes what the others encrypt with and know their callers by, as far as it is missing. It names all hosts, so
-  # one that is added here gets a new certificate.
+  # Generates any missing certificates and tokens. The certificate lists all hosts, so adding a host here
+  # issues a new one.
   security:
     <<: *process
     restart: "no"
@@ -113,7 +113,7 @@ services:
     mem_limit: 512m
     volumes: ["security:/var/lib/tallyring"]
 
-  # Prometheus is another user, and gets what it needs of that and nothing else.
+  # Prometheus runs as another user. It gets a copy of only the CA certificate and the metrics token.
   prometheus-security:
     <<: *process
     restart: "no"
@@ -202,7 +202,7 @@ services:
     healthcheck: *shard-health
     depends_on: *after-bookies
     mem_limit: 1g
-    # It hands its ranges on first, for 30 s at most.
+    # The shard drains for up to 30 s before it stops.
     stop_grace_period: 50s
     volumes: ["shard-1:/var/lib/tallyring", "security:/etc/tallyring/security:ro"]
 
@@ -216,7 +216,7 @@ services:
     healthcheck: *shard-health
     depends_on: *after-bookies
     mem_limit: 1g
-    # It hands its ranges on first, for 30 s at most.
+    # The shard drains for up to 30 s before it stops.
     stop_grace_period: 50s
     volumes: ["shard-2:/var/lib/tallyring", "security:/etc/tallyring/security:ro"]
 
@@ -230,7 +230,7 @@ services:
     healthcheck: *shard-health
     depends_on: *after-bookies
     mem_limit: 1g
-    # It hands its ranges on first, for 30 s at most.
+    # The shard drains for up to 30 s before it stops.
     stop_grace_period: 50s
     volumes: ["shard-3:/var/lib/tallyring", "security:/etc/tallyring/security:ro"]
 
@@ -269,7 +269,7 @@ services:
   grafana:
     image: grafana/grafana:13.2.6
     restart: unless-stopped
-    # Who reaches it may look, and needs no account.
+    # Anonymous users can view the dashboard.
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/tallyring/dashboards/tallyring.json

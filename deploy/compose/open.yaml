@@ -1,4 +1,4 @@
-# For who wants compose.yaml without certificates and tokens: whoever reaches a port may do everything.
+# Overrides compose.yaml to disable TLS and authentication. Any client that reaches a port has full access.
 #
 #   docker compose --file compose.yaml --file open.yaml up --wait
 

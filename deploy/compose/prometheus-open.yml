@@ -1,4 +1,4 @@
-# prometheus.yml for the cluster of open.yaml, which asks for no token.
+# Replaces prometheus.yml for the cluster of open.yaml, which has no TLS or authentication.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -1,4 +1,4 @@
-# What Prometheus scrapes of the cluster in compose.yaml. The rules are those for every cluster.
+# Scrapes the cluster in compose.yaml. The rules come from deploy/prometheus.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

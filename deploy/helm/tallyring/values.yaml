@@ -1,115 +1,113 @@
-# What the chart can be told. Each value is here with its default; values.schema.json says what it may be.
+# Default values of the chart. values.schema.json defines the allowed values. See docs/guides/containers.md.
 
 image:
-  # Where the nodes pull the image from, without its tag.
+  # Image name, without the tag.
   repository: tallyring
-  # Its tag; empty for the version of this chart.
+  # Image tag. Empty: the chart's appVersion.
   tag: ""
-  # When the nodes pull it: Always, IfNotPresent or Never.
+  # Pull policy: Always, IfNotPresent or Never.
   pullPolicy: IfNotPresent
-  # Names of secrets of the namespace with which they may, for a registry that asks who they are.
+  # Names of image pull secrets in the release's namespace.
   pullSecrets: []
 
-# The domain of the Kubernetes cluster, with which the names of its services end.
+# DNS domain of the Kubernetes cluster.
 clusterDomain: cluster.local
 
-# How connections are encrypted and callers are known; see docs/guides/security.md.
+# TLS and authentication. See docs/guides/security.md.
 security:
-  # Whether they are: true or false. Empty: yes, but a release that was installed without goes on without.
+  # true or false. Empty: enabled, except when upgrading a release that was installed without security.
   enabled: ""
-  # A secret of the namespace with the files of `tally init security`. Empty: one is made before the first
-  # start, RELEASE-security, and gets its next certificate when the release is upgraded.
+  # Secret with the files from `tally init security`. Empty: a Job creates the secret RELEASE-security before
+  # the first start, and renews a certificate that is about to expire when the release is upgraded.
   existingSecret: ""
-  # A secret with tls.crt, tls.key and ca.crt, as cert-manager writes it, to use instead of the generated
+  # Secret with tls.crt, tls.key and ca.crt, as cert-manager writes it, to use instead of the generated
   # certificate. Callers and tokens stay in the secret above. See "cert-manager" in docs/guides/security.md.
   tlsSecret: ""
-  # Further names under which the aggregators are reached, for example of a load balancer.
+  # Additional DNS names for the certificate, for example of a load balancer in front of the aggregators.
   hosts: []
-  # What making it asks of its node, and what it may have.
+  # Resources of the Job that creates the secret.
   resources:
     requests: {cpu: 100m, memory: 512Mi}
     limits: {memory: 512Mi}
-  # Labels and taints of nodes, as for all below.
+  # Scheduling constraints of the Job.
   nodeSelector: {}
   tolerations: []
 
-# Whether each ZooKeeper server and each bookie gets a node that has no other of them, so that the loss of
-# a node costs one copy. With fewer nodes than replicas pods then wait for more; false only prefers it.
+# Require a separate node for each ZooKeeper server and for each bookie, so that losing a node loses only one
+# replica. With too few nodes, pods stay Pending. false: separate nodes are only preferred.
 separateNodes: true
 
 zookeeper:
-  # How many servers: 1, 3, 5 or 7. Three do without any one of them. Read "From one server to three" in
-  # docs/guides/operations.md before it is changed.
+  # Number of servers: 1, 3, 5 or 7. Three servers tolerate the loss of one. Before changing it, read
+  # "From one server to three" in docs/guides/cluster.md.
   replicas: 3
-  # Where it keeps who is there and who owns which range: little.
+  # Volume for cluster metadata, such as membership and range ownership, which is small.
   storage:
-    # How large its volume is.
+    # Volume size.
     size: 5Gi
-    # The storage class; empty for the one that Kubernetes takes by itself.
+    # Storage class. Empty: the default class.
     className: ""
-  # What it asks its node for, and what it may have. Half of the memory is for its heap.
+  # The heap is 50% of the memory limit.
   resources:
     requests: {cpu: 100m, memory: 512Mi}
     limits: {memory: 512Mi}
-  # Settings of conf/zookeeper.conf by their names, for example zookeeper.tick-millis: 500
+  # Settings from conf/zookeeper.conf, for example zookeeper.tick-millis: 500
   settings: {}
-  # Labels of the nodes that it may run on.
+  # Scheduling constraints.
   nodeSelector: {}
-  # Taints of nodes that it may run on all the same.
   tolerations: []
 
 bookie:
-  # How many bookies: 2 or more. An entry has two copies with up to three of them, three with more. Take
-  # them away one by one: set one less, and then have the others copy what it kept, for example with
+  # Number of bookies, at least 2. An entry has 2 replicas with up to 3 bookies, and 3 replicas with more.
+  # Scale down one bookie at a time: lower the number by 1, then decommission the bookie, for example with
   # tally bookie remove bookie-4
   replicas: 3
-  # Where it keeps the journals. A fast disk: each increment is on it before it is acknowledged.
+  # Volume for the journals. Use a fast disk: every increment is fsynced before it is acknowledged.
   storage:
-    # How large its volume is. Journals are kept until snapshots have made them unnecessary, in two or three copies.
+    # Volume size. Journals are retained, with 2 or 3 replicas, until snapshots cover them.
     size: 50Gi
-    # The storage class, as above.
+    # Storage class. Empty: the default class.
     className: ""
-  # The label of its pod whose value is its zone (bookie.zone): the copies of an entry are in different
-  # zones. Empty: each node is a zone. From Kubernetes 1.35 on pods have the label
-  # topology.kubernetes.io/zone of their nodes.
+  # Pod label that sets bookie.zone. The replicas of an entry are placed in different zones. Empty: each node
+  # is a zone. Kubernetes 1.35 and later copy the label topology.kubernetes.io/zone from the node to its pods.
   zoneLabel: ""
-  # Half of the memory is for its heap, the rest for the cache of its files.
+  # The heap is 50% of the memory limit; the rest is available for file caching.
   resources:
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 1Gi}
-  # Settings of conf/bookie.conf
+  # Settings from conf/bookie.conf.
   settings: {}
-  # Labels and taints of nodes, as above.
+  # Scheduling constraints.
   nodeSelector: {}
   tolerations: []
 
 shard:
-  # How many shards; no more than there are ranges. One more takes its share by itself, and one less
-  # hands its ranges on before it goes.
+  # Number of shards, at most the number of ranges. An added shard receives its share of the ranges
+  # automatically. A removed shard hands off its ranges before it stops.
   replicas: 3
-  # For how long a shard that is told to stop hands its ranges on. After that others recover the rest.
+  # Maximum time for a stopping shard to hand off its ranges. Other shards recover any that remain.
   drainSeconds: 300
-  # As for bookies; shards only show their zone (shard.zone).
+  # Pod label that sets shard.zone, which is only informational. Empty: each node is a zone.
   zoneLabel: ""
-  # 65 % of the memory is for its heap: some 8 million keys of one metric with 2Gi.
+  # The heap is 65% of the memory limit. 2Gi holds about 8 million 25-byte keys of one metric.
   resources:
     requests: {cpu: "1", memory: 2Gi}
     limits: {memory: 2Gi}
-  # Settings of conf/shard-server.conf, for example cluster.ranges: 256, which counts at the first start only
+  # Settings from conf/shard-server.conf, for example cluster.ranges: 256 (used only at the first start).
   settings: {}
-  # Labels and taints of nodes, as above.
+  # Scheduling constraints.
   nodeSelector: {}
   tolerations: []
 
 aggregator:
-  # How many aggregators. They hold nothing that the shards do not.
+  # Number of aggregators. They store no data.
   replicas: 2
-  # 65 % of the memory is for its heap.
+  # The heap is 65% of the memory limit.
   resources:
     requests: {cpu: 500m, memory: 1Gi}
     limits: {memory: 1Gi}
-  # Settings of conf/aggregator.conf, for example aggregator.sites: https://shop.example
+  # Settings from conf/aggregator.conf, for example aggregator.sites: https://shop.example
   settings: {}
-  # Labels and taints of nodes, as above.
+  # Scheduling constraints.
   nodeSelector: {}
   tolerations: []

@@ -5,12 +5,12 @@
   <id>archive</id>
   <formats>
     <format>tar.gz</format>
-    <!-- For the image, which is made of the same files. -->
+    <!-- The container image is built from this directory. -->
     <format>dir</format>
   </formats>
   <baseDirectory>tallyring-${project.version}</baseDirectory>
 
-  <!-- Modes are named, so that they are not those of whoever builds it: any user may run it. -->
+  <!-- Explicit modes, so that any user can run the files regardless of the builder's umask. -->
   <fileSets>
     <fileSet>
       <directory>../bin</directory>

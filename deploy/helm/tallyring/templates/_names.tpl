@@ -1,4 +1,4 @@
-{{/* What all objects are called, and how they find each other. Called with a dict of "root", the root context, and "role". */}}
+{{/* Object names and addresses. Called with a dict of "root", the root context, and "role". */}}
 
 {{- define "tallyring.name" -}}
 {{ .root.Release.Name }}-{{ .role }}
@@ -17,14 +17,14 @@ app.kubernetes.io/managed-by: {{ .root.Release.Service }}
 helm.sh/chart: {{ .root.Chart.Name }}-{{ .root.Chart.Version }}
 {{- end }}
 
-{{/* The domain that the pods of a role have their names in: the name of its service, as it is everywhere. */}}
+{{/* The DNS domain of a role's pods: the fully qualified name of its Service. */}}
 {{- define "tallyring.domain" -}}
 {{ include "tallyring.name" . }}.{{ .root.Release.Namespace }}.svc.{{ .root.Values.clusterDomain }}
 {{- end }}
 
 {{/*
-What a numbered pod tells others to connect to: its name, which is in the certificate. Without certificates
-its address, which is known at once when it has changed.
+The address that a StatefulSet pod advertises. With TLS it is the DNS name, which the certificate lists.
+Without TLS it is the IP address, which avoids stale DNS records after a restart.
 */}}
 {{- define "tallyring.host" -}}
 {{- if include "tallyring.secure" .root -}}
@@ -34,13 +34,13 @@ $(POD_IP)
 {{- end }}
 {{- end }}
 
-{{/* The name of all shards together, by which one of them is found. */}}
+{{/* The DNS name that resolves to all shards, used as the seed address. */}}
 {{- define "tallyring.seeds" -}}
 {{- $role := dict "root" . "role" "shard" -}}
 {{- if include "tallyring.secure" . }}{{ include "tallyring.domain" $role }}{{ else }}{{ include "tallyring.name" $role }}{{ end -}}
 {{- end }}
 
-{{/* Where the ZooKeeper servers answer shards and bookies. */}}
+{{/* The ZooKeeper connect string for shards and bookies. */}}
 {{- define "tallyring.zookeepers" -}}
 {{- $role := dict "root" . "role" "zookeeper" -}}
 {{- $name := include "tallyring.name" $role -}}

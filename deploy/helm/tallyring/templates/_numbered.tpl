@@ -1,10 +1,10 @@
 {{/*
-Processes of a role that have numbers, from 1 on: their names, the set that starts them, and how many may be
-away. Called as the pod is, with one more:
-  pause     how many seconds one has to be ready before the next is restarted
+The headless Service, StatefulSet and PodDisruptionBudget of a role whose pods are numbered from 1.
+Takes the arguments of tallyring.pod, and:
+  pause     seconds that a pod must be ready before the next one is restarted
 */}}
 {{- define "tallyring.numbered" -}}
-# Each pod has a name of its own, also before it is ready: those that start look for each other.
+# Pods get DNS names before they are ready, because they must find each other to start.
 apiVersion: v1
 kind: Service
 metadata:
@@ -34,7 +34,7 @@ spec:
   replicas: {{ .values.replicas }}
   ordinals:
     start: 1
-  # They need each other to become ready. Restarts are one after the other all the same.
+  # The pods need each other to become ready. Rolling updates still restart one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: {{ .pause }}
   selector:
@@ -43,7 +43,7 @@ spec:
   template:
     {{- include "tallyring.pod" . | nindent 4 }}
   {{- if .data }}
-  # These stay when their pods go, and when the release does.
+  # The volumes are retained when pods are deleted or the release is uninstalled.
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -60,7 +60,7 @@ spec:
 {{ include "tallyring.budget" . }}
 {{- end }}
 
-{{/* How many may be away at a time when nodes are emptied. One that is not ready may go in any case. */}}
+{{/* Allows one unavailable pod during node drains. A pod that is not ready can always be evicted. */}}
 {{- define "tallyring.budget" -}}
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -1,14 +1,14 @@
 {{/*
 The pod of a process. Called with a dict:
   root      the root context
-  role      what the process is called in names and labels
-  verb      what runs it: tally VERB
-  values    the values of its role
-  settings  what this chart tells it, by the names of its configuration
-  ports     its ports by their names: metrics, or http if that has all
-  data      whether it keeps something on a volume
-  stop      how many seconds it may take to stop, including preStop
-  preStop   optional: how many seconds it keeps serving before it receives SIGTERM
+  role      the component name, used in object names and labels
+  verb      the tally subcommand to run
+  values    the role's values
+  settings  the settings that the chart sets, by configuration key
+  ports     port numbers by name; probes use metrics, or else http
+  data      whether the pod has a persistent volume
+  stop      the termination grace period in seconds, including preStop
+  preStop   optional: seconds that the pod keeps serving before it receives SIGTERM
 */}}
 {{- define "tallyring.pod" -}}
 metadata:
@@ -21,8 +21,7 @@ metadata:
     prometheus.io/scheme: https
     {{- end }}
 spec:
-  # Kubernetes would describe each service of the namespace in variables, TALLY_SHARD_PORT for one that is
-  # called tally-shard, and these are the names of settings.
+  # Service links could collide with settings: a Service named tally-shard would set TALLY_SHARD_PORT.
   enableServiceLinks: false
   automountServiceAccountToken: false
   terminationGracePeriodSeconds: {{ .stop }}
@@ -70,7 +69,7 @@ spec:
           exec:
             command: [sleep, {{ . | quote }}]
       {{- end }}
-      # It listens when it has found those that it needs, and gives up by itself if it does not.
+      # The process listens once it has reached its dependencies, and exits if it cannot reach them.
       startupProbe:
         httpGet: {path: /livez, port: {{ include "tallyring.probed" . }}, scheme: {{ include "tallyring.probedBy" . }}}
         periodSeconds: 2
@@ -87,7 +86,7 @@ spec:
       resources:
         {{- toYaml .values.resources | nindent 8 }}
       volumeMounts:
-        # Libraries unpack their native parts here, and a shard caches history files: up to
+        # Libraries unpack their native code here, and a shard caches history files: up to
         # history.cache-bytes in shard.settings.
         - name: tmp
           mountPath: /tmp
@@ -106,14 +105,14 @@ spec:
     {{- if include "tallyring.secure" .root }}
     - name: security
       projected:
-        # For the group of the process.
+        # Readable by the process's group.
         defaultMode: 0440
         sources:
           {{- include "tallyring.securitySources" . | trim | nindent 10 }}
     {{- end }}
 {{- end }}
 
-{{/* As whom a pod runs, and where. */}}
+{{/* A pod's user, image pull secrets and scheduling constraints. */}}
 {{- define "tallyring.place" -}}
 securityContext:
   runAsNonRoot: true
@@ -139,7 +138,7 @@ tolerations:
 {{- end }}
 {{- end }}
 
-{{/* The image of a container, and what it may do. */}}
+{{/* A container's image and security context. */}}
 {{- define "tallyring.program" -}}
 image: "{{ .root.Values.image.repository }}:{{ .root.Values.image.tag | default .root.Chart.AppVersion }}"
 imagePullPolicy: {{ .root.Values.image.pullPolicy }}
@@ -150,17 +149,17 @@ securityContext:
     drop: [ALL]
 {{- end }}
 
-{{/* The number of the port that says how the process is. */}}
+{{/* The port for probes and metrics. */}}
 {{- define "tallyring.probed" -}}
 {{ .ports.metrics | default .ports.http }}
 {{- end }}
 
-{{/* How that port is asked: those of storage show no more than how the process and its disk are. */}}
+{{/* The scheme of that port. Bookies and ZooKeeper use HTTP: they expose only process and disk metrics. */}}
 {{- define "tallyring.probedBy" -}}
 {{ if and (include "tallyring.secure" .root) (has .role (list "shard" "aggregator")) }}HTTPS{{ else }}HTTP{{ end }}
 {{- end }}
 
-{{/* What the process is told: by this chart, or otherwise by the values. */}}
+{{/* The container's environment. Settings in the values override those of the chart. */}}
 {{- define "tallyring.environment" -}}
 {{- $settings := include "tallyring.securitySettings" . | fromYaml }}
 {{- range $name, $value := .settings }}{{ $_ := set $settings $name $value }}{{ end }}

@@ -1,8 +1,8 @@
-{{/* What a cluster encrypts with and knows its callers by. Called with the root context, but for the last two. */}}
+{{/* TLS and authentication. All but the last two templates take the root context. */}}
 
 {{/*
-"true" if the cluster has it. Unless the values say so, a release that was installed without goes on without:
-half of its pods would not understand the others while they are restarted.
+"true" if security is enabled. By default, a release that was installed without it stays without it:
+during a rolling restart, pods with and without TLS could not connect to each other.
 */}}
 {{- define "tallyring.secure" -}}
 {{- if kindIs "bool" .Values.security.enabled -}}
@@ -16,8 +16,8 @@ true
 {{- end }}
 
 {{/*
-"true" if ZooKeeper servers encrypt what they say to each other and take nobody else. Unless the values say so,
-those of a release that did not go on as they were: one that is restarted has to find the others.
+"true" if ZooKeeper servers require TLS between each other. By default, an ensemble that runs without it
+stays without it, because a restarted server must be able to rejoin the others.
 */}}
 {{- define "tallyring.secureEnsemble" -}}
 {{- $running := "" -}}
@@ -27,17 +27,17 @@ those of a release that did not go on as they were: one that is restarted has to
 {{- if or (not $running) (contains "TALLY_TLS_SERVERS" (toJson $running)) }}true{{ end -}}
 {{- end }}
 
-{{/* The secret that its files are in. */}}
+{{/* The name of the secret with the certificates and tokens. */}}
 {{- define "tallyring.secret" -}}
 {{ .Values.security.existingSecret | default (printf "%s-security" .Release.Name) }}
 {{- end }}
 
-{{/* Where a pod finds them. */}}
+{{/* The mount path of that secret. */}}
 {{- define "tallyring.securityFolder" -}}
 /etc/tallyring/security
 {{- end }}
 
-{{/* The names that the servers are reached by. */}}
+{{/* The DNS names in the server certificate. */}}
 {{- define "tallyring.hosts" -}}
 {{- $hosts := list -}}
 {{- range $role := list "zookeeper" "bookie" "shard" -}}
@@ -52,7 +52,7 @@ those of a release that did not go on as they were: one that is restarted has to
 {{- join "," (concat $hosts .Values.security.hosts) -}}
 {{- end }}
 
-{{/* The settings of a role for it, as YAML. Called as the pod is. */}}
+{{/* A role's security settings, as YAML. Takes the arguments of tallyring.pod. */}}
 {{- define "tallyring.securitySettings" -}}
 {{- $folder := include "tallyring.securityFolder" .root -}}
 {{- if include "tallyring.secure" .root -}}
@@ -74,7 +74,7 @@ zookeeper.login: {{ $folder }}/zookeeper.login
 
 {{/*
 The sources of a pod's security volume. A pod gets only the files that its settings name, so ca.key and
-admin.token stay out of it, and a file that the values add, such as a JWKS, is mounted. Called as the pod is.
+admin.token stay out of it, and a file that the values add, such as a JWKS, is mounted. Takes the arguments of tallyring.pod.
 */}}
 {{- define "tallyring.securitySources" -}}
 {{- $folder := printf "%s/" (include "tallyring.securityFolder" .root) -}}

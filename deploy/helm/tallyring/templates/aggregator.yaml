@@ -10,7 +10,7 @@
   "settings" (dict
     "aggregator.host" "0.0.0.0"
     "aggregator.seeds" (printf "%s:7071" (include "tallyring.seeds" .))) }}
-# For the pages, REST and gRPC. Reachable from within the Kubernetes cluster alone.
+# Serves the web UI, REST and gRPC. Reachable only from inside the Kubernetes cluster.
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,4 +1,4 @@
-{{- /* The pause: journals go on without a bookie that restarts, and take it in again before the next one goes. */}}
+{{- /* The pause lets shards discover a restarted bookie before the next one stops. */}}
 {{- include "tallyring.numbered" (dict
   "root" .
   "role" "bookie"

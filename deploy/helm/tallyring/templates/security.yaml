@@ -1,8 +1,8 @@
 {{- if and (include "tallyring.secure" .) (not .Values.security.existingSecret) }}
 {{- $security := dict "root" . "role" "security" "values" .Values.security }}
 {{- $pod := include "tallyring.securityPod" $security }}
-# Makes the secret that all pods wait for if it is missing, and a new certificate when the present one ends soon.
-# The secret is no part of the release: it stays as the volumes do, and has the login to what is in them.
+# Creates the secret that all pods wait for if it is missing, and renews a certificate that is about to expire.
+# The secret is not part of the release. It is retained like the volumes, because it has their ZooKeeper login.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -29,7 +29,7 @@ metadata:
   labels:
     {{- include "tallyring.labels" $security | nindent 4 }}
 rules:
-  # A secret that is yet to be made has no name that could be asked for.
+  # RBAC cannot restrict create to a resource name.
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]

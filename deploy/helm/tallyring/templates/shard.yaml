@@ -1,11 +1,11 @@
 {{- $ranges := index .Values.shard.settings "cluster.ranges" | default 64 | int }}
 {{- if gt (int .Values.shard.replicas) $ranges }}
-{{- fail (printf "shard.replicas: %v (expected: no more than there are ranges, %d)" .Values.shard.replicas $ranges) }}
+{{- fail (printf "shard.replicas: %v (expected: at most the number of ranges, %d)" .Values.shard.replicas $ranges) }}
 {{- end }}
 {{- /*
-Told to stop, a shard hands its ranges on by itself, so that it needs no hook for that, but time.
-The controller of a new cluster waits for as many shards as it expects, 5 s at most. It is told of more than
-there are: a number that changed with theirs would restart all of them for one more.
+A shard drains on SIGTERM, so it needs a grace period but no preStop hook.
+The controller of a new cluster waits up to 5 s for controller.expected-members shards. The value is a high
+constant, because a value that followed shard.replicas would restart all shards on every scaling.
 */}}
 {{- include "tallyring.numbered" (dict
   "root" .

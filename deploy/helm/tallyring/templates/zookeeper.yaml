@@ -1,7 +1,7 @@
 {{- $role := dict "root" . "role" "zookeeper" }}
 {{- $servers := list }}
 {{- range $number := untilStep 1 (add1 .Values.zookeeper.replicas | int) 1 }}
-{{- /* The whole name: a pod finds its own in its /etc/hosts, before the name service knows it. */}}
+{{- /* Fully qualified, so that a pod resolves its own name from /etc/hosts before DNS has it. */}}
 {{- $host := printf "%s-%d.%s" (include "tallyring.name" $role) $number (include "tallyring.domain" $role) }}
 {{- $servers = append $servers (printf "%d@%s:7190:7191" $number $host) }}
 {{- end }}

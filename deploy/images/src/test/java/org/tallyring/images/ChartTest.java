@@ -71,7 +71,7 @@ final class ChartTest {
     "shard.replica=4, additional properties 'replica' not allowed",
     "zookeeper.replicas=2, 'value must be one of 1, 3, 5, 7'",
     "bookie.replicas=1, minimum",
-    "shard.replicas=65, 'shard.replicas: 65 (expected: no more than there are ranges, 64)'"
+    "shard.replicas=65, 'shard.replicas: 65 (expected: at most the number of ranges, 64)'"
   })
   void valuesThatCannotBeAreRefused(String value, String message) {
     assertThatThrownBy(() -> Chart.with(value)).hasMessageContaining(message);

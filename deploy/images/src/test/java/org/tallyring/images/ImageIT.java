@@ -117,7 +117,7 @@ final class ImageIT {
 
     // The chart gives it five minutes to hand its ranges on; with little in them it takes a moment.
     assertThat(leaving.stop()).as("exit code").isZero();
-    assertThat(leaving.said()).contains("handing its ranges on").doesNotContain("not handed on");
+    assertThat(leaving.said()).contains("handing off its ranges").doesNotContain("not handed off");
     awaitCounts(aggregator, sent);
   }
 
