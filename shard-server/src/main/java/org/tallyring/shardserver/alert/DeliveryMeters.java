@@ -18,14 +18,14 @@ final class DeliveryMeters {
     failed = counter(registry, shardId, "failed");
     givenUp = counter(registry, shardId, "given_up");
     Gauge.builder("tallyring.webhook.backlog", backlog, AtomicLong::get)
-        .description("Messages that wait for delivery to webhooks")
+        .description("Webhook messages awaiting delivery")
         .tags("shard", shardId)
         .register(registry);
   }
 
   private static Counter counter(MeterRegistry registry, String shardId, String outcome) {
     return Counter.builder("tallyring.webhook.messages")
-        .description("Messages to webhooks; one that failed is sent again until it is given up")
+        .description("Webhook delivery outcomes; a failed message is retried until it expires")
         .tags("shard", shardId, "outcome", outcome)
         .register(registry);
   }

@@ -67,7 +67,7 @@ final class HttpSender implements WebhookSender, AutoCloseable {
               }
               if (response.statusCode() == GONE) {
                 throw new NotTakenException(
-                    "status 410: nothing is sent until the webhook is set again",
+                    "status 410: delivery is suspended until the webhook is set again",
                     Duration.ZERO,
                     true);
               }
@@ -152,11 +152,11 @@ final class HttpSender implements WebhookSender, AutoCloseable {
       for (InetAddress each : InetAddress.getAllByName(address.getHost())) {
         if (!isReceivers(each)) {
           throw new NotTakenException(
-              "address " + each.getHostAddress() + " (expected: that of a receiver)");
+              "address " + each.getHostAddress() + " is not allowed as a webhook target");
         }
       }
     } catch (IOException unknown) {
-      throw new NotTakenException("host " + address.getHost() + " is not known");
+      throw new NotTakenException("host " + address.getHost() + " cannot be resolved");
     }
   }
 
@@ -165,7 +165,7 @@ final class HttpSender implements WebhookSender, AutoCloseable {
       return String.valueOf(known.getMessage());
     }
     if (failure instanceof HttpTimeoutException) {
-      return "no answer in time";
+      return "request timed out";
     }
     return failure instanceof ConnectException
         ? "cannot connect"

@@ -34,7 +34,7 @@ record WebhookMessage(String id, byte[] body) {
           cluster + "-" + event.getRangeId() + "-" + event.getNumber() + salt,
           JSON.writeValueAsBytes(document));
     } catch (JsonProcessingException impossible) {
-      throw new IllegalStateException("a tree in memory could not be written", impossible);
+      throw new IllegalStateException("cannot serialize the webhook message as JSON", impossible);
     }
   }
 

@@ -61,7 +61,7 @@ public final class WebhookSecret {
       mac.init(new SecretKeySpec(key, HMAC));
       return mac.doFinal(message);
     } catch (GeneralSecurityException impossible) {
-      throw new IllegalStateException("every Java has " + HMAC, impossible);
+      throw new IllegalStateException("this JVM does not support " + HMAC, impossible);
     }
   }
 }

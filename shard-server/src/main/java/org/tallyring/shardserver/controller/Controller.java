@@ -149,7 +149,8 @@ public final class Controller implements Rebalancer, AutoCloseable {
         }
         round();
       }
-      case SUSPENDED -> log.debug("Out of touch: no plans until the session is back.");
+      case SUSPENDED ->
+          log.debug("Disconnected from ZooKeeper; planning is paused until reconnected.");
       case LOST -> {
         // Not over before it begins anew: a view that is taken on reconnection must find it open.
         graceOver = false;
@@ -160,7 +161,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
 
   private synchronized void onElection(boolean elected) {
     leading = elected;
-    log.info(elected ? "{} is the controller now." : "{} is not the controller any more.", shardId);
+    log.info(elected ? "{} is the controller now." : "{} is no longer the controller.", shardId);
     stored = null;
     round();
   }
@@ -223,7 +224,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private synchronized void measured(
       @Nullable Optional<RangeLoads> measured, @Nullable Throwable failure) {
     if (measured == null) {
-      log.info("The loads of the ranges are not known: {}", String.valueOf(failure));
+      log.info("Cannot collect the range loads: {}", String.valueOf(failure));
     } else if (decides()) {
       PlanningInput now = situation();
       AssignmentPlan plan = spread(now, measured, AssignmentPlanner.TOLERANCE_PERCENT);
@@ -291,7 +292,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
-        "controller: " + shardId + " cannot decide now (expected: the elected one, at rest)",
+        "shard " + shardId + " is not the controller, or is busy with another plan. Retry",
         Duration.ofMillis(RETRY_MILLIS));
   }
 
@@ -318,9 +319,9 @@ public final class Controller implements Rebalancer, AutoCloseable {
       return;
     }
     if (isConflict(failure)) {
-      log.info("The assignment has changed meanwhile; planning again.");
+      log.info("The assignment was modified concurrently; replanning.");
     } else {
-      log.warn("It is unknown whether the assignment was stored; reading it.", failure);
+      log.warn("The assignment write is in doubt; reading the assignment back.", failure);
     }
     read();
   }
@@ -337,7 +338,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
     if (failure == null) {
       settle(found);
     } else if (!closed) {
-      log.warn("Cannot read the assignment; trying again in {} ms.", RETRY_MILLIS, failure);
+      log.warn("Cannot read the assignment; retrying in {} ms.", RETRY_MILLIS, failure);
       run(this::read, RETRY_MILLIS);
     }
   }
@@ -359,7 +360,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
           try {
             task.run();
           } catch (RuntimeException e) {
-            log.error("The controller failed; it tries again at the next change.", e);
+            log.error("The controller failed; it retries at the next cluster change.", e);
           }
         };
     try {
@@ -369,7 +370,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
         executor.schedule(guarded, delayMillis, TimeUnit.MILLISECONDS);
       }
     } catch (RejectedExecutionException e) {
-      log.debug("The executor has ended; nothing more is decided here.");
+      log.debug("The controller's executor has shut down; planning has stopped.");
     }
   }
 }

@@ -51,7 +51,7 @@ public final class Drains {
           Errors.of(
               Code.NOT_FOUND,
               ErrorReason.ERROR_REASON_SHARD_NOT_FOUND,
-              "shard: " + shardId + " (expected: a live one, of " + view.members().keySet() + ")"));
+              "shard " + shardId + " is not live. Live shards: " + view.members().keySet()));
     }
     if (view.draining().contains(shardId)) {
       return CompletableFuture.completedFuture(view.rangesNaming(shardId));
@@ -61,7 +61,9 @@ public final class Drains {
           Errors.of(
               Code.FAILED_PRECONDITION,
               ErrorReason.ERROR_REASON_LAST_SHARD,
-              "shard: " + shardId + " (expected: another live one, to take its ranges)"));
+              "cannot drain shard "
+                  + shardId
+                  + ": no other shard can take its ranges. Start another shard first"));
     }
     AssignmentTarget wished =
         stored.value().toBuilder()

@@ -59,7 +59,7 @@ record PlanningInput(
         // A member registered without a weight has the same share as any other.
         shards.add(new Shard(member.getId(), Math.max(1, member.getWeight()), member.getZone()));
       } catch (IllegalArgumentException e) {
-        log.error("Member {} gets no ranges: {}", member.getId(), e.getMessage());
+        log.error("Shard {} is assigned no ranges: {}", member.getId(), e.getMessage());
       }
     }
     return shards;
@@ -72,7 +72,8 @@ record PlanningInput(
     }
     if (present.version() != Versioned.ABSENT) {
       log.error(
-          "The stored assignment has {} ranges and the cluster {}; it is made anew.",
+          "The stored assignment has {} ranges but the cluster"
+              + " has {}; rebuilding the assignment.",
           owners.size(),
           rangeCount);
     }

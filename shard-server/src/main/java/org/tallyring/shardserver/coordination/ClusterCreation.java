@@ -39,7 +39,7 @@ final class ClusterCreation {
     NewCluster.requireSameHash(paths.clusterName(), config);
     if (config.getRangeCount() != wantedRangeCount) {
       log.warn(
-          "Cluster {} has {} ranges since its creation; the configured number {} is not used.",
+          "Cluster {} was created with {} ranges; the configured number {} is ignored.",
           paths.clusterName(),
           config.getRangeCount(),
           wantedRangeCount);
@@ -59,7 +59,7 @@ final class ClusterCreation {
     try {
       client.create().creatingParentsIfNeeded().forPath(path, data);
     } catch (KeeperException.NodeExistsException e) {
-      log.debug("{} was created by another process at the same moment.", path);
+      log.debug("{} was created concurrently by another process.", path);
     }
   }
 }

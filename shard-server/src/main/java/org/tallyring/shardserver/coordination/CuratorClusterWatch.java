@@ -99,7 +99,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     if (!complete.await(timeoutMillis, TimeUnit.MILLISECONDS)) {
       watch.close();
       throw new CoordinationException(
-          "reading " + paths.root() + ": not done (expected: within " + timeoutMillis + " ms)");
+          "reading " + paths.root() + " from ZooKeeper timed out after " + timeoutMillis + " ms");
     }
     // The first view must be complete even if the connection has just been lost.
     executor.submit(() -> watch.publish(watch.cache.stream().toList())).get();
@@ -137,7 +137,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
           delayMillis,
           TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
-      log.debug("Closed: no more views.");
+      log.debug("The cluster watch is closed; dropping the update.");
     }
   }
 
@@ -197,7 +197,7 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
               })
           .forPath(paths.member(id));
     } catch (Exception e) {
-      log.debug("Cannot look up member {} now; trying again.", id, e);
+      log.debug("Cannot look up member {}; retrying.", id, e);
       makeDue(LOOK_AGAIN_MILLIS);
     }
   }

@@ -70,11 +70,11 @@ public final class CuratorCoordination implements Coordination {
       client.start();
       if (!session.awaitConnected(CONNECT_PATIENCE_MILLIS)) {
         throw new CoordinationException(
-            "connectString: "
+            "cannot connect to ZooKeeper at "
                 + settings.connectString()
-                + " (expected: a ZooKeeper that answers within "
+                + " within "
                 + CONNECT_PATIENCE_MILLIS
-                + " ms)");
+                + " ms. Check that it is running, and check zookeeper.connect");
       }
       ClusterConfig config = ClusterCreation.ensure(client, paths, settings.rangeCount());
       Stat created = new Stat();
@@ -111,9 +111,9 @@ public final class CuratorCoordination implements Coordination {
       throw e;
     } catch (KeeperException.NoAuthException e) {
       throw new CoordinationException(
-          "login: "
-              + (settings.login() == null ? "none" : "not that of the cluster")
-              + " (expected: the one with which the other shards log in to ZooKeeper)");
+          "ZooKeeper denied access: zookeeper.login is "
+              + (settings.login() == null ? "not set" : "wrong")
+              + ". Use the same credentials as the other shards");
     } catch (Exception e) {
       throw CoordinationException.of("cannot join cluster " + settings.clusterName(), e);
     }

@@ -37,11 +37,11 @@ final class CuratorElection implements Election, AutoCloseable {
   @Override
   public synchronized void campaign(String id, Consumer<Boolean> listener) {
     if (latch != null) {
-      throw new IllegalStateException("campaign: " + id + " (expected: one for each connection)");
+      throw new IllegalStateException(id + " cannot join the election twice on one connection");
     }
     if (closed) {
       // It would be first in line for as long as it is connected, and never act.
-      log.warn("{} does not stand for election: its session has ended.", id);
+      log.warn("{} cannot join the controller election: its ZooKeeper session has ended.", id);
       return;
     }
     LeaderLatch candidate = new LeaderLatch(client, path, id, LeaderLatch.CloseMode.NOTIFY_LEADER);
@@ -61,7 +61,7 @@ final class CuratorElection implements Election, AutoCloseable {
     try {
       candidate.start();
     } catch (Exception e) {
-      throw CoordinationException.of("cannot stand for election at " + path, e);
+      throw CoordinationException.of("cannot join the controller election at " + path, e);
     }
     latch = candidate;
   }
@@ -76,7 +76,10 @@ final class CuratorElection implements Election, AutoCloseable {
     try {
       latch.close();
     } catch (IOException e) {
-      log.warn("Cannot leave the election at {}; it ends with the session.", path, e);
+      log.warn(
+          "Cannot leave the election at {}; the entry expires with the ZooKeeper session.",
+          path,
+          e);
     }
   }
 }

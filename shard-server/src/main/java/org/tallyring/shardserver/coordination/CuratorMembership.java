@@ -97,7 +97,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
             }
           });
     } catch (RejectedExecutionException e) {
-      log.debug("Closed: the registration ends with the session.");
+      log.debug("Membership is closed; the registration expires with the ZooKeeper session.");
     }
   }
 
@@ -128,7 +128,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
         client.delete().withVersion(stat.getVersion()).forPath(path);
       }
     } catch (KeeperException.NoNodeException | KeeperException.BadVersionException e) {
-      log.debug("{} was replaced while we left it.", path);
+      log.debug("{} was replaced during deregistration.", path);
     } catch (Exception e) {
       throw CoordinationException.of("cannot remove " + path, e);
     }
@@ -154,7 +154,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
     try {
       executor.schedule(this::restore, delayMillis, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
-      log.debug("Closed: the registration ends with the session.");
+      log.debug("Membership is closed; the registration expires with the ZooKeeper session.");
     }
   }
 
@@ -167,14 +167,14 @@ final class CuratorMembership implements Membership, AutoCloseable {
       if (!register(member, false)) {
         self = null;
         log.error(
-            "Another process has joined as {}. This one stops: its registration is not renewed and its"
-                + " ranges are given up. Give every shard an id of its own.",
+            "Another process has joined as {}. This shard stops renewing its registration"
+                + " and releases its ranges. Give every shard a unique shard.id.",
             member.getId());
         whenReplaced.run();
       }
     } catch (Exception e) {
       if (!executor.isShutdown()) {
-        log.warn("Cannot renew the registration of {}; trying again.", member.getId(), e);
+        log.warn("Cannot renew the registration of {}; retrying.", member.getId(), e);
         restoreSoon(RETRY_MILLIS);
       }
     }
@@ -210,11 +210,14 @@ final class CuratorMembership implements Membership, AutoCloseable {
           return true;
         }
       } catch (KeeperException.BadVersionException | KeeperException.NodeExistsException e) {
-        log.debug("{} changed while we registered; looking again.", path);
+        log.debug("{} changed during registration; retrying.", path);
       }
     }
     throw new IllegalStateException(
-        path + ": changed " + MAX_ATTEMPTS + " times (expected: one process for each id)");
+        path
+            + " changed "
+            + MAX_ATTEMPTS
+            + " times during registration. Give every shard a unique shard.id");
   }
 
   /**

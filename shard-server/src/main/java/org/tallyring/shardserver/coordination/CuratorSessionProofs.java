@@ -63,7 +63,7 @@ final class CuratorSessionProofs {
     try {
       executor.schedule(this::begin, timeoutMillis / PROOFS_PER_SESSION, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
-      log.debug("Closed: the session ends.");
+      log.debug("Closed; skipping the ZooKeeper session check.");
     }
   }
 
@@ -82,7 +82,7 @@ final class CuratorSessionProofs {
           },
           null);
     } catch (Exception e) {
-      log.debug("The session was not proven alive", e);
+      log.debug("The ZooKeeper session check failed", e);
     }
   }
 

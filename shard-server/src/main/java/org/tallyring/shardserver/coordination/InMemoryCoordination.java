@@ -160,7 +160,7 @@ public final class InMemoryCoordination
   public void campaign(String id, Consumer<Boolean> listener) {
     synchronized (cluster) {
       if (candidacy != null) {
-        throw new IllegalStateException("campaign: " + id + " (expected: one for each connection)");
+        throw new IllegalStateException(id + " cannot join the election twice on one connection");
       }
       candidacy = new Candidacy(id, listener);
       cluster.changed();

@@ -22,7 +22,7 @@ final class Listeners {
     try {
       listener.accept(news);
     } catch (RuntimeException e) {
-      log.error("A listener failed at {}; the others are called all the same.", news, e);
+      log.error("A listener failed on {}; the other listeners are still notified.", news, e);
     }
   }
 }

@@ -253,13 +253,14 @@ final class ProtoNodes implements AutoCloseable {
   private static int existing(int version) {
     if (version < 0) {
       throw new IllegalArgumentException(
-          "expectedVersion: " + version + " (expected: the version of a read)");
+          "expectedVersion: " + version + " (expected: a version returned by a read)");
     }
     return version;
   }
 
   static ConflictException conflict(String path, int expectedVersion) {
-    return new ConflictException(path + ": version " + expectedVersion + " (expected: as stored)");
+    return new ConflictException(
+        path + " was modified concurrently: its version is not " + expectedVersion);
   }
 
   private static CoordinationException failure(String what, int code) {

@@ -100,7 +100,7 @@ final class ReconnectGuard implements ConnectionStateListener, AutoCloseable {
           thread.schedule(
               () -> check(client, expected, checked), delayMillis, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
-      log.debug("Closed: the connection is not checked.");
+      log.debug("Closed; skipping the reconnect check.");
     }
   }
 

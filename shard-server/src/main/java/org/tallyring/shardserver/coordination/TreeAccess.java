@@ -58,7 +58,7 @@ final class TreeAccess implements ACLProvider {
       // It is seen by all as long as the nodes are open, and says too little to guess by.
       mark = Math.max(1, digest.hashCode() & 0xffff);
     } catch (NoSuchAlgorithmException e) {
-      throw new IllegalStateException("this Java has no SHA-1", e);
+      throw new IllegalStateException("this JVM does not support SHA-1", e);
     }
   }
 
@@ -100,7 +100,8 @@ final class TreeAccess implements ACLProvider {
       return;
     }
     if (!isClosed) {
-      log.info("All shards log in to ZooKeeper: {} is closed to others", root);
+      log.info(
+          "All shards authenticate to ZooKeeper; the ACL of {} now denies other clients", root);
     }
     isClosed = true;
     isOpenBelow = false;
@@ -133,7 +134,7 @@ final class TreeAccess implements ACLProvider {
           .forPath(path);
     } catch (Exception e) {
       isOpenBelow = true;
-      log.info("{} is not closed to others yet: {}", path, e.toString());
+      log.info("Cannot restrict the ACL of {} yet: {}", path, e.toString());
     }
   }
 
@@ -145,7 +146,9 @@ final class TreeAccess implements ACLProvider {
     if (event.getResultCode() != Code.NONODE.intValue()) {
       isOpenBelow = true;
       log.info(
-          "{} is not closed to others yet: {}", event.getPath(), Code.get(event.getResultCode()));
+          "Cannot restrict the ACL of {} yet: {}",
+          event.getPath(),
+          Code.get(event.getResultCode()));
     }
     return false;
   }

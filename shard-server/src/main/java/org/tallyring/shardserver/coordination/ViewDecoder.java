@@ -114,7 +114,7 @@ final class ViewDecoder {
       kept.put(node.getPath(), new Decoded(mzxid, value));
       return value;
     } catch (InvalidProtocolBufferException e) {
-      log.error("{} cannot be decoded; its last good value stays in use.", node.getPath(), e);
+      log.error("{} cannot be decoded; using its last valid value.", node.getPath(), e);
       if (before == null) {
         return null;
       }

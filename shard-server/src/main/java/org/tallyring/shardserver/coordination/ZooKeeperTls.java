@@ -45,7 +45,8 @@ public final class ZooKeeperTls implements Supplier<SSLContext> {
   public SSLContext get() {
     CertificateFiles certificates = shown;
     if (certificates == null) {
-      throw new IllegalStateException("certificates: none (expected: given before a connection)");
+      throw new IllegalStateException(
+          "TLS certificates must be configured before connecting to ZooKeeper");
     }
     SSLContext context = certificates.context();
     // Who connects again would go on with the certificate of before, for a day by default.

@@ -167,7 +167,7 @@ public final class RangeEngine {
       case KEYS_DELETED -> delete(entry.getKeysDeleted());
       case SOURCE_RESET -> reset(entry.getSourceReset());
       case CONTENT_NOT_SET ->
-          throw new IllegalStateException("the journal holds an entry of a kind not known here");
+          throw new IllegalStateException("the journal has an entry of an unknown type");
     }
   }
 
@@ -435,8 +435,9 @@ public final class RangeEngine {
         return BatchViolation.of(
             ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
             "source_parts",
-            "source_parts: positions of counts that were replaced since (expected: the source to be"
-                + " read again from where its counting began; what counts does not count again)");
+            "source_parts: the namespace was replaced after these"
+                + " positions were read. Read the source again from its start;"
+                + " records that are already counted are deduplicated");
       }
     }
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);

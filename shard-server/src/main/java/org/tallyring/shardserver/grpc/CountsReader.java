@@ -212,7 +212,7 @@ final class CountsReader {
         .exceptionally(
             failure -> {
               log.warn(
-                  "{} at {}: no counts ({})",
+                  "{} at {}: cannot read counts ({})",
                   peer.getId(),
                   peer.getAddress(),
                   failure.getMessage());
@@ -255,7 +255,7 @@ final class CountsReader {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_INCOMPLETE,
-        "ranges: " + answered + " answered (expected: " + total + ")",
+        "only " + answered + " of " + total + " ranges responded. Retry",
         INCOMPLETE_DELAY);
   }
 

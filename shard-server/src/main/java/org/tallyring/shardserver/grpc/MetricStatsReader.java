@@ -127,7 +127,7 @@ final class MetricStatsReader {
         .exceptionally(
             failure -> {
               log.warn(
-                  "{} at {}: no metric stats ({})",
+                  "{} at {}: cannot read metric stats ({})",
                   member.getId(),
                   member.getAddress(),
                   failure.toString());

@@ -62,7 +62,7 @@ final class PlacementEndpoint {
     }
     Member controller = view.members().get(view.controller());
     if (controller == null) {
-      return CompletableFuture.failedFuture(noController("none"));
+      return CompletableFuture.failedFuture(noController("no controller is elected"));
     }
     return Calls.toFuture(
             peers
@@ -73,7 +73,7 @@ final class PlacementEndpoint {
             failure ->
                 CompletableFuture.failedFuture(
                     Errors.reasonOf(Errors.unwrap(failure)) == ErrorReason.ERROR_REASON_UNSPECIFIED
-                        ? noController(controller.getId() + " does not answer")
+                        ? noController("controller " + controller.getId() + " did not respond")
                         : failure));
   }
 
@@ -81,7 +81,7 @@ final class PlacementEndpoint {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
-        "controller: " + what + " (expected: one that answers)",
+        "cannot rebalance: " + what + ". Retry",
         RETRY_DELAY);
   }
 

@@ -114,7 +114,7 @@ public final class RangeListing implements LoadSource {
         .thenApply(ListRangesResponse::getRangesList)
         .exceptionally(
             failure -> {
-              log.warn("{} at {}: no range list ({})", id, address, failure.toString());
+              log.warn("{} at {}: cannot list ranges ({})", id, address, failure.toString());
               return List.of();
             });
   }

@@ -37,7 +37,9 @@ final class ReadGuard {
       throw Errors.retryable(
           Code.UNAVAILABLE,
           ErrorReason.ERROR_REASON_NO_SESSION,
-          "session: " + state + " (expected: CONNECTED; is ZooKeeper reachable?)",
+          "the shard rejects reads while its ZooKeeper session is "
+              + state
+              + ". Check that ZooKeeper is reachable",
           RETRY_DELAY);
     }
   }

@@ -142,7 +142,10 @@ final class SeriesReader {
                 return CompletableFuture.failedFuture(failure);
               }
               log.warn(
-                  "{} at {}: no series ({})", peer.getId(), peer.getAddress(), failure.toString());
+                  "{} at {}: cannot read the series ({})",
+                  peer.getId(),
+                  peer.getAddress(),
+                  failure.toString());
               unheard.set(true);
               return CompletableFuture.completedFuture(QuerySeriesResponse.getDefaultInstance());
             });

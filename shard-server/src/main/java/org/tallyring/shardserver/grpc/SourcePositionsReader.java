@@ -105,7 +105,7 @@ final class SourcePositionsReader {
                 throw Errors.retryable(
                     Code.UNAVAILABLE,
                     ErrorReason.ERROR_REASON_INCOMPLETE,
-                    "ranges: " + included + " answered (expected: " + total + ")",
+                    "only " + included + " of " + total + " ranges responded. Retry",
                     INCOMPLETE_DELAY);
               }
               return found.setRangesIncluded(included).build();
@@ -148,7 +148,7 @@ final class SourcePositionsReader {
         .exceptionally(
             failure -> {
               log.warn(
-                  "{} at {}: no positions of sources ({})",
+                  "{} at {}: cannot read source positions ({})",
                   member.getId(),
                   member.getAddress(),
                   failure.toString());

@@ -32,7 +32,8 @@ public interface EntryBytes {
           message.writeTo(output);
           output.flush();
         } catch (IOException noRoom) {
-          throw new IllegalStateException("An entry has not the size that it said", noRoom);
+          throw new IllegalStateException(
+              "A journal entry does not match its declared size", noRoom);
         }
       }
     };

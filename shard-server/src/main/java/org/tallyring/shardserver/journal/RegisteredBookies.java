@@ -44,10 +44,9 @@ public interface RegisteredBookies {
     return Errors.of(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_BOOKIE_NOT_FOUND,
-        "bookie: "
+        "bookie "
             + id
-            + " (expected: "
-            + (known.isEmpty() ? "none, there are no bookies" : "one of " + known)
-            + ")");
+            + " is not registered. "
+            + (known.isEmpty() ? "The cluster has no bookies" : "Registered bookies: " + known));
   }
 }

@@ -111,7 +111,7 @@ final class AdmittedEventIds {
     try {
       columns.read(accepted.getBatch());
     } catch (InvalidProtocolBufferException malformed) {
-      throw new IllegalStateException("a batch that cannot be read was accepted", malformed);
+      throw new IllegalStateException("a malformed batch was accepted", malformed);
     }
     return IdentifiedRow.of(columns);
   }
@@ -134,7 +134,7 @@ final class AdmittedEventIds {
         ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT,
         field,
         field
-            + ": known with another metric, delta or event time (expected: a new id, or the same"
-            + " increment)");
+            + ": already used with another metric, delta or event time."
+            + " Use a new id, or resend the same increment");
   }
 }

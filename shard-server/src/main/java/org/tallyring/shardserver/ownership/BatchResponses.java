@@ -89,7 +89,7 @@ public final class BatchResponses {
         Errors.retryable(
             Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
-            "range: " + rangeId + " is being recovered or moved (expected: retry)",
+            "range " + rangeId + " is being recovered or moved. Retry",
             HANDOFF_DELAY));
   }
 
@@ -98,7 +98,7 @@ public final class BatchResponses {
         Errors.retryable(
             Code.RESOURCE_EXHAUSTED,
             ErrorReason.ERROR_REASON_OVERLOADED,
-            "bytes in flight: at the shard's limit (expected: retry later)",
+            "the shard has reached its limit of bytes in flight. Retry later",
             OVERLOAD_DELAY));
   }
 
@@ -107,7 +107,7 @@ public final class BatchResponses {
         Errors.retryable(
             Code.RESOURCE_EXHAUSTED,
             ErrorReason.ERROR_REASON_OVERLOADED,
-            "range " + rangeId + " waits for a flush to the bookies. Retry later",
+            "range " + rangeId + " is waiting for a flush to the bookies. Retry later",
             OVERLOAD_DELAY));
   }
 
@@ -136,7 +136,7 @@ public final class BatchResponses {
         Errors.retryable(
             Code.RESOURCE_EXHAUSTED,
             ErrorReason.ERROR_REASON_OVERLOADED,
-            "memory: the shard's heap is full (expected: retry later, or more heap)",
+            "the shard's heap is full. Retry later, or raise -Xmx",
             OUT_OF_MEMORY_DELAY));
   }
 
@@ -149,10 +149,7 @@ public final class BatchResponses {
    */
   static RecordStreamResponse.Builder tooManyKeys(int[] rows, String use) {
     return newKeys(
-        rows,
-        ErrorReason.ERROR_REASON_TOO_MANY_KEYS,
-        use + " (expected: a key that is counted already; for new ones " + StateMemory.REMEDY + ")",
-        Map.of());
+        rows, ErrorReason.ERROR_REASON_TOO_MANY_KEYS, use + ". " + StateMemory.REMEDY, Map.of());
   }
 
   /**
@@ -164,7 +161,7 @@ public final class BatchResponses {
     return newKeys(
         rows,
         ErrorReason.ERROR_REASON_NAMESPACE_FULL,
-        "the namespace %s has its %d keys (expected: a key that is counted already, or a higher %s)"
+        "namespace %s has reached its limit of %d keys. Delete keys, or raise %s"
             .formatted(
                 namespace.getName(),
                 namespace.getLimits().getMaxKeys(),
@@ -177,7 +174,8 @@ public final class BatchResponses {
     List<RowViolation> described = new ArrayList<>();
     for (int i = 0; i < Math.min(rows.length, DESCRIBED_ROWS); i++) {
       String field = "rows[" + rows[i] + "].key";
-      described.add(new RowViolation(rows[i], reason, field, field + ": new, but " + why));
+      described.add(
+          new RowViolation(rows[i], reason, field, field + ": cannot add a new key: " + why));
     }
     return invalid(BatchViolation.of(described), metadata)
         .clearInvalidRows()
@@ -194,7 +192,9 @@ public final class BatchResponses {
         Errors.of(
             Code.FAILED_PRECONDITION,
             ErrorReason.ERROR_REASON_SESSION_EXPIRED,
-            "sequence: " + sequence + " of an unknown session (expected: 1, in a new session)",
+            "sequence: "
+                + sequence
+                + " in an unknown producer session (expected: 1, in a new session)",
             afterMove ? AFTER_MOVE : Map.of()));
   }
 

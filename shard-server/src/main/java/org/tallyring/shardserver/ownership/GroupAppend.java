@@ -155,7 +155,7 @@ final class GroupAppend {
     if (failure != null || position == null) {
       lose(
           failure == null
-              ? new IllegalStateException("append: no position")
+              ? new IllegalStateException("the append returned no position")
               : Errors.unwrap(failure));
       return;
     }

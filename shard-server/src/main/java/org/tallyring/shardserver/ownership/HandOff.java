@@ -108,7 +108,7 @@ final class HandOff {
         () -> {
           ownerGone = true;
           if (!isOver() && !replaying) {
-            log.info("range {}: {} is gone before it handed off", range.rangeId(), owner);
+            log.info("range {}: {} left the cluster before the hand-off", range.rangeId(), owner);
             take(Optional.empty());
           }
         });
@@ -180,7 +180,7 @@ final class HandOff {
                 again();
               } else {
                 log.warn(
-                    "range {}: {} does not answer, the range is taken from it: {}",
+                    "range {}: {} did not respond; taking over without a hand-off: {}",
                     range.rangeId(),
                     owner,
                     Errors.unwrap(failure).toString());
@@ -203,7 +203,7 @@ final class HandOff {
             () -> {
               if (range.state() == RangeState.SERVING && handedOff.isPresent()) {
                 log.info(
-                    "range {}: handed off by {}, nobody served it for {} ms",
+                    "range {}: handed off by {}, unavailable for {} ms",
                     range.rangeId(),
                     from,
                     meters.handedOff(handedOff.get().stoppedMillis(), answeredNanos));

@@ -20,7 +20,7 @@ public record HandOffResult(long epoch, long increments, long stoppedMillis) {
   void requireFound(int rangeId, long nextEpoch, long replayed) {
     if (epoch + 1 == nextEpoch && increments != replayed) {
       throw new IllegalStateException(
-          "range %d: %d increments replayed (expected: the %d that were handed off)"
+          "range %d: %d increments were replayed, but %d were handed off"
               .formatted(rangeId, replayed, increments));
     }
   }

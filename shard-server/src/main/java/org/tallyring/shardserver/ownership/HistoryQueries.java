@@ -63,7 +63,8 @@ final class HistoryQueries {
       }
     }
     if (number == MAX_ATTEMPTS) {
-      return CompletableFuture.failedFuture(unavailable("history changes faster than it is read"));
+      return CompletableFuture.failedFuture(
+          unavailable("the history files changed during every attempt to read them"));
     }
     return CompletableFuture.runAsync(reads::runMissing, reader)
         .<CompletableFuture<@Nullable T>>handleAsync(
@@ -89,7 +90,7 @@ final class HistoryQueries {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
-        cause + ". Retry, and check the bookies if this lasts",
+        cause + ". Retry, and check the bookies if this persists",
         RETRY_DELAY);
   }
 }

@@ -40,12 +40,12 @@ final class LimitMeters {
     this.shard = shard;
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       String name = limit.text().replace('_', '.');
-      limits.put(limit, gauge(name, "The most " + limit.unit() + " of a namespace"));
+      limits.put(limit, gauge(name, "Limit of a namespace on " + limit.unit()));
       uses.put(
           limit,
           gauge(
               name.substring("max.".length()),
-              "The " + limit.unit() + " of a namespace with such a limit, on this shard"));
+              "Usage on this shard of a namespace that has a limit on " + limit.unit()));
     }
   }
 
@@ -69,7 +69,7 @@ final class LimitMeters {
 
   private Counter counter(Held held) {
     return Counter.builder("tallyring.limited.increments")
-        .description("Increments of batches that were refused for a limit of their namespace")
+        .description("Increments in batches rejected by a namespace limit")
         .tags(shard.and("namespace", held.namespace(), "limit", held.limit()))
         .register(registry);
   }

@@ -33,22 +33,22 @@ final class MetricMeters {
           new Figure<>("tallyring.metric.hits", "Increments applied", MetricTally::hits),
           new Figure<>(
               "tallyring.metric.pruned.entries",
-              "Hits dropped behind the horizon, and keys that were no heavy hitters",
+              "Hits expired from a sliding window, and keys evicted by heavy_hitters",
               MetricTally::pruned),
           new Figure<>(
               "tallyring.late.increments",
-              "Increments that came after their hour was final",
+              "Increments that arrived after their hour was final",
               MetricTally::lateIncrements),
           new Figure<>(
               "tallyring.beyond.retention.increments",
-              "Increments that were too old for some bucket",
+              "Increments older than the retention of at least one bucket size",
               MetricTally::beyondRetention));
 
   private static final List<Figure<MetricAccount>> HELD =
       List.of(
           new Figure<>(
               "tallyring.metric.keys",
-              "Keys with a count over all time",
+              "Keys with an all-time count",
               account -> account.stats().keys()),
           new Figure<>(
               "tallyring.metric.entries",
@@ -56,11 +56,11 @@ final class MetricMeters {
               account -> account.stats().entries()),
           new Figure<>(
               "tallyring.metric.bytes",
-              "What counts and hits take in memory, about, without the keys",
+              "Estimated memory used by counts and hits, excluding keys",
               account -> account.stats().bytes()),
           new Figure<>(
               "tallyring.metric.disk.bytes",
-              "What counts take in history files, per replica",
+              "Size of the counts in history files, per replica",
               account -> account.stats().diskBytes()));
 
   private record Named(String namespace, String metric) {
@@ -87,13 +87,13 @@ final class MetricMeters {
     for (Figure<MetricAccount> figure : HELD) {
       held.put(figure, multiGauge(figure.name(), figure.description()));
     }
-    strategies =
-        multiGauge("tallyring.metric.strategy", "1 for the strategy that a metric counts by");
+    strategies = multiGauge("tallyring.metric.strategy", "1 for the metric's current strategy");
     eventIds =
         multiGauge(
-            "tallyring.event.ids.disk.bytes", "What event ids take in history files, per replica");
+            "tallyring.event.ids.disk.bytes",
+            "Size of the event ids in history files, per replica");
     Gauge.builder("tallyring.keys", () -> keys)
-        .description("Distinct keys of all namespaces")
+        .description("Distinct keys across all namespaces")
         .tags(shard)
         .register(registry);
   }

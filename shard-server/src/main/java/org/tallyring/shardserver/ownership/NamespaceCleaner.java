@@ -71,13 +71,13 @@ final class NamespaceCleaner {
             (stored, failure) -> {
               if (failure != null) {
                 log.warn(
-                    "namespace {}: not known whether it was deleted, its counts stay until the next"
-                        + " view",
+                    "namespace {}: cannot check whether it was deleted;"
+                        + " retrying at the next cluster change",
                     name,
                     failure);
                 askAgain(uid, name);
               } else if (stored.version() == Versioned.ABSENT || stored.value().getUid() != uid) {
-                log.info("namespace {} ({}): deleted, its counts are dropped", name, uid);
+                log.info("namespace {} ({}): deleted; dropping its counts", name, uid);
                 ranges.get().forEach(range -> range.deleteNamespace(uid));
               }
             });

@@ -183,7 +183,7 @@ public final class OwnedRange implements EventSource {
           Errors.of(
               Code.RESOURCE_EXHAUSTED,
               ErrorReason.ERROR_REASON_TOO_MANY_KEYS,
-              "snapshot: its keys are new, but " + memory.fill()));
+              "cannot restore the snapshot while new keys are rejected: " + memory.fill()));
     }
     CompletableFuture<@Nullable T> answer = new CompletableFuture<>();
     loop.execute(

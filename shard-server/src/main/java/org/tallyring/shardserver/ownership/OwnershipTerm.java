@@ -206,7 +206,8 @@ final class OwnershipTerm {
               }
               if (failure != null) {
                 lost(failure);
-                throw new IllegalStateException("range " + rangeId + ": not prepared", failure);
+                throw new IllegalStateException(
+                    "range " + rangeId + ": cannot prepare the takeover", failure);
               }
               state = state.to(RangeState.RECOVERING);
               whenOpen = serveWhenOpen(opening.takeHandedOff(), Optional.empty());
@@ -245,7 +246,8 @@ final class OwnershipTerm {
             (opened, failure) -> {
               if (failure != null) {
                 lost(failure);
-                throw new IllegalStateException("range " + rangeId + ": not opened", failure);
+                throw new IllegalStateException(
+                    "range " + rangeId + ": cannot open the journal", failure);
               }
               if (state != RangeState.RECOVERING) {
                 // Released while it was being opened.
@@ -268,7 +270,7 @@ final class OwnershipTerm {
                     new IllegalStateException(
                         "range "
                             + rangeId
-                            + ": its owner deleted history files while it was followed");
+                            + ": the owner deleted history files while this shard was catching up");
                 closeJournal(opened.journal());
                 lost(outdated);
                 throw outdated;
@@ -401,13 +403,13 @@ final class OwnershipTerm {
     ServedRange open = served;
     boolean began = state == RangeState.FOLLOWING || state == RangeState.RECOVERING;
     if (began || cause instanceof JournalLostException) {
-      log.info("range {}: lost as {} ({})", rangeId, state, rootMessage(cause));
+      log.info("range {}: lost in state {} ({})", rangeId, state, rootMessage(cause));
       if (open != null) {
         // Before the engine is let go.
         open.countAccounts();
       }
     } else {
-      log.error("range {}: lost as {} through a defect", rangeId, state, cause);
+      log.error("range {}: lost in state {} after an unexpected error", rangeId, state, cause);
     }
     stopFollowing();
     endHolding();
@@ -444,7 +446,7 @@ final class OwnershipTerm {
     return open.close()
         .exceptionally(
             failure -> {
-              log.info("range {}: journal not closed ({})", rangeId, rootMessage(failure));
+              log.info("range {}: cannot close the journal ({})", rangeId, rootMessage(failure));
               return null;
             });
   }

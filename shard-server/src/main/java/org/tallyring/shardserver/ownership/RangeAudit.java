@@ -67,7 +67,7 @@ public final class RangeAudit {
                   if (result != null && result.mismatchCount() > 0) {
                     meters.mismatches(result.mismatchCount());
                     log.error(
-                        "range {}: {} mismatches between its states and its journal",
+                        "range {}: {} mismatches between its state and its journal",
                         range.rangeId(),
                         result.mismatchCount());
                   }
@@ -84,7 +84,8 @@ public final class RangeAudit {
               if (!passing || number == ATTEMPTS || range.state() != RangeState.SERVING) {
                 return CompletableFuture.failedFuture(Errors.unwrap(failure));
               }
-              log.info("range {}: verified anew: {}", range.rangeId(), failure.toString());
+              log.info(
+                  "range {}: retrying the verification: {}", range.rangeId(), failure.toString());
               CompletableFuture<Void> pause = new CompletableFuture<>();
               Runnable goOn = () -> pause.complete(null);
               scheduler.schedule(goOn, RETRY_MILLIS, TimeUnit.MILLISECONDS);

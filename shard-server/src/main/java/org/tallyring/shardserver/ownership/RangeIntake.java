@@ -497,7 +497,7 @@ final class RangeIntake {
   }
 
   private void lose(Throwable cause) {
-    String message = "range " + rangeId + ": lost with the batch in flight";
+    String message = "range " + rangeId + ": ownership was lost with the batch in flight";
     groupAppend.abandon(
         pending -> abandon(pending, true, message),
         pending -> abandon(pending, pending.batch() == null, message));

@@ -143,7 +143,7 @@ final class RangeOpening {
         held.replayed(engine, clock.millis());
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(
-            "journal of range " + rangeId + " at " + position + ": not an entry", e);
+            "journal of range " + rangeId + " at " + position + ": malformed entry", e);
       }
     }
   }

@@ -79,7 +79,8 @@ final class RangeReplay {
     if (!whole && oldestFirst.isEmpty()) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
-              "range %d: neither a snapshot nor the journal's beginning".formatted(rangeId)));
+              "range %d: neither a snapshot nor the start of the journal is available"
+                  .formatted(rangeId)));
     }
     Position from = whole ? Position.START : oldestFirst.remove(0);
     // Written down at once, so that the range need not copy what it changes while the replay goes

@@ -73,34 +73,38 @@ public final class ShardMeters {
     duplicate =
         counter(
             "tallyring.duplicate.increments",
-            "Increments that had counted already and did not count again",
+            "Duplicate increments that were not counted again",
             Tags.empty());
     inDoubt =
         counter(
             "tallyring.in.doubt.increments",
             "Increments in flight when their range was lost",
             Tags.empty());
-    lostRanges = counter("tallyring.lost.ranges", "Ranges lost, or not taken", Tags.empty());
-    missedEvents =
+    lostRanges =
         counter(
-            "tallyring.missed.events", "Events that watchers were told they missed", Tags.empty());
+            "tallyring.lost.ranges",
+            "Ranges that the shard lost or failed to take over",
+            Tags.empty());
+    missedEvents =
+        counter("tallyring.missed.events", "Events reported to watchers as missed", Tags.empty());
     mismatches =
         counter(
             "tallyring.verify.mismatch",
-            "Differences that verifications found between states and their journals",
+            "Mismatches between range state and journal found by verification",
             Tags.empty());
     for (Outcome outcome : OUTCOMES) {
       records.put(outcome, records(outcome));
     }
     appends =
         Timer.builder("tallyring.journal.append.duration")
-            .description("Time until the ack quorum had an entry on stable storage")
+            .description(
+                "Journal append latency, until the ack quorum has the entry on stable storage")
             .tags(shard)
             .serviceLevelObjectives(APPEND_BOUNDS)
             .register(registry);
     handOffs =
         Timer.builder("tallyring.handoff.pause")
-            .description("Time in which nobody served a range that was handed off to this shard")
+            .description("Time that a range was unavailable during a hand-off to this shard")
             .tags(shard)
             .serviceLevelObjectives(APPEND_BOUNDS)
             .register(registry);
@@ -116,7 +120,7 @@ public final class ShardMeters {
 
   private Timer records(Outcome outcome) {
     return Timer.builder("tallyring.record.duration")
-        .description("Time from the arrival of a batch to its answer")
+        .description("Write latency, from the arrival of a batch to its response")
         .tags(
             shard.and(
                 "outcome", outcome.name().substring("OUTCOME_".length()).toLowerCase(Locale.ROOT)))
@@ -135,7 +139,7 @@ public final class ShardMeters {
   void ranges(ToIntFunction<RangeState> inState) {
     for (RangeState state : STATES) {
       Gauge.builder("tallyring.ranges", () -> inState.applyAsInt(state))
-          .description("Ranges held")
+          .description("Ranges on this shard, by state")
           .tags(shard.and("state", state.name().toLowerCase(Locale.ROOT)))
           .register(registry);
     }
@@ -167,7 +171,7 @@ public final class ShardMeters {
       default -> {
         counter(
                 "tallyring.refused.increments",
-                "Increments of batches that were refused",
+                "Increments in rejected batches",
                 Tags.of("reason", reason(answer)))
             .increment(increments);
         limits.refused(batch.namespace(), increments, answer);

@@ -184,7 +184,7 @@ public final class ShardRanges {
     }
     boolean taken = isTaken(range, view.ranges().get(rangeId));
     if (taken) {
-      log.info("range {}: taken by {}", rangeId, view.ranges().get(rangeId).getOwner());
+      log.info("range {}: taken over by {}", rangeId, view.ranges().get(rangeId).getOwner());
     }
     boolean awaited = range.state() == RangeState.SERVING && view.members().containsKey(assigned);
     if (taken || !(assigned.equals(shardId) || awaited)) {

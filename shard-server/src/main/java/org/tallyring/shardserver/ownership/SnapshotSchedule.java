@@ -225,8 +225,7 @@ final class SnapshotSchedule {
               // One that a release or a loss overtakes is not missed.
               if (failure != null && serving.getAsBoolean()) {
                 failedAtMillis = clock.millis();
-                log.warn(
-                    "range {}: snapshot not stored, the next one is tried later", rangeId, failure);
+                log.warn("range {}: cannot store the snapshot; retrying later", rangeId, failure);
               }
             },
             loop);

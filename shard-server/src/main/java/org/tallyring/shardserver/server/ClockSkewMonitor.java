@@ -103,7 +103,8 @@ final class ClockSkewMonitor {
     Duration found = comparison.error;
     if (found.abs().compareTo(REFUSAL) >= 0) {
       throw new IllegalStateException(
-          "clock: %s (expected: within %d s of them; set it right first)"
+          ("the clock is %s; the limit is %d s. Synchronize"
+                  + " the clock, then start the shard again")
               .formatted(describe(found), REFUSAL.toSeconds()));
     }
     take(found);
@@ -129,19 +130,20 @@ final class ClockSkewMonitor {
     error = found;
     if (!wasRefused && found.abs().compareTo(REFUSAL) >= 0) {
       log.error(
-          "{}: the clock is {}; it gives up its ranges. Set the clock right, and restart it",
+          "{}: the clock is {}; draining its ranges."
+              + " Synchronize the clock, then restart the shard",
           shardId,
           describe(found));
       whenRefused.run();
     } else if (!wasWrong && isWrong()) {
-      log.warn("{}: the clock is {}. Set it right", shardId, describe(found));
+      log.warn("{}: the clock is {}. Synchronize the clock", shardId, describe(found));
     } else if (wasWrong && !isWrong()) {
-      log.info("{}: the clock is right again", shardId);
+      log.info("{}: the clock is synchronized again", shardId);
     }
   }
 
   private static String describe(Duration error) {
-    return "%.1f s %s those of the other shards"
+    return "%.1f s %s the other shards"
         .formatted(error.abs().toMillis() / 1000.0, error.isNegative() ? "behind" : "ahead of");
   }
 
@@ -194,7 +196,7 @@ final class ClockSkewMonitor {
     long took = answeredAt - askedAt;
     if (took < 0 || took > PATIENCE_MILLIS) {
       throw new IllegalStateException(
-          "answer: after " + took + " ms (expected: 0-" + PATIENCE_MILLIS + ")");
+          "clock probe round trip: " + took + " ms (expected: 0-" + PATIENCE_MILLIS + ")");
     }
     return askedAt + took / 2 - theirs;
   }

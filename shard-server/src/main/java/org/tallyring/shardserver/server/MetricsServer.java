@@ -156,7 +156,7 @@ public final class MetricsServer implements AutoCloseable {
       server.setHttpsConfigurator(new HttpsConfigurator(context));
       return server;
     } catch (GeneralSecurityException e) {
-      throw new IOException("metrics: cannot be encrypted", e);
+      throw new IOException("cannot enable TLS on the metrics port", e);
     }
   }
 

@@ -38,21 +38,21 @@ final class ShardGauges {
         shard,
         server,
         "tallyring.degraded.ranges",
-        "Ranges of the shard whose new entries get fewer copies than they should",
+        "Ranges on this shard whose new entries are under-replicated",
         ShardServer::degradedRanges);
     gauge(
         registry,
         shard,
         server,
         "tallyring.unserved.ranges",
-        "Ranges of the cluster that take no writes, as far as the shard knows",
+        "Ranges in the cluster that accept no writes, as seen by this shard",
         ShardServer::unservedRanges);
     TimeGauge.builder(
             "tallyring.clock.error",
             clocks,
             TimeUnit.MILLISECONDS,
             watched -> watched.error().toMillis())
-        .description("How far the clock is ahead of those of the other shards")
+        .description("Clock skew relative to the other shards; positive when ahead")
         .tags(shard)
         .register(registry);
     // Of the process, not of one shard, hence without its label: a sum would count them twice.
@@ -75,11 +75,11 @@ final class ShardGauges {
     StateMemory memory = StateMemory.ofProcess();
     Gauge.builder("tallyring.state.memory.used", memory, StateMemory::usedBytes)
         .baseUnit("bytes")
-        .description("What the counts held in the process take, with what they will need")
+        .description("Heap used by or reserved for counts in this process")
         .register(registry);
     Gauge.builder("tallyring.state.memory.limit", memory, StateMemory::limitBytes)
         .baseUnit("bytes")
-        .description("From where on new keys are refused")
+        .description("Heap use by counts at which new keys are rejected")
         .register(registry);
   }
 }

@@ -5,15 +5,16 @@ public enum ShardHealth implements Health {
   /** It serves every range that it is assigned, and keeps as many copies as there should be. */
   SERVING("serving"),
   /** It serves every range, but new entries get fewer copies than there should be. */
-  FEWER_COPIES("degraded: fewer copies than wanted, because bookies are missing"),
+  FEWER_COPIES("degraded: new entries are under-replicated, because bookies are missing"),
   /** It takes increments, but must refuse reads, and nothing moves. */
   OUT_OF_TOUCH(
-      "degraded: no ZooKeeper session; increments are taken, reads refused, nothing moves"),
+      "degraded: no ZooKeeper session; increments are"
+          + " accepted, reads are rejected, ranges cannot move"),
   /** It serves reads, but has rejected writes for seconds. */
   REJECTS_WRITES(
       "degraded: writes are rejected, because the heap is full or a flush to the bookies is stuck"),
   /** It serves every range, but its clock is off. */
-  WRONG_CLOCK("degraded: the clock is more than a second off those of the other shards"),
+  WRONG_CLOCK("degraded: the clock differs from the other shards by more than 1 s"),
   /** Some range that it is assigned is not served, or it is assigned none. */
   NOT_SERVING("not serving");
 

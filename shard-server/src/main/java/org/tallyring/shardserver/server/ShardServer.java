@@ -219,11 +219,11 @@ public final class ShardServer implements AutoCloseable {
         && !namesake.getAddress().equals(address)
         && peers.isRunning(settings.shardId(), namesake.getAddress())) {
       throw new IllegalStateException(
-          "shard.id: "
+          "shard.id "
               + settings.shardId()
-              + " (expected: one that no other live shard has; the one at "
+              + " is already used by the live shard at "
               + namesake.getAddress()
-              + " has it)");
+              + ". Give every shard a unique id");
     }
   }
 
@@ -262,7 +262,7 @@ public final class ShardServer implements AutoCloseable {
     var unused =
         scheduler.scheduleWithFixedDelay(() -> checkWrites(beginning), 1, 1, TimeUnit.SECONDS);
     followFiles();
-    log.info("{} listens on {}:{}", settings.shardId(), settings.host(), port);
+    log.info("{} is listening on {}:{}", settings.shardId(), settings.host(), port);
   }
 
   private Member withCertificate(Member member) {
@@ -281,7 +281,7 @@ public final class ShardServer implements AutoCloseable {
     ClusterView view = coordination.watch().view();
     if (outages.check(view)) {
       if (outages.unwritable().isEmpty()) {
-        log.info("{}: writes to all its ranges again", settings.shardId());
+        log.info("{}: all its ranges are writable again", settings.shardId());
       } else {
         log.warn(
             "{}: cannot write to {} ranges. Check the bookies and the shard's memory",
@@ -326,7 +326,7 @@ public final class ShardServer implements AutoCloseable {
         .exceptionally(
             failure -> {
               log.warn(
-                  "{}: keeps its ranges: {}",
+                  "{}: cannot drain its ranges: {}",
                   settings.shardId(),
                   Errors.unwrap(failure).getMessage());
               return 0;
@@ -416,7 +416,7 @@ public final class ShardServer implements AutoCloseable {
     CountDownLatch over = new CountDownLatch(1);
     try {
       new Drains(coordination).add(settings.shardId()).get(DRAIN_WISH_SECONDS, TimeUnit.SECONDS);
-      log.info("{}: handing its ranges on before it stops", settings.shardId());
+      log.info("{}: handing off its ranges before stopping", settings.shardId());
       coordination.listenToSession(
           state -> {
             if (state == SessionState.LOST) {
@@ -434,16 +434,18 @@ public final class ShardServer implements AutoCloseable {
               });
       if (!over.await(atMost.toMillis(), TimeUnit.MILLISECONDS)) {
         log.warn(
-            "{}: stops with {} ranges not handed on after {} s; others recover them",
+            "{}: stopping with {} ranges not handed off after"
+                + " {} s; other shards will recover them",
             settings.shardId(),
             coordination.watch().view().rangesNaming(settings.shardId()),
             atMost.toSeconds());
       }
     } catch (ExecutionException e) {
       // The last shard of a cluster is stopped like this, and one without a session.
-      log.info("{}: stops without a drain: {}", settings.shardId(), String.valueOf(e.getCause()));
+      log.info(
+          "{}: stopping without a drain: {}", settings.shardId(), String.valueOf(e.getCause()));
     } catch (TimeoutException e) {
-      log.warn("{}: stops without a drain: ZooKeeper does not answer", settings.shardId());
+      log.warn("{}: stopping without a drain: ZooKeeper did not respond", settings.shardId());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -466,9 +468,10 @@ public final class ShardServer implements AutoCloseable {
     try {
       ranges.close().get(RELEASE_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException e) {
-      log.warn("{}: not all journals closed; the next owners recover them", settings.shardId());
+      log.warn(
+          "{}: cannot close all journals; the next owners will recover them", settings.shardId());
     } catch (ExecutionException e) {
-      log.warn("{}: not all journals closed", settings.shardId(), e.getCause());
+      log.warn("{}: cannot close all journals", settings.shardId(), e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -355,7 +355,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
 
     assertThatThrownBy(() -> once.coordination.election().campaign("shard-2", elected -> {}))
         .isInstanceOf(IllegalStateException.class)
-        .hasMessage("campaign: shard-2 (expected: one for each connection)");
+        .hasMessage("shard-2 cannot join the election twice on one connection");
   }
 
   @Test

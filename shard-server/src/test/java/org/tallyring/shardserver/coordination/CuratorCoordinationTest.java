@@ -166,7 +166,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
       for (String wrong : new String[] {null, "shards:guessed"}) {
         assertThatThrownBy(() -> connectAs(wrong))
             .isInstanceOf(CoordinationException.class)
-            .hasMessageStartingWith("login: ");
+            .hasMessageStartingWith("ZooKeeper denied access: zookeeper.login is ");
       }
       try (CuratorCoordination third = connectAs("shards:secret")) {
         join(third, "shard-3", 4);

@@ -229,21 +229,22 @@ class EventIdsInRangeTest {
   @Test
   void damagedEventIdsOfASnapshotAreRefused() throws IOException {
     apply(Batches.batch().row("a", 1).eventId("x").row("a", 1).eventId("yy"));
-    assertRefused(ids -> ids.setIdLengths(0, 17), "the snapshot's event ids are cut off");
-    assertRefused(ids -> ids.setIdLengths(0, 0), "the snapshot's event ids are cut off");
-    assertRefused(ids -> ids.setIdLengths(0, -1), "the snapshot's event ids are cut off");
+    assertRefused(ids -> ids.setIdLengths(0, 17), "the snapshot's event ids are truncated");
+    assertRefused(ids -> ids.setIdLengths(0, 0), "the snapshot's event ids are truncated");
+    assertRefused(ids -> ids.setIdLengths(0, -1), "the snapshot's event ids are truncated");
     assertRefused(
         ids -> ids.setIds(ByteString.copyFromUtf8("xyyz")), "snapshot ids: 3 (expected: 4)");
     assertRefused(ids -> ids.setSlots(0, 1), "the snapshot has event ids of an unknown key");
     assertRefused(ids -> ids.setSlots(0, -1), "the snapshot has event ids of an unknown key");
-    assertRefused(ids -> ids.setAcceptedAt(0, 1), "the snapshot has an event id that is forgotten");
     assertRefused(
-        ids -> ids.setForgottenBefore(-1),
-        "the snapshot has a moment of forgetting that cannot be");
+        ids -> ids.setAcceptedAt(0, 1),
+        "the snapshot has an event id outside the deduplication window");
+    assertRefused(
+        ids -> ids.setForgottenBefore(-1), "the snapshot has an invalid expiry time for event ids");
     assertRefused(ids -> ids.clearPayloads(), "snapshot payloads: 0 (expected: 2)");
     assertRefused(
         ids -> ids.setIds(ByteString.copyFromUtf8("xx")).setIdLengths(0, 1).setIdLengths(1, 1),
-        "the snapshot has an event id twice");
+        "the snapshot has a duplicate event id");
   }
 
   private void assertRefused(Consumer<SnapshotEventIds.Builder> damage, String message)

@@ -518,7 +518,7 @@ final class RankingsByStrategyTest {
             () -> rankings.growing(UID, "a", NOON_HOUR, new Growth(NOON_HOUR, 1, 1), 5))) {
       assertThatThrownBy(question)
           .isInstanceOf(KeysNotHeldException.class)
-          .hasMessageContaining("metric: a counts by heavy_hitters (expected:");
+          .hasMessageContaining("metric: a uses heavy_hitters (expected:");
     }
   }
 

@@ -98,7 +98,7 @@ final class AuditTest {
                 .build());
     assertThat(of(found, 2).getOwner()).isEqualTo(SECOND);
     assertThat(of(found, 2).getEntries()).isEqualTo(2);
-    assertThat(of(found, UNOWNED).getProblem()).isEqualTo("no shard serves it at the moment");
+    assertThat(of(found, UNOWNED).getProblem()).isEqualTo("no shard is serving the range");
     assertThat(verify(2, 1)).containsOnlyKeys(1, 2);
   }
 
@@ -108,7 +108,7 @@ final class AuditTest {
     Map<Integer, RangeVerification> found = verify(1, 2);
 
     assertThat(of(found, 1).getProblem()).isEmpty();
-    assertThat(of(found, 2).getProblem()).isEqualTo("its owner does not answer");
+    assertThat(of(found, 2).getProblem()).isEqualTo("the owner did not respond");
   }
 
   @Test

@@ -516,7 +516,7 @@ public abstract class RangeJournalsContractTest {
       assertThat(read(stored, places.get(1), last)).containsExactly("mark-2", "end");
       assertThat(stored.beginning()).isGreaterThan(places.get(0)).isLessThan(places.get(1));
       assertThatThrownBy(() -> get(stored.after(Position.START, last)))
-          .hasMessageContaining("kept no more");
+          .hasMessageContaining("no longer retained");
     }
   }
 

@@ -57,7 +57,9 @@ final class FullMemoryTest {
     assertThat(harness.takeAnswers()).containsExactly("2:TOO_MANY_KEYS");
     assertThat(refusal.getInvalidRowsList()).containsExactly(1, 3);
     assertThat(refusal.getError().getCode()).isEqualTo(Code.RESOURCE_EXHAUSTED.value());
-    assertThat(refusal.getError().getMessage()).startsWith("rows[1].key: new").contains("-Xmx");
+    assertThat(refusal.getError().getMessage())
+        .startsWith("rows[1].key: cannot add a new key")
+        .contains("-Xmx");
     assertThat(harness.count(range, "known")).isEqualTo(1);
 
     // The refused batch has not used its sequence.

@@ -80,7 +80,7 @@ final class LimitedIntakeTest {
     assertThat(harness.takeAnswers()).containsExactly("2:NAMESPACE_FULL");
     assertThat(refused.getInvalidRowsList()).containsExactly(3, 5);
     assertThat(refused.getError().getMessage())
-        .startsWith("rows[3].key: new, but the namespace shop has its 2 keys (expected: ");
+        .startsWith("rows[3].key: cannot add a new key: namespace shop has reached its limit of 2");
     assertThat(Errors.metadataOf(Errors.fromProto(refused.getError())))
         .containsEntry("limit", "max_keys");
 

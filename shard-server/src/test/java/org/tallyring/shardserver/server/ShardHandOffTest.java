@@ -104,11 +104,11 @@ final class ShardHandOffTest {
 
     assertThatThrownBy(() -> start("shard-1"))
         .hasMessage(
-            "shard.id: shard-1 (expected: one that no other live shard has; the one at "
+            "shard.id shard-1 is already used by the live shard at "
                 + HOST
                 + ":"
                 + first.port()
-                + " has it)");
+                + ". Give every shard a unique id");
 
     assertThat(first.health()).isEqualTo(ShardHealth.SERVING);
   }
@@ -120,8 +120,8 @@ final class ShardHandOffTest {
 
     assertThatThrownBy(() -> start("shard-2", () -> Instant.now().minusSeconds(600)))
         .hasMessageMatching(
-            "clock: (599|600)\\.[0-9] s behind those of the other shards"
-                + " \\(expected: within 60 s of them; set it right first\\)");
+            "the clock is (599|600)\\.[0-9] s behind the other shards; the limit is 60 s"
+                + "\\. Synchronize the clock, then start the shard again");
 
     ShardServer third = start("shard-3", () -> Instant.now().plusSeconds(5));
     await().atMost(Duration.ofSeconds(30)).until(() -> third.health() == ShardHealth.WRONG_CLOCK);

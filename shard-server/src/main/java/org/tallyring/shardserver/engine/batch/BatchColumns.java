@@ -293,7 +293,7 @@ public final class BatchColumns {
       case BYTES -> input.skipField(tag);
       default -> {
         if (!UnknownFieldSet.newBuilder().mergeFieldFrom(tag, input)) {
-          throw new InvalidProtocolBufferException("a group ends that did not begin");
+          throw new InvalidProtocolBufferException("end-group tag without a start-group tag");
         }
       }
     }

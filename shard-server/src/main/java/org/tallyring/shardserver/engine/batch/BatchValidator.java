@@ -201,9 +201,9 @@ public final class BatchValidator {
     if (!columns.hasRightLabelSets()) {
       return badBatch(
           "label_set_values",
-          "not that of label_values",
-          "for each set one for each of 1 to 4 label_names, 0 or the number of one of label_values,"
-              + " which have at most "
+          "inconsistent with label_values",
+          "per set, one element for each of 1 to 4 label_names: 0 or a"
+              + " 1-based index into label_values, each of at most "
               + LabelRules.MAX_LENGTH
               + " bytes");
     }
@@ -265,7 +265,7 @@ public final class BatchValidator {
         return badBatch(
             "position_offsets[" + row + "]",
             "position " + position,
-            "higher than " + highest[index] + ", as positions rise within a part");
+            "higher than " + highest[index] + ", because positions increase within a part");
       }
       highest[index] = position;
     }
@@ -412,7 +412,7 @@ public final class BatchValidator {
             row,
             ErrorReason.ERROR_REASON_KEY_NOT_IN_RANGE,
             "key",
-            "key: of range " + range + " (expected: of range " + columns.rangeId() + ")");
+            "key: in range " + range + " (expected: a key in range " + columns.rangeId() + ")");
   }
 
   private static @Nullable RowViolation deltaViolation(
@@ -423,7 +423,9 @@ public final class BatchValidator {
           row,
           ErrorReason.ERROR_REASON_BAD_DELTA,
           "delta",
-          "delta: " + delta + " (expected: over 0; the metric cannot take back)");
+          "delta: "
+              + delta
+              + " (expected: positive; this metric's strategy does not support decrements)");
     }
     // The least number is refused because its absolute value is none.
     boolean fits =
@@ -436,7 +438,8 @@ public final class BatchValidator {
             "delta",
             "delta: "
                 + delta
-                + " (expected: not 0, absolute value at most 2^63 - 1, all repeats together)");
+                + " (expected: non-zero, with an absolute value of at most"
+                + " 2^63 - 1 after multiplying by repeats)");
   }
 
   private static @Nullable RowViolation userViolation(
@@ -452,7 +455,7 @@ public final class BatchValidator {
             row,
             ErrorReason.ERROR_REASON_USER_REQUIRED,
             "user",
-            "user: none (expected: one; the metric counts distinct users)")
+            "user: none (expected: a user id, because the metric counts distinct users)")
         : null;
   }
 
@@ -503,8 +506,10 @@ public final class BatchValidator {
           ofMetric.contains(label.getKey())
               ? LabelRules.violation(field, label.getValue())
               : field
-                  + ": no label of the metric (expected: "
-                  + (ofMetric.isEmpty() ? "none, as it has none" : String.join(", ", ofMetric))
+                  + ": unknown label (expected: "
+                  + (ofMetric.isEmpty()
+                      ? "no labels, because the metric has none"
+                      : String.join(", ", ofMetric))
                   + ")";
       if (bad != null) {
         return violation(row, ErrorReason.ERROR_REASON_BAD_LABEL, field, bad);

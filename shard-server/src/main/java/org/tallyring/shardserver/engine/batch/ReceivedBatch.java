@@ -41,7 +41,7 @@ public record ReceivedBatch(
     try {
       return read(batch.toByteString());
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("A message cannot be read back", e);
+      throw new IllegalStateException("Cannot parse a serialized batch", e);
     }
   }
 

@@ -84,7 +84,8 @@ public final class ReceivedLabels {
     try {
       return LabelSet.parseFrom(sets.get(number)).getLabelsMap();
     } catch (InvalidProtocolBufferException impossible) {
-      throw new IllegalStateException("labels that could be read before", impossible);
+      throw new IllegalStateException(
+          "cannot parse labels that were already validated", impossible);
     }
   }
 }

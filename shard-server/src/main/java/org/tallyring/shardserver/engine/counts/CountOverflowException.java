@@ -6,6 +6,6 @@ public final class CountOverflowException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
   public CountOverflowException() {
-    super("total: over 64 bits (expected: a shorter time)");
+    super("the total overflows 64 bits. Query a shorter time range");
   }
 }

@@ -11,8 +11,6 @@ public final class KeysNotHeldException extends RuntimeException {
   /** The failure for a metric. */
   public KeysNotHeldException(String metric) {
     super(
-        "metric: "
-            + metric
-            + " counts by heavy_hitters (expected: a strategy that holds every key)");
+        "metric: " + metric + " uses heavy_hitters (expected: a strategy that retains every key)");
   }
 }

@@ -108,7 +108,7 @@ public final class SessionTable {
               + Long.toUnsignedString(sequence)
               + " (expected: "
               + (last == null ? 1 : last.sequence + 1)
-              + "); the journal lacks an entry of this session");
+              + "); the journal is missing an entry of this producer session");
     }
     // A new id is copied: the one given may be a view that would keep a whole entry in memory.
     ByteString key = last == null ? ByteString.copyFrom(sessionId.toByteArray()) : sessionId;

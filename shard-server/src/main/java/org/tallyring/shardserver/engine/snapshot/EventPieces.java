@@ -166,7 +166,7 @@ final class EventPieces {
     for (Event event : piece.getThresholdEventsList()) {
       require(
           event.getKind() == EventKind.EVENT_KIND_THRESHOLD_EXCEEDED,
-          "the snapshot keeps an event of another kind");
+          "the snapshot has an event of an unexpected type");
       state.events.restoreThreshold(event);
     }
     for (SnapshotSealing sealing : piece.getSealingsList()) {

@@ -110,9 +110,10 @@ final class KeyPieces {
     int tombstones = 0;
     for (int i = 0; i < piece.getKeyLengthsCount(); i++) {
       int length = piece.getKeyLengths(i);
-      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are cut off");
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are truncated");
       int slot = namespace.keys().size();
-      require(namespace.keys().restoreSlot(bytes, start, length), "the snapshot has a key twice");
+      require(
+          namespace.keys().restoreSlot(bytes, start, length), "the snapshot has a duplicate key");
       int deletedIn = piece.getDeletedInCount() == 0 ? 0 : piece.getDeletedIn(i);
       if (deletedIn > 0) {
         namespace.deletedKeys().restore(slot, deletedIn);

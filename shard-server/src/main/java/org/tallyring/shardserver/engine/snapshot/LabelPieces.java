@@ -78,11 +78,11 @@ final class LabelPieces {
     byte[] bytes = piece.getSets().toByteArray();
     int start = 0;
     for (int length : piece.getSetLengthsList()) {
-      require(length >= 0 && length <= bytes.length - start, "the snapshot's labels are cut off");
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's labels are truncated");
       labelled.sets().restore(bytes, start, length);
       start += length;
     }
-    require(start == bytes.length, "the snapshot's labels are cut off");
+    require(start == bytes.length, "the snapshot's labels are truncated");
   }
 
   /**

@@ -36,7 +36,7 @@ final class LabelSetConversion {
     int start = 0;
     for (int length : piece.getSetLengthsList()) {
       SnapshotChecks.require(
-          length >= 0 && length <= bytes.length - start, "the snapshot's labels are cut off");
+          length >= 0 && length <= bytes.length - start, "the snapshot's labels are truncated");
       int keyEnd = LabelSets.partEnd(bytes, start, start + length);
       store.append(
           size++,

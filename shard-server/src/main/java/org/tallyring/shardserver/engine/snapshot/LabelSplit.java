@@ -111,7 +111,7 @@ final class LabelSplit {
     byte[] bytes = piece.getSets().toByteArray();
     int start = 0;
     for (int length : piece.getSetLengthsList()) {
-      require(length >= 0 && length <= bytes.length - start, "the snapshot's labels are cut off");
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's labels are truncated");
       int keyLength = LabelSets.partEnd(bytes, start, start + length) - start;
       int range = table.rangeOf(hash.hash(bytes, start, keyLength));
       slots.add(range, counts[range]++);
@@ -119,7 +119,7 @@ final class LabelSplit {
       texts.of(range).write(bytes, start, length);
       start += length;
     }
-    require(start == bytes.length, "the snapshot's labels are cut off");
+    require(start == bytes.length, "the snapshot's labels are truncated");
     sets.forEach(
         (range, built) ->
             sink.accept(

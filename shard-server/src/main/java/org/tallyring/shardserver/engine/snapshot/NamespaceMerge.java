@@ -101,7 +101,8 @@ public final class NamespaceMerge {
     for (int i = 0; i < metrics; i++) {
       MetricCounts metric = namespace.metricForWriting(head.getMetrics(i));
       require(
-          namespace.metrics().indexOf(metric) == i, "the snapshot's metrics change their order");
+          namespace.metrics().indexOf(metric) == i,
+          "the snapshot's metrics are in an inconsistent order");
       metric.restore(
           metric.lateCorrections() + head.getLateCorrections(i),
           metric.lateIncrements() + head.getLateIncrements(i),
@@ -129,8 +130,10 @@ public final class NamespaceMerge {
       int tick = piece.getAcceptedAt(i);
       require(
           length >= 1 && length <= Math.min(EventId.MAX_LENGTH, ids.limit() - start),
-          "the snapshot's event ids are cut off");
-      require(tick >= 0 && tick <= EventIdTable.MAX_TICK, "the snapshot has an id of no time");
+          "the snapshot's event ids are truncated");
+      require(
+          tick >= 0 && tick <= EventIdTable.MAX_TICK,
+          "the snapshot has an event id with an invalid time");
       int slot = piece.getSlots(i);
       require(
           SnapshotReader.isSlotOfEventId(namespace, slot),
@@ -140,11 +143,11 @@ public final class NamespaceMerge {
         require(
             table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick)
                 || slot == EventIds.KEYLESS,
-            "the snapshot has an event id twice");
+            "the snapshot has a duplicate event id");
       }
       start += length;
     }
-    require(start == ids.limit(), "the snapshot's event ids are cut off");
+    require(start == ids.limit(), "the snapshot's event ids are truncated");
   }
 
   private void addBucket(SnapshotBucket piece) {
@@ -180,7 +183,7 @@ public final class NamespaceMerge {
             && start < WindowLevel.MAX_TIME_MILLIS
             && width.start(level, start) == start
             && width.end(level, start) > WindowLevel.MIN_TIME_MILLIS,
-        "the snapshot has counts of a bucket that there is not");
+        "the snapshot has counts of an unknown bucket");
     return start;
   }
 

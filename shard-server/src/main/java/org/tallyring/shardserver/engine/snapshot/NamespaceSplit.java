@@ -196,7 +196,7 @@ public final class NamespaceSplit {
     int start = 0;
     for (int i = 0; i < piece.getKeyLengthsCount(); i++) {
       int length = piece.getKeyLengths(i);
-      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are cut off");
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are truncated");
       labels.addKey(bytes, start, length);
       if (length == 0) {
         targets.addFree();
@@ -211,7 +211,7 @@ public final class NamespaceSplit {
       texts.of(range).write(bytes, start, length);
       start += length;
     }
-    require(start == bytes.length, "the snapshot's keys are cut off");
+    require(start == bytes.length, "the snapshot's keys are truncated");
     keys.forEach(
         (range, built) ->
             sink.accept(
@@ -237,7 +237,7 @@ public final class NamespaceSplit {
     int start = 0;
     for (int i = 0; i < count; i++) {
       int length = piece.getIdLengths(i);
-      require(length >= 0 && length <= bytes.length - start, "the snapshot's ids are cut off");
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's ids are truncated");
       int slot = piece.getSlots(i);
       // Without its key, an id could belong to any range.
       boolean keyless = slot == EventIds.KEYLESS;
@@ -253,7 +253,7 @@ public final class NamespaceSplit {
       }
       start += length;
     }
-    require(start == bytes.length, "the snapshot's ids are cut off");
+    require(start == bytes.length, "the snapshot's ids are truncated");
     // What is forgotten is a bound.
     ids.ofAll();
     ids.forEach(

@@ -60,7 +60,7 @@ public final class SnapshotReader {
   public static EngineState read(int rangeId, List<byte[]> chunks, HistoryFiles files) {
     SnapshotReader reader = new SnapshotReader(rangeId, files);
     forEachPiece(chunks, reader::read);
-    require(reader.headRead, "the snapshot has no head");
+    require(reader.headRead, "the snapshot has no header");
     return reader.state;
   }
 
@@ -82,8 +82,7 @@ public final class SnapshotReader {
   }
 
   private void read(SnapshotPiece piece) {
-    require(
-        headRead != piece.hasHead(), "the snapshot's head is not its first piece, or not its only");
+    require(headRead != piece.hasHead(), "the snapshot's header is misplaced or duplicated");
     switch (piece.getContentCase()) {
       case HEAD -> readHead(piece.getHead());
       case SESSIONS -> readSessions(piece.getSessions());
@@ -102,7 +101,7 @@ public final class SnapshotReader {
           begun().eventIdsForWriting().restore(state.history.files(), piece.getEventIdRun());
       case EVENTS -> EventPieces.read(state, piece.getEvents());
       case CONTENT_NOT_SET ->
-          throw new IllegalArgumentException("the snapshot has a piece of a kind not known here");
+          throw new IllegalArgumentException("the snapshot has a piece of an unknown type");
     }
   }
 
@@ -168,7 +167,7 @@ public final class SnapshotReader {
     }
     require(
         state.namespaces.put(begin.getUid(), restored) == null,
-        "the snapshot has a namespace twice");
+        "the snapshot has a duplicate namespace");
     return restored;
   }
 
@@ -180,7 +179,7 @@ public final class SnapshotReader {
     int forgottenBefore = piece.getForgottenBefore();
     require(
         forgottenBefore >= 0 && forgottenBefore <= EventIdTable.MAX_TICK,
-        "the snapshot has a moment of forgetting that cannot be");
+        "the snapshot has an invalid expiry time for event ids");
     EventIds table = namespace.eventIdsForWriting();
     table.restoreForgottenBefore(forgottenBefore);
     ByteBuffer ids = piece.getIds().asReadOnlyByteBuffer();
@@ -191,14 +190,14 @@ public final class SnapshotReader {
       int tick = piece.getAcceptedAt(i);
       require(
           length >= 1 && length <= Math.min(EventId.MAX_LENGTH, ids.limit() - start),
-          "the snapshot's event ids are cut off");
+          "the snapshot's event ids are truncated");
       require(isSlotOfEventId(namespace, slot), "the snapshot has event ids of an unknown key");
       require(
           tick >= forgottenBefore && tick <= EventIdTable.MAX_TICK,
-          "the snapshot has an event id that is forgotten");
+          "the snapshot has an event id outside the deduplication window");
       require(
           table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick),
-          "the snapshot has an event id twice");
+          "the snapshot has a duplicate event id");
       start += length;
     }
     requireEqual("ids", start, ids.limit());
@@ -222,7 +221,7 @@ public final class SnapshotReader {
     }
     BucketCounts bucket = buckets.forWriting(level, start);
     if (bucket == null) {
-      throw new IllegalArgumentException("the snapshot has counts from before what it keeps");
+      throw new IllegalArgumentException("the snapshot has counts older than its retention cutoff");
     }
     bucket.restoreRevision(piece.getRevision());
     int[] slots = new int[count];

@@ -54,7 +54,7 @@ final class SourceSplit {
               && count <= RangeTable.MAX_RANGE_COUNT
               && position.getRangeId() >= 0
               && position.getRangeId() < count,
-          "the snapshot has a position of a range that there is not");
+          "the snapshot has a position of an unknown range");
       if (position.getPosition() != SourcePositions.NOTHING) {
         add(position, byRange);
       }

@@ -49,8 +49,7 @@ final class StrategyMerge {
       case BUCKET -> addBucket(piece.getBucket());
       case HITS -> addHits(piece.getHits());
       case CONTENT_NOT_SET ->
-          throw new IllegalArgumentException(
-              "the snapshot has a strategy of a kind not known here");
+          throw new IllegalArgumentException("the snapshot has a strategy of an unknown type");
     }
   }
 
@@ -67,7 +66,8 @@ final class StrategyMerge {
   private void addHits(HitState state) {
     HitLog log = metric.log();
     if (log == null) {
-      throw new IllegalArgumentException("the snapshot has hits of a metric that keeps none");
+      throw new IllegalArgumentException(
+          "the snapshot has hits of a metric without a sliding window");
     }
     int count = state.getSlotsCount();
     require(
@@ -140,12 +140,12 @@ final class StrategyMerge {
     long dropped = 0;
     for (int i = 0; i < state.getKeyLengthsCount(); i++) {
       int length = state.getKeyLengths(i);
-      require(length >= 0 && length <= keys.size() - start, "the snapshot's keys are cut off");
+      require(length >= 0 && length <= keys.size() - start, "the snapshot's keys are truncated");
       dropped += frequent.add(NamespaceMerge.copy(keys, start, length), state.getCounts(i));
       absoluteSum = AbsoluteSum.add(absoluteSum, AbsoluteSum.of(state.getCounts(i)));
       start += length;
     }
-    require(start == keys.size(), "the snapshot's keys are cut off");
+    require(start == keys.size(), "the snapshot's keys are truncated");
     metric.restoreStrategy(metric.since(), metric.hits(), metric.prunedBesideLog() + dropped);
   }
 

@@ -52,8 +52,7 @@ final class StrategyReader {
       case BUCKET -> readBucket(piece.getBucket());
       case HITS -> readHits(piece.getHits());
       case CONTENT_NOT_SET ->
-          throw new IllegalArgumentException(
-              "the snapshot has a strategy of a kind not known here");
+          throw new IllegalArgumentException("the snapshot has a strategy of an unknown type");
     }
   }
 
@@ -68,7 +67,8 @@ final class StrategyReader {
   private void readHits(HitState state) {
     HitLog log = metric.log();
     if (log == null) {
-      throw new IllegalArgumentException("the snapshot has hits of a metric that keeps none");
+      throw new IllegalArgumentException(
+          "the snapshot has hits of a metric without a sliding window");
     }
     int count = state.getSlotsCount();
     requireEqual("agesMillis", state.getAgesMillisCount(), count);
@@ -77,7 +77,7 @@ final class StrategyReader {
         Integer.bitCount(state.getSweepLength()) == 1
             && state.getSweepLength() > 0
             && state.getSweepSlot() >= 0,
-        "the snapshot's sweep has no place");
+        "the snapshot has an invalid sweep position");
     if (log.highestMillis() == Long.MIN_VALUE) {
       log.restore(
           state.getHighestMillis(),
@@ -100,7 +100,7 @@ final class StrategyReader {
             .buckets()
             .forWriting(SnapshotFormat.levelOf(state.getWindow()), state.getStartMillis());
     if (bucket == null) {
-      throw new IllegalArgumentException("the snapshot has counts from before what it keeps");
+      throw new IllegalArgumentException("the snapshot has counts older than its retention cutoff");
     }
     bucket.restoreRevision(state.getRevision());
     bucket.restoreInheritedQuality(
@@ -134,10 +134,10 @@ final class StrategyReader {
     int start = 0;
     for (int i = 0; i < state.getKeyLengthsCount(); i++) {
       int length = state.getKeyLengths(i);
-      require(length >= 0 && length <= keys.size() - start, "the snapshot's keys are cut off");
+      require(length >= 0 && length <= keys.size() - start, "the snapshot's keys are truncated");
       byte[] key = keys.substring(start, start + length).toByteArray();
       int dropped = frequent.add(ByteString.copyFrom(key), state.getCounts(i));
-      require(dropped == 0, "the snapshot has more frequent keys than fit");
+      require(dropped == 0, "the snapshot has more frequent keys than its capacity");
       start += length;
     }
     requireEqual("keys", start, keys.size());

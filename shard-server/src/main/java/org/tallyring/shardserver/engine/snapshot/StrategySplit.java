@@ -58,8 +58,7 @@ final class StrategySplit {
         addHits(piece.getHits(), pieces);
       }
       case CONTENT_NOT_SET ->
-          throw new IllegalArgumentException(
-              "the snapshot has a strategy of a kind not known here");
+          throw new IllegalArgumentException("the snapshot has a strategy of an unknown type");
     }
     pieces.forEach(
         (range, built) ->
@@ -150,7 +149,7 @@ final class StrategySplit {
     int start = 0;
     for (int i = 0; i < state.getKeyLengthsCount(); i++) {
       int length = state.getKeyLengths(i);
-      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are cut off");
+      require(length >= 0 && length <= bytes.length - start, "the snapshot's keys are truncated");
       int range = table.rangeOf(hash.hash(bytes, start, length));
       pieces
           .of(range)
@@ -161,7 +160,7 @@ final class StrategySplit {
       texts.of(range).write(bytes, start, length);
       start += length;
     }
-    require(start == bytes.length, "the snapshot's keys are cut off");
+    require(start == bytes.length, "the snapshot's keys are truncated");
     texts.forEach(
         (range, text) ->
             pieces.of(range).getBucketBuilder().getFrequentBuilder().setKeys(text.toByteString()));

@@ -309,7 +309,7 @@ public final class LabelSets {
     int combination = restoreCombination(values);
     require(
         index.find(keySlot, combination) == KeyTable.NO_SLOT,
-        "the snapshot has a set of labels twice");
+        "the snapshot has a duplicate label set");
     add(keySlot, combination);
   }
 

@@ -96,10 +96,7 @@ public sealed interface Strategy {
       // Written so that what is not a number is refused, too.
       return morris.base >= MorrisScale.MIN_BASE && morris.base <= MorrisScale.MAX_BASE
           ? null
-          : bad(
-              "morris.base",
-              morris.base,
-              "over 1: " + MorrisScale.MIN_BASE + ".." + MorrisScale.MAX_BASE);
+          : bad("morris.base", morris.base, MorrisScale.MIN_BASE + ".." + MorrisScale.MAX_BASE);
     }
     if (strategy instanceof HeavyHitters hitters) {
       int size = hitters.mapSize;

@@ -99,7 +99,7 @@ public final class UserSketch implements Users {
     try {
       return new UserSketch(HllSketch.heapify(Memory.wrap(bytes.toByteArray())));
     } catch (RuntimeException damaged) {
-      throw new IllegalArgumentException("a sketch of users cannot be read", damaged);
+      throw new IllegalArgumentException("cannot decode a distinct-user sketch", damaged);
     }
   }
 }

@@ -53,7 +53,7 @@ public final class JournalLogs {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "from",
-          "from: " + from.getSegment() + ":" + from.getEntry() + " (expected: not negative)");
+          "from: " + from.getSegment() + ":" + from.getEntry() + " (expected: non-negative)");
     }
     Optional<OwnedRange> held =
         ranges.find(rangeId).filter(range -> range.state() == RangeState.SERVING);

@@ -247,10 +247,9 @@ final class LogFeed {
     return Errors.of(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_JOURNAL_NOT_KEPT,
-        "range: "
+        "the start of the journal of range "
             + request.getRangeId()
-            + ": its journal is not kept from its first entry on (expected: a journal retention that"
-            + " is longer)");
+            + " has expired. Increase journal.retention to retain more of it");
   }
 
   private synchronized void fail(Throwable failure) {

@@ -76,7 +76,7 @@ public final class RangeVerifications {
         (owner, owned) -> {
           if (owner.isEmpty()) {
             owned.forEach(
-                rangeId -> telling.problem(rangeId, owner, "no shard serves it at the moment"));
+                rangeId -> telling.problem(rangeId, owner, "no shard is serving the range"));
           } else if (owner.equals(shardId)) {
             new Local(owned, telling).next();
           } else {
@@ -172,10 +172,10 @@ public final class RangeVerifications {
         org.tallyring.shardserver.ownership.@Nullable RangeVerification found,
         @Nullable Throwable failure) {
       if (failure != null) {
-        log.warn("range {}: not verified", rangeId, failure);
+        log.warn("range {}: verification failed", rangeId, failure);
         telling.problem(rangeId, shardId, String.valueOf(Errors.unwrap(failure).getMessage()));
       } else if (found == null) {
-        telling.problem(rangeId, shardId, "its owner does not serve it at the moment");
+        telling.problem(rangeId, shardId, "the owner is not serving the range");
       } else {
         telling.send(AuditMessages.verification(shardId, found));
       }
@@ -205,14 +205,14 @@ public final class RangeVerifications {
 
     @Override
     public void onError(Throwable failure) {
-      log.info("{}: no verifications ({})", owner, failure.toString());
+      log.info("{}: the verification request failed ({})", owner, failure.toString());
       boolean unreached = Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED;
-      end(unreached ? "its owner does not answer" : String.valueOf(failure.getMessage()));
+      end(unreached ? "the owner did not respond" : String.valueOf(failure.getMessage()));
     }
 
     @Override
     public void onCompleted() {
-      end("its owner told nothing of it");
+      end("the owner returned no result for the range");
     }
 
     private void end(String problem) {

@@ -83,7 +83,7 @@ public final class Corrections {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "keys",
-          "a deletion needs either keys or a prefix that is not empty");
+          "a deletion needs either keys or a non-empty prefix");
     }
     if (request.getKeysCount() > MAX_KEYS) {
       throw Errors.invalid(

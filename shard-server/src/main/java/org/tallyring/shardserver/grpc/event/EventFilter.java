@@ -40,7 +40,7 @@ public record EventFilter(String namespace, Set<EventKind> kinds, double hitRate
         throw Errors.invalid(
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
             "kinds",
-            "kinds: " + kind + " (expected: a kind of event)");
+            "kinds: " + kind + " (expected: an EventKind)");
       }
     }
     // Not a number is in no order.

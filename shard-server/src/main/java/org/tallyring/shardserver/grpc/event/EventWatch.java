@@ -241,7 +241,7 @@ final class EventWatch {
     return Errors.of(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
-        "this shard stops (expected: another shard, with the resume token)");
+        "this shard is stopping. Reconnect to another shard with the resume token");
   }
 
   /** What one owner tells of its ranges. */
@@ -294,7 +294,7 @@ final class EventWatch {
 
     void cancel() {
       if (owner != null) {
-        owner.cancel("not needed any more", null);
+        owner.cancel("the watch was closed", null);
       }
     }
   }

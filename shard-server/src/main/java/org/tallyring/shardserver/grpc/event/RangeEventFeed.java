@@ -207,7 +207,7 @@ public final class RangeEventFeed {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
-        "range: " + rangeId + " is not served here (expected: at its owner, or retry)",
+        "range " + rangeId + " is not served by this shard. Retry at its owner",
         RETRY_DELAY);
   }
 }

@@ -49,13 +49,18 @@ public final class ResumeToken {
   static Map<Integer, Long> positions(String cluster, int rangeCount, String token) {
     EventPositions content = content(token);
     if (!content.getCluster().equals(cluster)) {
-      throw bad("of the cluster " + content.getCluster() + " (expected: of " + cluster + ")");
+      throw bad(
+          "issued by cluster "
+              + content.getCluster()
+              + " (expected: a token of cluster "
+              + cluster
+              + ")");
     }
     Map<Integer, Long> positions = new TreeMap<>();
     for (EventPosition position : content.getPositionsList()) {
       if (Integer.compareUnsigned(position.getRangeId(), rangeCount) >= 0
           || position.getNumber() < 0) {
-        throw bad("of another cluster (expected: of this one)");
+        throw bad("issued by another cluster (expected: a token of this cluster)");
       }
       positions.put(position.getRangeId(), position.getNumber());
     }
@@ -80,12 +85,13 @@ public final class ResumeToken {
   }
 
   private static StatusRuntimeException damaged() {
-    return bad("damaged (expected: as received)");
+    return bad("malformed (expected: the token exactly as received)");
   }
 
   /** The range never had as many events as the token says. */
   static StatusRuntimeException tooFar(int rangeId) {
-    return bad("of another cluster, range " + rangeId + " is not that far (expected: of this one)");
+    return bad(
+        "ahead of the last event of range " + rangeId + " (expected: a token of this cluster)");
   }
 
   private static StatusRuntimeException bad(String what) {

@@ -34,9 +34,9 @@ final class LabelChecks {
     }
     if (!(Strategy.of(metric) instanceof Strategy.FixedWindow) && !metric.hasDistinct()) {
       throw bad(
-          "given for a metric of "
+          "not supported by "
               + Strategy.of(metric).name()
-              + " (expected: only with fixed_window or distinct)");
+              + " (expected: a fixed_window or distinct metric)");
     }
     Set<String> seen = new HashSet<>();
     for (String label : labels) {
@@ -60,13 +60,13 @@ final class LabelChecks {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
-          "metric: "
+          "metric "
               + wanted.getName()
-              + " exists with "
+              + " already exists with "
               + (stored.getLabelsCount() == 0
                   ? "no labels"
                   : "the labels " + String.join(", ", stored.getLabelsList()))
-              + " (expected: a new name; `tally metric add-label` adds a label)");
+              + ". Use another name, or add a label with `tally metric add-label`");
     }
   }
 
@@ -80,7 +80,7 @@ final class LabelChecks {
               + Strategy.of(stored).name()
               + " to "
               + Strategy.of(swapped).name()
-              + " (expected: a new metric)");
+              + ". Create a new metric instead");
     }
   }
 

@@ -33,7 +33,7 @@ final class LimitChecks {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "limits",
-          "limits: one that is unknown here (expected: " + names() + ")");
+          "limits: unknown to this server version (expected: " + names() + ")");
     }
   }
 
@@ -60,10 +60,11 @@ final class LimitChecks {
     if (limits.hasMaxMetrics() && definition.getMetricsCount() > limits.getMaxMetrics()) {
       throw LimitErrors.full(
           NamespaceLimit.MAX_METRICS,
-          "metrics: %d in the namespace %s (expected: at most %d, or a higher %s)"
+          ("namespace %s would have %d metrics, but its limit"
+                  + " is %d. Delete a metric, or raise %s")
               .formatted(
-                  definition.getMetricsCount(),
                   definition.getName(),
+                  definition.getMetricsCount(),
                   limits.getMaxMetrics(),
                   NamespaceLimit.MAX_METRICS.text()));
     }

@@ -44,7 +44,8 @@ final class MetricChecks {
   static void checkStrategy(MetricDefinition metric) {
     if (!metric.getUnknownFields().asMap().isEmpty()) {
       // A strategy of a later version is such a field; counting by another one would be no answer.
-      throw badStrategy("strategy: unknown here (expected: one that this server's version has)");
+      throw badStrategy(
+          "strategy: unknown (expected: a strategy that this server version supports)");
     }
     String violation = Strategy.violation(metric);
     if (violation != null) {
@@ -65,9 +66,10 @@ final class MetricChecks {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
-          "metric: "
+          "metric "
               + wanted.getName()
-              + " exists with another strategy (expected: a new name; a swap changes strategies)");
+              + " already exists with another strategy. Use another name, or"
+              + " change the strategy with `tally metric swap`");
     }
     LabelChecks.checkSame(stored, wanted);
     AmountChecks.checkSame(stored, wanted);

@@ -138,7 +138,7 @@ public final class NamespaceDirectory {
     return Errors.of(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,
-        "namespace: " + name + " (expected: an existing one; create it first)");
+        "namespace " + name + " does not exist. Create it first");
   }
 
   static StatusRuntimeException metricNotFound(NamespaceDefinition namespace, String metric) {

@@ -94,9 +94,10 @@ public final class NamespaceEditor {
                 throw Errors.of(
                     Code.ALREADY_EXISTS,
                     ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
-                    "namespace: "
+                    "namespace "
                         + wanted.getName()
-                        + " exists with another definition (expected: a new name; `tally namespace set` changes its settings)");
+                        + " already exists with another definition. Use another name, or"
+                        + " change its settings with `tally namespace set`");
               }
               return CompletableFuture.completedFuture(stored.value());
             });
@@ -140,11 +141,11 @@ public final class NamespaceEditor {
         throw Errors.of(
             Code.ALREADY_EXISTS,
             ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
-            "namespace: "
+            "namespace "
                 + stored.getName()
-                + " exists without the metric "
+                + " already exists without the metric "
                 + metric.getName()
-                + " (expected: metrics that it has, or a new name; more can be created in it)");
+                + ". Use another name, or add the metric with `tally metric create`");
       }
       MetricChecks.checkSame(stored.getMetrics(place), metric);
     }
@@ -178,7 +179,7 @@ public final class NamespaceEditor {
       throw Errors.of(
           Code.FAILED_PRECONDITION,
           ErrorReason.ERROR_REASON_NAMESPACE_PROTECTED,
-          "name: " + name + " (expected: another namespace; this one always exists)");
+          "namespace " + name + " is built in and cannot be deleted");
     }
     return Calls.reaching(store.read(name))
         .thenCompose(
@@ -223,7 +224,7 @@ public final class NamespaceEditor {
     MetricChecks.checkStrategy(metric);
     if (metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET) {
       // Not taken for the default: a swap that forgot to say its strategy would drop counts.
-      throw MetricChecks.badStrategy("strategy: none (expected: the one to swap to)");
+      throw MetricChecks.badStrategy("strategy: none (expected: the strategy to swap to)");
     }
     return change(
         namespace,

@@ -69,7 +69,7 @@ public final class QuotaPoller {
       }
     } catch (RuntimeException defect) {
       // The scheduler would not call again.
-      log.error("limits of namespaces: shares not asked for", defect);
+      log.error("Cannot poll the other shards for namespace quota usage", defect);
     }
   }
 

@@ -61,7 +61,7 @@ final class RuleChecks {
       throw bad(
           "metric",
           metric.getName(),
-          "another strategy than heavy_hitters: not every key has a count");
+          "a strategy other than heavy_hitters, which does not count every key");
     }
     if (rule.getSpanMillis() == 0) {
       checkWindow(rule, metric);
@@ -138,14 +138,17 @@ final class RuleChecks {
       throw bad("above_usual", rule.getAboveUsual(), "1 to 100 standard deviations");
     }
     if (rule.getWindow() != Window.WINDOW_HOUR || metric.hasSlidingWindow()) {
-      throw bad("above_usual", rule.getAboveUsual(), "only with the window hour, of kept hours");
+      throw bad(
+          "above_usual",
+          rule.getAboveUsual(),
+          "a rule with window hour, on a metric that retains hourly buckets");
     }
     long kept = retention / WEEK_MILLIS;
     if (rule.hasWeeks() && (rule.getWeeks() < 2 || rule.getWeeks() > Math.min(kept, MAX_WEEKS))) {
       throw bad(
           "weeks",
           Integer.toUnsignedString(rule.getWeeks()),
-          "2.." + Math.min(kept, MAX_WEEKS) + ", as long as hours are kept");
+          "2.." + Math.min(kept, MAX_WEEKS) + ", within the retention of hourly buckets");
     }
   }
 
@@ -161,19 +164,19 @@ final class RuleChecks {
       throw bad(
           "window",
           rule.getWindow(),
-          "all, a span, or an hour with a horizon of an hour: sliding_window keeps no longer");
+          "all, a span, or hour if the sliding_window horizon is at least an hour");
     }
   }
 
   private static void checkSpan(ThresholdRule rule, MetricDefinition metric, long retention) {
     if (rule.getWindow() != Window.WINDOW_UNSPECIFIED) {
-      throw bad("window", rule.getWindow(), "none together with span_millis");
+      throw bad("window", rule.getWindow(), "no window when span_millis is set");
     }
     if (metric.hasDistinct()) {
       throw bad(
           "span_millis",
           rule.getSpanMillis(),
-          "none, but a window: the metric counts distinct users");
+          "a window instead of a span, because the metric counts distinct users");
     }
     // Each increment costs a look at every bucket of the span.
     long bucket = Namespaces.bucketWidth(metric).millis();
@@ -194,7 +197,7 @@ final class RuleChecks {
     return Errors.of(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_BAD_RULE,
-        "name: " + name + " (expected: the name of a rule of the namespace)");
+        "threshold rule " + name + " does not exist in the namespace");
   }
 
   private static RuntimeException bad(String field, Object value, String expected) {

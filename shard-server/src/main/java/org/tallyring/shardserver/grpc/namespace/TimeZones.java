@@ -68,13 +68,13 @@ final class TimeZones {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
-          "time_zone: "
-              + name
-              + " (expected: "
-              + (stored.hasTimeZone() ? present : "none")
-              + ", for ever that of the namespace "
+          "namespace "
               + stored.getName()
-              + ")");
+              + " already exists with "
+              + (stored.hasTimeZone() ? "time zone " + present : "no time zone")
+              + ", which cannot be changed to "
+              + name
+              + ". Use another name");
     }
     NamespaceDefinition.Builder same = stored.toBuilder().clearTimeZone();
     return wanted.hasTimeZone() ? same.setTimeZone(wanted.getTimeZone()).build() : same.build();

@@ -34,7 +34,7 @@ final class WebhookChecks {
         throw bad(
             "webhook.url",
             webhook.getUrl(),
-            "http:// or https:// with a host and without a user, at most "
+            "http:// or https:// with a host and no user info, at most "
                 + MAX_URL_LENGTH
                 + " characters");
       }

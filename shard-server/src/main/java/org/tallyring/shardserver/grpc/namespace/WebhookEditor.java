@@ -88,7 +88,7 @@ public final class WebhookEditor {
                 throw Errors.of(
                     Code.NOT_FOUND,
                     ErrorReason.ERROR_REASON_BAD_WEBHOOK,
-                    "name: " + name + " (expected: the name of a webhook of the namespace)");
+                    "webhook " + name + " does not exist in the namespace");
               }
               return stored.toBuilder().removeWebhooks(index).build();
             })

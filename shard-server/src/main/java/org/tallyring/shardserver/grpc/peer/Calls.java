@@ -69,12 +69,12 @@ public final class Calls {
           if (!(failure instanceof CoordinationException)) {
             return CompletableFuture.failedFuture(failure);
           }
-          log.info("coordination service not reached ({})", failure.toString());
+          log.info("Cannot reach ZooKeeper ({})", failure.toString());
           return CompletableFuture.failedFuture(
               Errors.retryable(
                   Code.UNAVAILABLE,
                   ErrorReason.ERROR_REASON_NO_SESSION,
-                  "coordination service: no answer (expected: one; is ZooKeeper reachable?)",
+                  "ZooKeeper did not respond. Check that it is reachable, then retry",
                   STORE_DELAY));
         });
   }

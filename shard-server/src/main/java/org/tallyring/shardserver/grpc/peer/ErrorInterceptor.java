@@ -96,7 +96,7 @@ public final class ErrorInterceptor implements ServerInterceptor {
 
   private static void close(ServerCall<?, ?> call, Throwable failure) {
     if (isHungUp(failure)) {
-      log.debug("{}: nobody waits", call.getMethodDescriptor().getFullMethodName(), failure);
+      log.debug("{}: the caller is gone", call.getMethodDescriptor().getFullMethodName(), failure);
     } else if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       log.error("{} failed", call.getMethodDescriptor().getFullMethodName(), failure);
     }

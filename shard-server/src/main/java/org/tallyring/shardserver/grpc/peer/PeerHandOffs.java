@@ -53,7 +53,7 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
     Member member = watch.view().members().get(owner);
     if (member == null) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException("owner: " + owner + " (expected: a live shard)"));
+          new IllegalStateException("cannot request a hand-off: owner " + owner + " is not live"));
     }
     return Calls.toFuture(
             peers

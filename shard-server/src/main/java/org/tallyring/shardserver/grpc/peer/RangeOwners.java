@@ -46,13 +46,7 @@ public final class RangeOwners {
     return Errors.of(
         Code.ABORTED,
         ErrorReason.ERROR_REASON_NOT_OWNER,
-        "range: "
-            + rangeId
-            + " is not owned by "
-            + shardId
-            + " (expected: "
-            + record.getOwner()
-            + ")",
+        "range " + rangeId + " is not owned by " + shardId + " (owner: " + record.getOwner() + ")",
         Map.of(
             "rangeId", Integer.toString(rangeId),
             "owner", record.getOwner(),
@@ -77,7 +71,7 @@ public final class RangeOwners {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
-        "range: " + rangeId + " has no live owner at the moment (expected: retry)",
+        "range " + rangeId + " has no live owner. Retry",
         RETRY_DELAY);
   }
 }

@@ -26,7 +26,9 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
 
   /** Answers come from the loops of several ranges, and a stream is written by one at a time. */
   private final SynchronizationContext context =
-      new SynchronizationContext((thread, defect) -> log.error("forwarded batches", defect));
+      new SynchronizationContext(
+          (thread, defect) ->
+              log.error("Unexpected error while handling forwarded batches", defect));
 
   private int unanswered;
   private boolean ending;
@@ -74,7 +76,7 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
     if (failure != null || response == null) {
       ended = true;
       answers.onError(
-          Calls.toStatus(failure == null ? new IllegalStateException("no answer") : failure));
+          Calls.toStatus(failure == null ? new IllegalStateException("no response") : failure));
       return;
     }
     answers.onNext(

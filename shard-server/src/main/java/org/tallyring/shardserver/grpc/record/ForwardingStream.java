@@ -59,7 +59,8 @@ final class ForwardingStream {
   private final Supplier<RangeServiceStub> stubs;
   private final LongSupplier ticker;
   private final SynchronizationContext context =
-      new SynchronizationContext((thread, defect) -> log.error("forwarding of batches", defect));
+      new SynchronizationContext(
+          (thread, defect) -> log.error("Unexpected error while forwarding batches", defect));
 
   /** By number, which is also the order of their deadlines. */
   private final TreeMap<Long, Unanswered> unanswered = new TreeMap<>();
@@ -103,7 +104,7 @@ final class ForwardingStream {
               Errors.retryable(
                   Code.RESOURCE_EXHAUSTED,
                   ErrorReason.ERROR_REASON_OVERLOADED,
-                  "bytes forwarded to " + address + ": at the limit (expected: retry later)",
+                  "too many bytes are in flight to the shard at " + address + ". Retry later",
                   RETRY_DELAY)));
       return;
     }
@@ -174,19 +175,19 @@ final class ForwardingStream {
       late = true;
       oldest.remove();
       unansweredBytes -= sent.bytes();
-      sent.answer().complete(noAnswer("nothing within " + ANSWER_SECONDS + " s"));
+      sent.answer().complete(noAnswer("timed out after " + ANSWER_SECONDS + " s"));
     }
     // What the other shard does not even read would pile up here.
     Outgoing open = stream;
     if (late && open != null && !open.call.isReady()) {
-      String why = "batches are not taken";
+      String why = "it is not reading batches";
       open.call.cancel(why, null);
       ended(open, noAnswer(why));
     }
   }
 
   private RecordStreamResponse.Builder noAnswer(String why) {
-    return BatchResponses.inDoubt("shard at " + address + " did not answer (" + why + ")");
+    return BatchResponses.inDoubt("shard at " + address + " did not respond (" + why + ")");
   }
 
   private RecordStreamResponse.Builder notThere(String why) {
@@ -194,7 +195,7 @@ final class ForwardingStream {
         Errors.retryable(
             Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
-            "shard at " + address + " cannot be reached: " + why + " (expected: retry)",
+            "shard at " + address + " cannot be reached: " + why + ". Retry",
             RETRY_DELAY));
   }
 
@@ -233,7 +234,7 @@ final class ForwardingStream {
                       Errors.retryable(
                           Code.UNAVAILABLE,
                           ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
-                          "shard at " + address + " takes no more batches (expected: retry)",
+                          "shard at " + address + " no longer accepts batches. Retry",
                           RETRY_DELAY))));
     }
   }

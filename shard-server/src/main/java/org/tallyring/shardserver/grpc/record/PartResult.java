@@ -129,7 +129,9 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
     outcomes.settle(
         rows,
         RowOutcome.ROW_OUTCOME_LEFT_OUT,
-        error.toBuilder().setMessage("left out with " + error.getMessage()).build());
+        error.toBuilder()
+            .setMessage("skipped because another increment was rejected: " + error.getMessage())
+            .build());
   }
 
   /** What becomes of increments that are refused together, for a reason that none has by itself. */

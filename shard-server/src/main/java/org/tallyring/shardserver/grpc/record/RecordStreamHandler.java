@@ -56,7 +56,8 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
 
   /** Answers come from the loops of several ranges, and a stream is written by one at a time. */
   private final SynchronizationContext context =
-      new SynchronizationContext((thread, defect) -> log.error("producer's stream", defect));
+      new SynchronizationContext(
+          (thread, defect) -> log.error("Unexpected error in a producer stream", defect));
 
   private final List<RecordStreamResponse> leaving = new ArrayList<>();
   private boolean saidTogether;
@@ -142,7 +143,7 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
     if (failure != null || response == null) {
       ended = true;
       answers.onError(
-          Calls.toStatus(failure == null ? new IllegalStateException("no answer") : failure));
+          Calls.toStatus(failure == null ? new IllegalStateException("no response") : failure));
       return;
     }
     if (answersTogether) {

@@ -177,7 +177,7 @@ public final class RowRecorder {
           Errors.of(
               io.grpc.Status.Code.DEADLINE_EXCEEDED,
               ErrorReason.ERROR_REASON_DEADLINE,
-              "no answer from the range before the deadline"));
+              "the range did not respond before the deadline"));
     }
     return part.exceptionally(defect -> PartResult.unknown(Calls.toStatus(defect))).join();
   }
@@ -222,7 +222,9 @@ public final class RowRecorder {
     if (error != null) {
       outcomes.settleOthers(
           RowOutcome.ROW_OUTCOME_LEFT_OUT,
-          error.toBuilder().setMessage("left out with " + error.getMessage()).build());
+          error.toBuilder()
+              .setMessage("skipped because another increment was rejected: " + error.getMessage())
+              .build());
     }
   }
 

@@ -101,7 +101,8 @@ final class LegacyCriterion {
       }
     }
     if (millis < 1 || growth.getElapsedMillis() < 1 || growth.getMinCount() < 1) {
-      throw QueryErrors.invalid("growth", "empty", "a baseline, an elapsed time and a least count");
+      throw QueryErrors.invalid(
+          "growth", "empty", "a baseline, an elapsed time and a minimum count");
     }
     plan.getScoringBuilder()
         .addColumns(0)

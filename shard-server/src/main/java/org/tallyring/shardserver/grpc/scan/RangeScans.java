@@ -227,7 +227,8 @@ public final class RangeScans implements AutoCloseable {
                         Errors.retryable(
                             Status.Code.UNAVAILABLE,
                             ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
-                            failure.getMessage() + ". Retry, and check the bookies if this lasts",
+                            failure.getMessage()
+                                + ". Retry, and check the bookies if this persists",
                             RETRY_DELAY));
               });
     }

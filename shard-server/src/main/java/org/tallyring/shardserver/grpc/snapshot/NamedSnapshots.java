@@ -83,7 +83,8 @@ public final class NamedSnapshots {
     List<Versioned<NamedSnapshot>> complete =
         matches.stream().filter(each -> each.value().getComplete()).toList();
     if (complete.isEmpty() && !matches.isEmpty()) {
-      throw notFound(reference, "one that is complete; it was interrupted, or is being made");
+      throw notFound(
+          reference, "is incomplete: it is still being created, or its creation was interrupted");
     }
     return single(reference, complete).value();
   }
@@ -103,7 +104,7 @@ public final class NamedSnapshots {
   private static Versioned<NamedSnapshot> single(
       String reference, List<Versioned<NamedSnapshot>> matches) {
     if (matches.isEmpty()) {
-      throw notFound(reference, "an existing one; see the list");
+      throw notFound(reference, "does not exist. List the snapshots with `tally snapshot list`");
     }
     List<String> namespaces =
         matches.stream().map(NamedSnapshots::namespaceOf).distinct().sorted().toList();
@@ -152,7 +153,7 @@ public final class NamedSnapshots {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_SNAPSHOT_EXISTS,
-          "snapshot: " + name + " exists (expected: a new name)");
+          "snapshot " + name + " already exists. Use another name");
     }
     return write(stored, begun.toBuilder().setName(key).build());
   }
@@ -179,7 +180,8 @@ public final class NamedSnapshots {
                                   }
                                   throw Errors.unwrap(failure) instanceof ConflictException
                                       ? conflict(nameOf(wanted))
-                                      : new CoordinationException("not stored", failure);
+                                      : new CoordinationException(
+                                          "cannot store snapshot " + nameOf(wanted), failure);
                                 })))
         .join();
   }
@@ -226,7 +228,7 @@ public final class NamedSnapshots {
 
   private static void left(String name, @Nullable Throwable failure) {
     if (failure != null) {
-      log.info("snapshot {}: something of it is left over ({})", name, failure.toString());
+      log.info("snapshot {}: cleanup is incomplete ({})", name, failure.toString());
     }
   }
 
@@ -244,17 +246,17 @@ public final class NamedSnapshots {
         .build();
   }
 
-  private static StatusRuntimeException notFound(String name, String expected) {
+  private static StatusRuntimeException notFound(String name, String problem) {
     return Errors.of(
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_SNAPSHOT_NOT_FOUND,
-        "snapshot: " + name + " (expected: " + expected + ")");
+        "snapshot " + name + " " + problem);
   }
 
   static StatusRuntimeException conflict(String name) {
     return Errors.of(
         Code.ABORTED,
         ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
-        name + ": changed by somebody else meanwhile (expected: no change; repeat the call)");
+        name + " was modified concurrently. Retry");
   }
 }

@@ -49,7 +49,7 @@ final class PacedCall<T> {
       throw Errors.of(
           Code.CANCELLED,
           ErrorReason.ERROR_REASON_DEADLINE,
-          "call: ended by the caller (expected: to be read to its end)");
+          "the caller cancelled the call before the end of the stream");
     }
     call.onNext(message);
   }

@@ -55,9 +55,9 @@ public final class RangeSnapshots {
                 throw Errors.of(
                     Code.ABORTED,
                     ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
-                    "namespace: "
+                    "namespace "
                         + request.getNamespace().getName()
-                        + " was changed meanwhile (expected: no change; repeat the call)");
+                        + " was modified concurrently. Retry");
               }
               return CompletableFuture.supplyAsync(() -> store(rangeId, cut), ranges.scanner());
             })
@@ -109,9 +109,9 @@ public final class RangeSnapshots {
                 throw Errors.of(
                     Code.FAILED_PRECONDITION,
                     ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
-                    "snapshot: it could not be applied in range "
+                    "cannot apply the snapshot to range "
                         + rangeId
-                        + " (expected: counts that fit its namespace's metrics)");
+                        + ": its counts do not match the metrics of its namespace");
               }
               return StageNamespaceResponse.getDefaultInstance();
             });

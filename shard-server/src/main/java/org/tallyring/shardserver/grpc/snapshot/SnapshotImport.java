@@ -58,17 +58,17 @@ final class SnapshotImport {
     try {
       block = PortableBlock.parseFrom(request.getBlock());
     } catch (InvalidProtocolBufferException e) {
-      throw bad("a block cannot be read", "blocks of an export");
+      throw bad("a malformed block", "blocks of an exported snapshot");
     }
     if (done) {
-      throw bad("a block after the last", "none");
+      throw bad("a block after the last one", "the end of the stream");
     }
     if (claimed == null) {
       begin(request.getName(), block);
     } else if (block.hasChunk()) {
       add(block.getChunk());
     } else {
-      throw bad("a block that is no chunk", "chunks after the header");
+      throw bad("a block that is not a chunk", "chunks after the header");
     }
     blocks++;
     ImportSnapshotResponse.Builder response = ImportSnapshotResponse.newBuilder().setBlocks(blocks);
@@ -83,7 +83,7 @@ final class SnapshotImport {
 
   private void begin(String name, PortableBlock block) {
     if (!block.hasHeader()) {
-      throw bad("the first block is no header", "the header of an export");
+      throw bad("the first block is not a header", "the header of an exported snapshot");
     }
     header = block.getHeader();
     if (header.getFormat() != SnapshotExport.FORMAT) {
@@ -107,7 +107,7 @@ final class SnapshotImport {
 
   private void add(PortableChunk chunk) {
     if (chunk.getPart() < parts.size() || chunk.getPart() >= header.getPartKeysCount()) {
-      throw bad("a chunk of part " + chunk.getPart(), "parts in their order");
+      throw bad("a chunk of part " + chunk.getPart(), "parts in order");
     }
     if (chunk.getPart() > parts.size() || open == null) {
       storeUpTo(chunk.getPart());
@@ -117,7 +117,7 @@ final class SnapshotImport {
     try {
       check.add(pieces);
     } catch (IllegalArgumentException damaged) {
-      throw bad(String.valueOf(damaged.getMessage()), "as it was exported");
+      throw bad(String.valueOf(damaged.getMessage()), "an unmodified export");
     }
     if (open == null) {
       open = snapshots.archive().create(chunk.getPart(), 0);

@@ -129,13 +129,13 @@ public final class SnapshotRestoration {
       throw Errors.of(
           Code.FAILED_PRECONDITION,
           ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
-          "namespace: "
+          "namespace "
               + name
               + " has the metrics "
               + strategies(present)
-              + " (expected: those of the snapshot, "
+              + ", but the snapshot has "
               + strategies(ofSnapshot)
-              + ", or a new namespace)");
+              + ". Restore into a new namespace");
     }
     if (!labels(present).equals(labels(ofSnapshot))
         || !present.getTimeZone().getName().equals(ofSnapshot.getTimeZone().getName())) {
@@ -144,7 +144,8 @@ public final class SnapshotRestoration {
           ErrorReason.ERROR_REASON_SNAPSHOT_MISMATCH,
           "namespace "
               + name
-              + " has other labels or another time zone than the snapshot. Restore into a new namespace");
+              + " differs from the snapshot in its labels or time"
+              + " zone. Restore into a new namespace");
     }
     for (MetricDefinition metric : ofSnapshot.getMetricsList()) {
       int scale = Namespaces.scale(present, metric.getName());
@@ -202,7 +203,7 @@ public final class SnapshotRestoration {
           throw Errors.of(
               Code.DATA_LOSS,
               ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
-              "snapshot: " + damaged.getMessage() + " (expected: as it was written)");
+              "cannot restore a corrupt snapshot: " + damaged.getMessage());
         }
       }
       done++;
@@ -228,7 +229,7 @@ public final class SnapshotRestoration {
                             .thenApply(
                                 now -> {
                                   if (now.value().getUid() != wanted.getUid()) {
-                                    throw NamedSnapshots.conflict("namespace: " + wanted.getName());
+                                    throw NamedSnapshots.conflict("namespace " + wanted.getName());
                                   }
                                   return now;
                                 })))
@@ -263,7 +264,8 @@ public final class SnapshotRestoration {
           });
     } catch (RuntimeException e) {
       log.info(
-          "namespace {}: something of a restore is left in some range until the next one ({})",
+          "namespace {}: staged restore data remains in some"
+              + " ranges until the next restore ({})",
           wanted.getName(),
           e.toString());
     }

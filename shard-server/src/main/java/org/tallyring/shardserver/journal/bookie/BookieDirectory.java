@@ -95,16 +95,18 @@ final class BookieDirectory {
     }
     if (registered.isPresent()) {
       checkOwner(
-          parse(new String(registered.get().getValue(), UTF_8)), Path.of("its registration"));
+          parse(new String(registered.get().getValue(), UTF_8)),
+          Path.of("the registration in ZooKeeper"));
       if (present.size() < files.size()) {
         List<Path> missing = new ArrayList<>(files);
         missing.removeAll(present);
         throw new IllegalStateException(
-            "%s: no data of bookie %s, which the cluster knows (expected: the folder that it had). "
+            "%s has no data of bookie %s, which is registered in the cluster. "
                     .formatted(missing.get(0).getParent(), id)
-                + "Is the disk mounted, the path right? If its data are lost, `tally bookie remove "
+                + "Check that the disk is mounted and the path is correct. If"
+                + " the data is lost, run `tally bookie remove "
                 + id
-                + "` first, and start it again");
+                + "`, then start the bookie again");
       }
     } else {
       forgetFirstStart(present);
@@ -114,18 +116,19 @@ final class BookieDirectory {
   private void checkOwner(CookieFormat cookie, Path where) {
     if (!cookie.getBookieHost().equals(id)) {
       throw new IllegalStateException(
-          "%s: data of bookie %s (expected: of %s)".formatted(where, cookie.getBookieHost(), id));
+          "%s belongs to bookie %s, not %s. Check bookie.id and bookie.data-dir"
+              .formatted(where, cookie.getBookieHost(), id));
     }
     if (!instance(cookie).equals(instance(expected))) {
       throw new IllegalStateException(
-          "%s: data of another cluster, %s (expected: of %s). Is the address of ZooKeeper right?"
+          "%s has data of another cluster (%s, not %s). Check zookeeper.connect."
                   .formatted(where, instance(cookie), instance(expected))
-              + " If ZooKeeper was started on an empty directory, put its data back"
-              + " (docs/guides/disaster-recovery.md)");
+              + " If ZooKeeper was started on an empty directory, restore"
+              + " its data (docs/guides/disaster-recovery.md)");
     }
     if (directories(cookie) != directories(expected)) {
       throw new IllegalStateException(
-          "%s: one of %d ledger directories (expected: of %d)"
+          "%s was created with %d ledger directories, but %d are configured"
               .formatted(where, directories(cookie), directories(expected)));
     }
   }
@@ -138,9 +141,10 @@ final class BookieDirectory {
     for (Path file : files) {
       if (!isEmptyButForCookie(requireNonNull(file.getParent()))) {
         throw new IllegalStateException(
-            "%s: data of bookie %s, which the cluster does not know (expected: a known one, or an"
+            "%s has data of bookie %s, which is not registered in the cluster."
                     .formatted(file.getParent(), id)
-                + " empty folder). Was it removed, or are ZooKeeper's data lost?");
+                + " If the bookie was removed, start it on an empty directory. If"
+                + " ZooKeeper's data was lost, see docs/guides/disaster-recovery.md");
       }
     }
     for (Path file : present) {
@@ -200,7 +204,7 @@ final class BookieDirectory {
     String before = new String(registered.get().getValue(), UTF_8);
     if (!before.equals(text)) {
       log.info(
-          "Bookie {}: its data were in {} and are in {} now",
+          "Bookie {}: its data has moved from {} to {}",
           id,
           parse(before).getJournalDir(),
           expected.getJournalDir());

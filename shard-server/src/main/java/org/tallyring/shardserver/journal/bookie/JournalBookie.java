@@ -155,7 +155,7 @@ public final class JournalBookie implements AutoCloseable {
     components.setExceptionHandler((thread, failure) -> died(storageFailure(failure)));
     components.start();
     if (!server.getBookieService().getServer().isRunning()) {
-      throw new IllegalStateException("its storage failed; see the log before this");
+      throw new IllegalStateException("its storage failed; see the preceding log lines");
     }
     // After a crash, the newest ledgers are known only now that the journal has been replayed.
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
@@ -179,7 +179,7 @@ public final class JournalBookie implements AutoCloseable {
         if (!isOutOfTouch(e) || System.nanoTime() - giveUpAt >= 0) {
           throw e;
         }
-        log.info("ZooKeeper does not answer yet; trying again");
+        log.info("ZooKeeper is not responding yet; retrying");
       }
     }
   }
@@ -238,7 +238,7 @@ public final class JournalBookie implements AutoCloseable {
         try {
           registration.initNewCluster();
         } catch (KeeperException.NodeExistsException raced) {
-          log.info("Another bookie sets up the metadata of the cluster; waiting for it");
+          log.info("Waiting for another bookie to initialize the cluster metadata");
         }
       } else {
         LockSupport.parkNanos(METADATA_POLL.toNanos());
@@ -256,10 +256,10 @@ public final class JournalBookie implements AutoCloseable {
         opened(FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE));
     try {
       if (channel.tryLock() == null) {
-        throw new IllegalStateException("another process uses the directory");
+        throw new IllegalStateException("another process is using the directory");
       }
     } catch (OverlappingFileLockException e) {
-      throw new IllegalStateException("another bookie in this process uses the directory", e);
+      throw new IllegalStateException("another bookie in this process is using the directory", e);
     }
   }
 
@@ -279,8 +279,8 @@ public final class JournalBookie implements AutoCloseable {
     while (registration.isBookieRegistered(id)) {
       if (System.nanoTime() - giveUpAt >= 0) {
         throw new IllegalStateException(
-            "it runs already, on another directory, of which this one seems to be a copy"
-                + " (expected: one of them; stop the other first)");
+            "it is already running on another directory, and this directory"
+                + " appears to be a copy. Stop the other process first");
       }
       LockSupport.parkNanos(METADATA_POLL.toNanos());
     }

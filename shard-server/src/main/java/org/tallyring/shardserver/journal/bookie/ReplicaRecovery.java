@@ -72,14 +72,14 @@ final class ReplicaRecovery implements AutoCloseable {
             if (running != ended) {
               return;
             }
-            log.info("The recovery of copies has ended and begins anew: {}", why.toString());
+            log.info("Re-replication has stopped and is restarting: {}", why.toString());
             end();
             begin();
           },
           RETRY_SECONDS,
           TimeUnit.SECONDS);
     } catch (RejectedExecutionException closed) {
-      log.debug("Closed", closed);
+      log.debug("Re-replication is closed", closed);
     }
   }
 

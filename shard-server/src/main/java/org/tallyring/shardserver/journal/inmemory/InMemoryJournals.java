@@ -222,7 +222,7 @@ public final class InMemoryJournals implements RangeJournals {
       }
       if (value.getSegmentsCount() > 0
           && value.getSegments(0).getNumber() > reached.segment() + 1) {
-        throw new IllegalStateException("what comes next has been dropped");
+        throw new IllegalStateException("the next entries have been truncated");
       }
       for (Map.Entry<Long, List<byte[]>> segment : segments.entrySet()) {
         for (int i = 0; i < segment.getValue().size(); i++) {
@@ -354,7 +354,7 @@ public final class InMemoryJournals implements RangeJournals {
     public CompletableFuture<List<StoredEntry>> after(Position position, Position upTo) {
       long first = record.getSegmentsCount() == 0 ? 0 : record.getSegments(0).getNumber();
       if (position.segment() + 1 < first && position.compareTo(upTo) < 0) {
-        return CompletableFuture.failedFuture(new IllegalStateException("kept no more"));
+        return CompletableFuture.failedFuture(new IllegalStateException("no longer retained"));
       }
       List<StoredEntry> page = new ArrayList<>();
       synchronized (InMemoryJournals.this) {

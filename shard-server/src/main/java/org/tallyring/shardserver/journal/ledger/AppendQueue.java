@@ -183,7 +183,8 @@ final class AppendQueue {
           cause instanceof JournalLostException lost
               ? lost
               : lossBecauseOf(
-                  "The journal takes no more entries here: " + cause.getMessage(), cause);
+                  "The journal no longer accepts entries on this shard: " + cause.getMessage(),
+                  cause);
     }
     onLost.accept(cause);
     advance();
@@ -220,7 +221,7 @@ final class AppendQueue {
       unanswered = List.copyOf(sent);
       target = segment;
     }
-    JournalLostException unheard = new JournalLostException("the bookies do not answer any more");
+    JournalLostException unheard = new JournalLostException("the bookies stopped responding");
     unanswered.forEach(append -> answered(append, target, null, unheard));
   }
 
@@ -346,7 +347,7 @@ final class AppendQueue {
   private void become(JournalState next) {
     if (!state.mayBecome(next)) {
       throw new IllegalStateException(
-          "state: %s (expected: none that may not become %s)".formatted(state, next));
+          "illegal journal state transition from %s to %s".formatted(state, next));
     }
     state = next;
   }

@@ -63,7 +63,7 @@ final class AvailableBookies implements AutoCloseable {
   /** What there is, for an operator. */
   String describe() {
     Census now = census;
-    return now.writable() + " writable of " + now.registered() + " bookies";
+    return now.writable() + " of " + now.registered() + " bookies writable";
   }
 
   /** A bookie stays registered by its cookie when its process is gone: what is missing is known. */
@@ -74,7 +74,7 @@ final class AvailableBookies implements AutoCloseable {
             (all, failure) -> {
               if (failure != null) {
                 log.warn(
-                    "The registered bookies cannot be listed; counting the writable ones", failure);
+                    "Cannot list the registered bookies; counting only the writable ones", failure);
               }
               int known = all == null ? census.registered() : all.getValue().size();
               take(known, writable);
@@ -110,17 +110,20 @@ final class AvailableBookies implements AutoCloseable {
   private void report() {
     Optional<Quorum> quorum = quorum();
     if (quorum.isEmpty()) {
-      log.warn("{}: too few for new segments, ranges cannot be opened. Start bookies", describe());
+      log.warn(
+          "{}: too few for new segments, so ranges cannot be opened. Start more bookies",
+          describe());
     } else if (!suffices(quorum.get())) {
       log.warn(
-          "{}: new segments get {} copies (expected: {}). Start the missing bookies",
+          "{}: new segments get {} replicas instead of {}. Start the missing bookies",
           describe(),
           quorum.get().copies(),
           Quorum.wantedCopies(census.registered()));
     } else if (quorum.get().copies() == 1) {
-      log.info("One copy: it survives a crash of process and system, not the loss of the disk");
+      log.info(
+          "One replica: data survives a process or system crash, but not the loss of the disk");
     } else {
-      log.info("{}: new segments get {} copies", describe(), quorum.get().copies());
+      log.info("{}: new segments get {} replicas", describe(), quorum.get().copies());
     }
   }
 

@@ -37,7 +37,9 @@ final class BookKeeperArchive implements SnapshotArchive {
             .orElseThrow(
                 () ->
                     new IllegalStateException(
-                        "bookies: " + bookies.describe() + " (expected: enough for a ledger)"));
+                        "cannot create a snapshot ledger: "
+                            + bookies.describe()
+                            + ". Start more bookies"));
     BlockingLedger ledger =
         new BlockingLedger(
             BlockingLedger.await(
@@ -70,7 +72,10 @@ final class BookKeeperArchive implements SnapshotArchive {
         .whenComplete(
             (done, failure) -> {
               if (failure != null) {
-                log.warn("ledger {}: left over and not needed ({})", ledgerId, failure.toString());
+                log.warn(
+                    "ledger {}: cannot delete the unused ledger ({})",
+                    ledgerId,
+                    failure.toString());
               }
             });
   }

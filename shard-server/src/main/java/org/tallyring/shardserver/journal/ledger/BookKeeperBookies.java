@@ -130,7 +130,7 @@ final class BookKeeperBookies implements RegisteredBookies {
               Throwable failure = Errors.unwrap(thrown);
               return CompletableFuture.failedFuture(
                   Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
-                      ? new CoordinationException("no metadata of the bookies", failure)
+                      ? new CoordinationException("cannot read the bookie metadata", failure)
                       : failure);
             });
   }
@@ -176,7 +176,7 @@ final class BookKeeperBookies implements RegisteredBookies {
     return Errors.of(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_BOOKIE_IS_LIVE,
-        "bookie: " + id + " (expected: one that has gone; this one runs. Stop it first)");
+        "cannot remove bookie " + id + " while it is running. Stop it first");
   }
 
   /** Counts the ledgers that a bookie has entries of which nobody has copied yet. */
@@ -220,7 +220,7 @@ final class BookKeeperBookies implements RegisteredBookies {
         throw live(bookie);
       }
       manager.removeCookie(bookie, manager.readCookie(bookie).getVersion());
-      log.info("Bookie {} was removed: the others have all that it kept", bookie);
+      log.info("Bookie {} was removed: its ledgers are replicated on other bookies", bookie);
       return true;
     } catch (CookieNotFoundException removedByOthers) {
       return true;

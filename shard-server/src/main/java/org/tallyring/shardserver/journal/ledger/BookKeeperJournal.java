@@ -216,7 +216,7 @@ final class BookKeeperJournal implements RangeJournal {
     rollAtBytes = queue.segmentBytes() + settings.rollBytes() / ROLL_RETRY_FRACTION;
     rolling.set(false);
     log.warn(
-        "Range {}: no new segment could be begun; the journal goes on in the present one: {}",
+        "Range {}: cannot start a new segment; the journal continues in the current one: {}",
         rangeId,
         failure.toString());
   }
@@ -229,7 +229,7 @@ final class BookKeeperJournal implements RangeJournal {
         .whenComplete(
             (done, failure) -> {
               if (failure != null) {
-                log.debug("Range {}: segment {} not ended", rangeId, segment.number(), failure);
+                log.debug("Range {}: cannot close segment {}", rangeId, segment.number(), failure);
               }
             });
   }
@@ -240,16 +240,16 @@ final class BookKeeperJournal implements RangeJournal {
     chunks.forEach(chunk -> checkSize("chunk", chunk.length));
     if (upTo.compareTo(JournalLayout.snapshotPosition(record.value())) < 0) {
       throw new IllegalArgumentException(
-          "upTo: %s (expected: not before the newest snapshot's)".formatted(upTo));
+          "upTo: %s (expected: not before the position of the newest snapshot)".formatted(upTo));
     }
     if (queue.state().isFinal()) {
       return CompletableFuture.failedFuture(
-          new JournalLostException("Range %d: no snapshot of a lost journal".formatted(rangeId)));
+          new JournalLostException("Range %d: cannot snapshot a lost journal".formatted(rangeId)));
     }
     Quorum quorum = bookies.quorum().orElse(queue.segment().quorum());
     if (!snapshotting.compareAndSet(false, true)) {
       return CompletableFuture.failedFuture(
-          new IllegalStateException("snapshot: under way (expected: one at a time)"));
+          new IllegalStateException("another snapshot is already in progress"));
     }
     long bytesBefore = bytes.sum();
     return ledgers
@@ -359,15 +359,15 @@ final class BookKeeperJournal implements RangeJournal {
     entries.lost();
     if (Ledgers.isFenced(cause)) {
       log.info(
-          "Range {}: epoch {} has ended, its segment was fenced by another owner or by the bookies'"
-              + " repair",
+          "Range {}: epoch {} has ended: its segment was fenced"
+              + " by another owner or by re-replication",
           rangeId,
           epoch());
     } else if (cause instanceof JournalLostException) {
       log.info("Range {}: epoch {} has ended: {}", rangeId, epoch(), cause.getMessage());
     } else if (Ledgers.code(cause) == BKException.Code.NotEnoughBookiesException) {
       log.warn(
-          "Range {}: journal lost at epoch {}, no bookie can replace a failed one; there are {}",
+          "Range {}: journal lost at epoch {}: no spare bookie can replace a failed one ({})",
           rangeId,
           epoch(),
           bookies.describe());

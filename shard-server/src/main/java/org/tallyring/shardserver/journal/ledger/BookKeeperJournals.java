@@ -98,7 +98,7 @@ public final class BookKeeperJournals implements RangeJournals {
       journals.forEach(journal -> journal.loseIfSilent(TIMEOUTS_OF_SILENCE));
     } catch (RuntimeException defect) {
       // One that left this method would end the watch.
-      log.error("Journals that wait in vain could not be ended", defect);
+      log.error("The check for stalled journals failed", defect);
     }
   }
 
@@ -232,7 +232,7 @@ public final class BookKeeperJournals implements RangeJournals {
   public void register(MeterRegistry registry) {
     history.register(registry);
     FunctionCounter.builder("tallyring.journal.appended.bytes", appendedBytes, LongAdder::sum)
-        .description("Bytes of entries appended to journals, each counted once")
+        .description("Bytes appended to journals, before replication")
         .register(registry);
   }
 
@@ -246,7 +246,7 @@ public final class BookKeeperJournals implements RangeJournals {
     try {
       client.close();
     } catch (BKException e) {
-      log.info("The bookies' client did not close cleanly: {}", e.toString());
+      log.info("The BookKeeper client did not close cleanly: {}", e.toString());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

@@ -89,12 +89,12 @@ final class JoinedEntry {
       input.readRawVarint32();
       while (!input.isAtEnd()) {
         if (input.readTag() != PART_TAG) {
-          throw new IllegalStateException("A joined entry has something else in it");
+          throw new IllegalStateException("A joined entry has an unexpected field");
         }
         parts.add(input.readByteArray());
       }
     } catch (IOException cutOff) {
-      throw new UncheckedIOException("A joined entry is cut off", cutOff);
+      throw new UncheckedIOException("A joined entry is truncated", cutOff);
     }
     return parts;
   }

@@ -263,20 +263,20 @@ final class JournalRecovery {
         .exceptionallyCompose(
             failure -> {
               String instead =
-                  index + 1 < candidates.size() ? "the one before" : "the whole journal";
+                  index + 1 < candidates.size() ? "the previous snapshot" : "the whole journal";
               if (SnapshotLedger.isLost(failure)) {
                 lost.add(candidate);
                 log.error(
-                    "Range {}: the snapshot in ledger {} is lost; going on with {}. The ledger is left"
-                        + " as it is. Check the bookies' disks",
+                    "Range {}: the snapshot in ledger {} is lost; falling back to {}."
+                        + " The ledger is retained. Check the bookies' disks",
                     rangeId,
                     candidate.getLedgerId(),
                     instead,
                     failure);
               } else {
                 log.warn(
-                    "Range {}: the snapshot in ledger {} cannot be read at the moment and is kept;"
-                        + " going on with {}",
+                    "Range {}: the snapshot in ledger {} is temporarily"
+                        + " unreadable and is retained; falling back to {}",
                     rangeId,
                     candidate.getLedgerId(),
                     instead,
@@ -292,12 +292,12 @@ final class JournalRecovery {
     if (snapshotsFailed && (!whole || restoreCalled)) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
-              "Range %d: no snapshot can be read and the journal's beginning is gone"
+              "Range %d: no snapshot can be read and the start of the journal is truncated"
                       .formatted(rangeId)
-                  + " (expected: one of two). "
+                  + ". "
                   + (lost.containsAll(JournalLayout.snapshots(range))
                       ? "Restore the bookies' ledgers"
-                      : "Are all bookies running?")));
+                      : "Check that all bookies are running")));
     }
     return CompletableFuture.completedFuture(Optional.empty());
   }
@@ -330,7 +330,7 @@ final class JournalRecovery {
       throw followed == null
           ? damaged(missing)
           : new IllegalStateException(
-              "Range %d: %s; its owner has dropped it before it was read here"
+              "Range %d: %s; the owner deleted it before this shard read it"
                   .formatted(rangeId, missing));
     }
     for (Opened opened : segments) {
@@ -394,7 +394,7 @@ final class JournalRecovery {
     try {
       JournalEntry header = JournalEntry.parseFrom(entry);
       if (!header.hasHeader() || header.getHeader().getRangeId() != rangeId) {
-        throw damaged("segment %d belongs to something else".formatted(position.segment()));
+        throw damaged("segment %d has no header of this range".formatted(position.segment()));
       }
     } catch (InvalidProtocolBufferException e) {
       throw new CompletionException(

@@ -74,10 +74,12 @@ final class LedgerCollector {
                   }));
     }
     return CompletableFuture.allOf(deletions.toArray(CompletableFuture[]::new))
-        .handle((done, failure) -> report("not all shared ledgers could be deleted", failure))
+        .handle((done, failure) -> report("cannot delete some shared ledgers", failure))
         .thenCompose(
             done -> record.change(range -> JournalLayout.withoutLeftShared(range, deleted)))
-        .handle((done, failure) -> report("a deleted shared ledger is still named", failure));
+        .handle(
+            (done, failure) ->
+                report("the range record still lists a deleted shared ledger", failure));
   }
 
   private CompletableFuture<Void> collectOwn() {
@@ -91,9 +93,9 @@ final class LedgerCollector {
       deletions.add(ledgers.delete(ledgerId).thenAccept(done -> deleted.add(ledgerId)));
     }
     return CompletableFuture.allOf(deletions.toArray(CompletableFuture[]::new))
-        .handle((done, failure) -> report("not all garbage could be deleted", failure))
+        .handle((done, failure) -> report("cannot delete some obsolete ledgers", failure))
         .thenCompose(done -> record.change(range -> JournalLayout.withoutGarbage(range, deleted)))
-        .handle((done, failure) -> report("deleted garbage is still named", failure));
+        .handle((done, failure) -> report("the range record still lists deleted ledgers", failure));
   }
 
   private Void report(String what, Throwable failure) {
@@ -101,7 +103,7 @@ final class LedgerCollector {
     if (failure != null && !(Errors.unwrap(failure) instanceof JournalLostException)) {
       // As text: given as it is, its trace would follow, and nothing is wrong.
       log.info(
-          "Range {}: {}; the next snapshot or owner goes on: {}",
+          "Range {}: {}; cleanup resumes with the next snapshot or owner: {}",
           rangeId,
           what,
           failure.toString());
@@ -163,7 +165,8 @@ final class LedgerCollector {
 
   private static void leftOver(int rangeId, long ledgerId, Throwable cause) {
     log.warn(
-        "Range {}: ledger {} may be left over; once no record names it, it can be deleted: {}",
+        "Range {}: ledger {} may be orphaned; it can be"
+            + " deleted once no range record lists it: {}",
         rangeId,
         ledgerId,
         cause.toString());

@@ -184,16 +184,16 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
 
   void register(MeterRegistry registry) {
     Gauge.builder("tallyring.history.cache.bytes", cache, BlockCache::bytes)
-        .description("Disk taken by the local cache of history files")
+        .description("Disk space used by the local cache of history files")
         .register(registry);
     FunctionCounter.builder("tallyring.history.cache.failures", cache, BlockCache::failures)
-        .description("Failed writes and damaged reads of the local cache of history files")
+        .description("Failed writes and corrupt reads of the local cache of history files")
         .register(registry);
     FunctionCounter.builder("tallyring.history.fetched.bytes", fetchedBytes, LongAdder::sum)
         .description("Bytes of history files read from the bookies")
         .register(registry);
     FunctionCounter.builder("tallyring.history.read.failures", readFailures, LongAdder::sum)
-        .description("Reads of history files that the bookies failed")
+        .description("Failed reads of history files from the bookies")
         .register(registry);
   }
 

@@ -41,10 +41,10 @@ record PreparedSegment(WriteHandle ledger, Quorum quorum, long epoch, long next)
             () ->
                 CompletableFuture.failedFuture(
                     new IllegalStateException(
-                        "Range %d: no new segment while there are %s (expected: at least 2 writable). "
+                        "Range %d: cannot create a segment: %s, but 2 are required. "
                                 .formatted(rangeId, bookies.describe())
-                            + "Start bookies; one copy is kept only in single-machine mode with one"
-                            + " bookie registered")));
+                            + "Start more bookies. A single replica is allowed only in"
+                            + " standalone mode with one registered bookie")));
   }
 
   private static CompletableFuture<PreparedSegment> prepare(

@@ -137,7 +137,7 @@ final class SharedLedger {
       unanswered = List.copyOf(sent);
     }
     Throwable unheard =
-        new IllegalStateException("shared ledger " + id() + ": the bookies do not answer any more");
+        new IllegalStateException("shared ledger " + id() + ": the bookies stopped responding");
     unanswered.forEach(bundle -> answered(bundle, unheard));
   }
 

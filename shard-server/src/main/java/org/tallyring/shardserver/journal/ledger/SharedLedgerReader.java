@@ -86,7 +86,7 @@ final class SharedLedgerReader {
   private static ChunkedReader.Stretch whole(ReadHandle ledger) {
     if (ledger.getLastAddConfirmed() < 0) {
       throw new IllegalStateException(
-          "Shared ledger %d: no entry (expected: the one that its first user saw)"
+          "Shared ledger %d has no entries, but a range record refers to one"
               .formatted(ledger.getId()));
     }
     return new ChunkedReader.Stretch(0, ledger, 0, ledger.getLastAddConfirmed());
@@ -101,7 +101,7 @@ final class SharedLedgerReader {
             .add(each);
       }
     } catch (InvalidProtocolBufferException e) {
-      throw new IllegalStateException("A shared ledger has something else in it", e);
+      throw new IllegalStateException("A shared ledger has a malformed entry", e);
     }
   }
 }

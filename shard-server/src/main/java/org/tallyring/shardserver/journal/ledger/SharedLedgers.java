@@ -90,7 +90,8 @@ final class SharedLedgers implements AutoCloseable {
   synchronized CompletableFuture<SharedLedger> use(SmallEntryWriter journal) {
     CompletableFuture<SharedLedger> ledger = present;
     if (!allowed) {
-      return CompletableFuture.failedFuture(new IllegalStateException("sharing: not allowed"));
+      return CompletableFuture.failedFuture(
+          new IllegalStateException("shared ledgers are disabled"));
     }
     if (ledger == null || ledger.isCompletedExceptionally()) {
       ledger = create();
@@ -101,7 +102,7 @@ final class SharedLedgers implements AutoCloseable {
           synchronized (this) {
             Set<SmallEntryWriter> others = users.get(made);
             if (others == null) {
-              throw new IllegalStateException("shared ledger: given up (expected: in use)");
+              throw new IllegalStateException("the shared ledger was already released");
             }
             others.add(journal);
           }
@@ -116,7 +117,8 @@ final class SharedLedgers implements AutoCloseable {
         .orElseGet(
             () ->
                 CompletableFuture.failedFuture(
-                    new IllegalStateException("no shared ledger: " + bookies.describe())));
+                    new IllegalStateException(
+                        "cannot create a shared ledger: " + bookies.describe())));
   }
 
   private synchronized SharedLedger begun(WriteHandle ledger, Quorum quorum) {
@@ -171,7 +173,7 @@ final class SharedLedgers implements AutoCloseable {
       present = null;
       leaving = List.copyOf(users.getOrDefault(ledger, Set.of()));
     }
-    log.debug("Shared ledger {}: given up after {} bytes", ledger.id(), ledger.bytes());
+    log.debug("Shared ledger {}: released after {} bytes", ledger.id(), ledger.bytes());
     leaving.forEach(SmallEntryWriter::leaveIfDue);
     endIfUnused(ledger);
   }
@@ -219,7 +221,9 @@ final class SharedLedgers implements AutoCloseable {
           endings.remove(ending);
           if (failure != null) {
             log.info(
-                "Shared ledger {}: left over and not needed: {}", ledger.id(), failure.toString());
+                "Shared ledger {}: cannot delete the unused ledger: {}",
+                ledger.id(),
+                failure.toString());
           }
         });
   }
@@ -261,9 +265,9 @@ final class SharedLedgers implements AutoCloseable {
       CompletableFuture.allOf(endings.toArray(CompletableFuture[]::new))
           .get(END_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException late) {
-      log.info("Shared ledgers are left over: {}", endings.size());
+      log.info("Cleanup of {} shared ledgers is incomplete", endings.size());
     } catch (ExecutionException leftOver) {
-      log.debug("A shared ledger is left over", leftOver);
+      log.debug("Cannot clean up a shared ledger", leftOver);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

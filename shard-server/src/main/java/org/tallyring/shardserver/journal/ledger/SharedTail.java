@@ -58,8 +58,7 @@ final class SharedTail {
     Long next = lastEntries.get(segment + 1);
     if (next != null && next > 0) {
       throw new IllegalStateException(
-          "segment %d has entries (expected: none before segment %d has all of its own)"
-              .formatted(segment + 1, segment));
+          "segment %d has entries, but segment %d is incomplete".formatted(segment + 1, segment));
     }
   }
 
@@ -70,7 +69,8 @@ final class SharedTail {
             : place.entry() == before.entry() && place.part() == before.part() + 1;
     if (!follows || place.segment() != before.segment()) {
       throw new IllegalStateException(
-          "the shared ledger has %s after %s (expected: the next place)".formatted(place, before));
+          "the shared ledger has %s after %s (expected: the next position)"
+              .formatted(place, before));
     }
   }
 }

@@ -74,7 +74,7 @@ final class StoredLedgers implements StoredJournal {
     }
     long first = range.getSegmentsCount() == 0 ? 0 : range.getSegments(0).getNumber();
     if (position.segmentToRead() < first) {
-      return failed("segment %d is kept no more".formatted(position.segmentToRead()));
+      return failed("segment %d is no longer retained".formatted(position.segmentToRead()));
     }
     for (JournalSegment segment : range.getSegmentsList()) {
       if (segment.getNumber() >= position.segment()) {
@@ -82,14 +82,14 @@ final class StoredLedgers implements StoredJournal {
             .thenCompose(ledger -> read(segment.getNumber(), ledger, position, upTo));
       }
     }
-    return failed("segment %d is not named in the record".formatted(position.segment()));
+    return failed("segment %d is not listed in the range record".formatted(position.segment()));
   }
 
   private CompletableFuture<List<StoredEntry>> read(
       long segment, ReadHandle ledger, Position position, Position upTo) {
     if (segment < upTo.segment() && !ledger.isClosed()) {
       close();
-      return failed("segment %d has not ended yet".formatted(segment));
+      return failed("segment %d is not closed yet".formatted(segment));
     }
     // The entry of the place is read again: others may be joined with it.
     long first = segment == position.segment() ? Math.max(0, position.entry()) : 0;
@@ -145,7 +145,8 @@ final class StoredLedgers implements StoredJournal {
 
   private <T> CompletableFuture<T> failed(String what) {
     return CompletableFuture.failedFuture(
-        new IllegalStateException("Range %d: journal not read: %s".formatted(rangeId, what)));
+        new IllegalStateException(
+            "Range %d: cannot read the journal: %s".formatted(rangeId, what)));
   }
 
   @Override

@@ -157,7 +157,7 @@ public final class OwnedRecord {
   private static JournalLostException lost(
       int rangeId, RangeRecord wanted, Versioned<RangeRecord> stored, Throwable conflict) {
     return JournalLostException.fenced(
-        "Range %d: %s lost it at epoch %d to %s at epoch %d"
+        "Range %d: %s lost ownership at epoch %d to %s at epoch %d"
             .formatted(
                 rangeId,
                 wanted.getOwner(),

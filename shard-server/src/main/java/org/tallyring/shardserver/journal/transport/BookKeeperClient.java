@@ -51,7 +51,7 @@ public final class BookKeeperClient {
           throw new IllegalStateException(
               "The journal cannot reach its metadata in ZooKeeper at " + settings.zooKeeper(), e);
         }
-        log.warn("No bookies' metadata from ZooKeeper yet, trying again: {}", e.toString());
+        log.warn("Cannot read the bookie metadata from ZooKeeper yet; retrying: {}", e.toString());
         LockSupport.parkNanos(BETWEEN_ATTEMPTS.toNanos());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

@@ -122,7 +122,7 @@ final class ResilientRegistrationClient implements RegistrationClient {
                 asked.set(false);
                 if (failure == null && isMissed(found.getValue())) {
                   log.info(
-                      "The watch of the {} bookies has missed a change; there are {}",
+                      "The watch on the {} bookies missed a change; the current set is {}",
                       name,
                       found.getValue());
                   listeners.forEach(listener -> listener.onBookiesChanged(found));

@@ -142,8 +142,8 @@ public final class HeapMonitor {
     if (now && nanos - warnedNanos >= WARN_EVERY_NANOS) {
       warnedNanos = nanos;
       log.warn(
-          "{} MiB of the heap's {} are in use after a collection: increments are refused until"
-              + " there is room again. Give -Xmx more if this lasts",
+          "{} of {} MiB of heap are in use after garbage collection; increments are"
+              + " rejected until memory is free. Raise -Xmx if this persists",
           allBytes >> 20,
           heapBytes >> 20);
     }

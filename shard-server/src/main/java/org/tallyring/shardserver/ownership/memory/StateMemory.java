@@ -82,7 +82,7 @@ public final class StateMemory {
 
   /** What makes room, in words. */
   public static final String REMEDY =
-      "give -Xmx more, add shards, delete a namespace, or count by heavy_hitters";
+      "Raise -Xmx, add shards, delete a namespace, or use the heavy_hitters strategy";
 
   private static final StateMemory OF_PROCESS = new StateMemory(HeapMonitor.ofProcess());
 
@@ -224,7 +224,7 @@ public final class StateMemory {
       return true;
     }
     if (without.put(range, needed) == null) {
-      log.error("Range {} is not opened by {}: {}", rangeId, shardId, closed());
+      log.error("Range {} cannot be opened by {}: {}", rangeId, shardId, closed());
     }
     return false;
   }
@@ -254,18 +254,18 @@ public final class StateMemory {
       return Optional.of(without.size() + " ranges are closed: " + closed());
     }
     if (heap.isExhausted()) {
-      return Optional.of("increments are refused until memory is free: " + fill());
+      return Optional.of("increments are rejected until memory is free: " + fill());
     }
     if (full) {
-      return Optional.of("new keys are refused: " + fill());
+      return Optional.of("new keys are rejected: " + fill());
     }
-    return nearlyFull ? Optional.of("new keys will soon be refused: " + fill()) : Optional.empty();
+    return nearlyFull ? Optional.of("new keys will soon be rejected: " + fill()) : Optional.empty();
   }
 
   private String closed() {
     long needed = sum.bytes() + without.values().stream().mapToLong(Long::longValue).sum();
-    return ("their counts and those held take about %d MiB, which a heap of %d MiB has no room for"
-            + " (expected: -Xmx%dm or more, or more shards)")
+    return ("the shard's ranges need about %d MiB, which does not fit in a"
+            + " heap of %d MiB. Use -Xmx%dm or more, or add shards")
         .formatted(needed / MEBIBYTE, heap.bytes() / MEBIBYTE, heapFor(needed) / MEBIBYTE + 1);
   }
 
@@ -294,15 +294,15 @@ public final class StateMemory {
     long used = usedBytes;
     if (!full && used >= limitBytes) {
       full = true;
-      log.warn("New keys are refused, known ones go on counting: {}", fill());
+      log.warn("New keys are rejected; existing keys are still counted: {}", fill());
     } else if (full && used < limitBytes / 100 * REFUSAL_ENDS) {
       full = false;
-      log.info("New keys are taken again: {}", fill());
+      log.info("New keys are accepted again: {}", use());
     }
     if (!nearlyFull && used >= limitBytes / 100 * WARNING) {
       nearlyFull = true;
       if (!full) {
-        log.warn("New keys will soon be refused: {}", fill());
+        log.warn("New keys will soon be rejected: {}", fill());
       }
     } else if (nearlyFull && used < limitBytes / 100 * WARNING_ENDS) {
       nearlyFull = false;
@@ -311,7 +311,7 @@ public final class StateMemory {
 
   /** How full it is and what helps, in words. */
   public String fill() {
-    return use() + " (expected: less; " + REMEDY + ")";
+    return use() + ". " + REMEDY;
   }
 
   /** How full it is, in words. */

@@ -58,8 +58,7 @@ public final class StateReservation {
       if (memory.isOver()) {
         StateSize size = engine.size();
         memory.outgrown(shardId, rangeId, size);
-        throw new IllegalStateException(
-            "range " + rangeId + ": its counts take more memory than there is");
+        throw new IllegalStateException("range " + rangeId + ": its counts do not fit in the heap");
       }
     }
   }

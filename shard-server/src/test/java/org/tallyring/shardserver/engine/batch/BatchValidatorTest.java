@@ -134,7 +134,7 @@ class BatchValidatorTest {
         german,
         ErrorReason.ERROR_REASON_BAD_LABEL,
         "rows[1].labels.country",
-        "labels.country: no label of the metric (expected: none, as it has none)");
+        "labels.country: unknown label (expected: no labels, because the metric has none)");
 
     RecordBatch tooLong =
         german
@@ -170,7 +170,8 @@ class BatchValidatorTest {
     assertThat(validate(negative.build(), SHOP)).isNull();
     violation = Objects.requireNonNull(validate(negative.build(), morris));
     assertThat(violation.message())
-        .isEqualTo("delta: -1 (expected: over 0; the metric cannot take back)");
+        .isEqualTo(
+            "delta: -1 (expected: positive; this metric's strategy does not support decrements)");
   }
 
   @Test
@@ -281,7 +282,8 @@ class BatchValidatorTest {
         .extracting(RowViolation::reason)
         .containsExactlyElementsOf(
             Collections.nCopies(3, ErrorReason.ERROR_REASON_KEY_NOT_IN_RANGE));
-    assertThat(violation(elsewhere).message()).isEqualTo("key: of range 2 (expected: of range 1)");
+    assertThat(violation(elsewhere).message())
+        .isEqualTo("key: in range 2 (expected: a key in range 1)");
   }
 
   @Test

@@ -147,23 +147,23 @@ class SnapshotTest {
   void piecesThatDoNotFitTogetherAreRefused() throws IOException {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> RangeEngine.restore(RANGE, List.of()))
-        .withMessageContaining("no head");
+        .withMessageContaining("no header");
     assertRefused("head", namespace());
     assertRefused("head", head(), head());
-    assertRefused("kind", head(), SnapshotPiece.getDefaultInstance());
+    assertRefused("unknown type", head(), SnapshotPiece.getDefaultInstance());
     assertRefused("before any namespace", head(), keys("a", 1));
-    assertRefused("namespace twice", head(), namespace(), namespace());
+    assertRefused("duplicate namespace", head(), namespace(), namespace());
     assertRefused("distinct metrics", head(), namespace("a", "a"));
-    assertRefused("cut off", head(), namespace(), keys("a", 2));
-    assertRefused("cut off", head(), namespace(), keys("a", -1));
+    assertRefused("truncated", head(), namespace(), keys("a", 2));
+    assertRefused("truncated", head(), namespace(), keys("a", -1));
     assertRefused("keys: 1", head(), namespace(), keys("ab", 1));
-    assertRefused("key twice", head(), namespace(), keys("aa", 1, 1));
+    assertRefused("duplicate key", head(), namespace(), keys("aa", 1, 1));
     assertRefused("unknown metric", head(), namespace("a"), keys("k", 1), bucket(1, 1, 0));
     assertRefused("unknown key", head(), namespace("a"), keys("k", 1), bucket(0, 1, 1));
     assertRefused("unknown key", head(), namespace("a"), keys("k", 1), bucket(0, 1, -1));
-    assertRefused("keeps", head(), namespace("a"), keys("k", 1), hour(-3_600_000L));
-    assertRefused("there is not", head(), namespace("a"), keys("k", 1), hour(1));
-    assertRefused("there is not", head(), namespace("a"), keys("k", 1), hour(1L << 62));
+    assertRefused("retention cutoff", head(), namespace("a"), keys("k", 1), hour(-3_600_000L));
+    assertRefused("unknown bucket", head(), namespace("a"), keys("k", 1), hour(1));
+    assertRefused("unknown bucket", head(), namespace("a"), keys("k", 1), hour(1L << 62));
     assertRefused("window: 6", head(), namespace("a"), keys("k", 1), bucket(0, 6, 0));
   }
 

@@ -69,12 +69,12 @@ class NamespaceEditorTest {
     assertThat(editor.create(shop().addMetrics(metric("views")).build()).join()).isEqualTo(grown);
     assertThatThrownBy(
             () -> editor.create(wanted.clone().addMetrics(metric("carts")).build()).join())
-        .hasMessageContaining("namespace: shop exists without the metric carts (expected: ");
+        .hasMessageContaining("namespace shop already exists without the metric carts.");
     assertThatThrownBy(
             () -> editor.create(shop().addMetrics(metric("views", "device")).build()).join())
-        .hasMessageContaining("metric: views exists with the labels country (expected: ");
+        .hasMessageContaining("metric views already exists with the labels country.");
     assertThatThrownBy(() -> editor.create(wanted.clone().setLatenessMillis(5).build()).join())
-        .hasMessageContaining("namespace: shop exists with another definition (expected: ");
+        .hasMessageContaining("namespace shop already exists with another definition.");
   }
 
   @Test
@@ -90,7 +90,8 @@ class NamespaceEditorTest {
     MetricDefinition views = MetricDefinition.newBuilder().setName("views").build();
     assertThatThrownBy(() -> editor.addMetric("shop", views).join())
         .hasMessageContaining(
-            "metrics: 2 in the namespace shop (expected: at most 1, or a higher max_metrics)");
+            "namespace shop would have 2 metrics, but its limit is 1."
+                + " Delete a metric, or raise max_metrics");
 
     NamespaceDefinition free =
         editor.setLimits("shop", limits().build(), List.of("max_keys", "max_metrics")).join();
@@ -119,7 +120,8 @@ class NamespaceEditorTest {
 
     assertThatThrownBy(() -> editor.create(shopIn("Europe/Berlin")).join())
         .hasMessageContaining(
-            "time_zone: Europe/Berlin (expected: Asia/Kolkata, for ever that of the namespace shop)");
+            "namespace shop already exists with time zone Asia/Kolkata, which cannot be changed to"
+                + " Europe/Berlin. Use another name");
     assertThat(store.read("shop").join().value()).isEqualTo(older);
   }
 
@@ -146,7 +148,7 @@ class NamespaceEditorTest {
         .as("as a service asks that predates the second label")
         .isEqualTo(created);
     assertThatThrownBy(() -> editor.addMetric("shop", metric("views", "device").build()).join())
-        .hasMessageContaining("metric: views exists with the labels country, device (expected: ");
+        .hasMessageContaining("metric views already exists with the labels country, device.");
     MetricDefinition.Builder finer = metric("views");
     finer.getFixedWindowBuilder().setBucketMillis(10_000);
     assertThat(editor.swapMetric("shop", finer.build()).join().getMetrics(1).getLabelsList())
@@ -334,7 +336,7 @@ class NamespaceEditorTest {
   void aBaseOutOfBoundsIsRefused(double base) {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("m");
     metric.getMorrisBuilder().setBase(base);
-    assertBadStrategy(metric, "morris.base: " + base + " (expected: over 1");
+    assertBadStrategy(metric, "morris.base: " + base + " (expected: 1.");
   }
 
   @ParameterizedTest
@@ -370,7 +372,7 @@ class NamespaceEditorTest {
                 UnknownFieldSet.newBuilder()
                     .addField(100, UnknownFieldSet.Field.newBuilder().addVarint(1).build())
                     .build());
-    assertBadStrategy(metric, "strategy: unknown here");
+    assertBadStrategy(metric, "strategy: unknown (expected:");
   }
 
   @Test

@@ -136,11 +136,11 @@ final class BookieDirectoryTest {
 
     Path empty = directory.resolve("empty");
     assertThatThrownBy(() -> start(empty))
-        .hasMessageContaining(empty + "/journal/current: no data of bookie local, which the")
-        .hasMessageContaining("(expected: the folder that it had)");
+        .hasMessageContaining(empty + "/journal/current has no data of bookie local")
+        .hasMessageContaining("Check that the disk is mounted");
     Path ledgers = Files.move(home.resolve("ledgers"), directory.resolve("ledgers"));
     assertThatThrownBy(() -> start(home))
-        .hasMessageContaining(home + "/ledgers/current: no data of bookie local, which the");
+        .hasMessageContaining(home + "/ledgers/current has no data of bookie local");
     Files.move(ledgers, home.resolve("ledgers"));
     use(home);
   }
@@ -151,7 +151,7 @@ final class BookieDirectoryTest {
     Files.createFile(Files.createDirectories(left.resolve("ledgers/current")).resolve("0.log"));
 
     assertThatThrownBy(() -> start(left))
-        .hasMessageContaining(left + "/ledgers/current: data of bookie local, which the cluster");
+        .hasMessageContaining(left + "/ledgers/current has data of bookie local, which is not");
   }
 
   @Test
@@ -160,7 +160,7 @@ final class BookieDirectoryTest {
     use(home);
 
     assertThatThrownBy(() -> listening("other", home))
-        .hasMessageContaining("data of bookie local (expected: of other)");
+        .hasMessageContaining("belongs to bookie local, not other");
     Path elsewhere = Files.createDirectory(directory.resolve("elsewhere"));
     try (LocalBookies another = new LocalBookies(elsewhere)) {
       another.startBookie("bookie-1");
@@ -180,7 +180,7 @@ final class BookieDirectoryTest {
     try (JournalBookie running = listening("bookie-1", home)) {
       copy(home, copy);
       assertThatThrownBy(() -> listening("bookie-1", copy))
-          .hasMessageContaining("it runs already, on another directory");
+          .hasMessageContaining("it is already running on another directory");
       assertThat(running.stopped()).isNotDone();
     }
     listening("bookie-1", copy).close();

@@ -69,7 +69,7 @@ final class JournalBookieTest {
 
         assertThatThrownBy(() -> JournalBookie.start(bookie))
             .as("the same directory twice")
-            .hasMessageContaining("another bookie in this process uses the directory");
+            .hasMessageContaining("another bookie in this process is using the directory");
       }
       try (JournalBookie running = JournalBookie.start(bookie)) {
         assertThat(running.id()).isEqualTo("local");
@@ -167,7 +167,7 @@ final class JournalBookieTest {
         assertThatThrownBy(
                 () -> get(journals.open(1, "shard-1", new RecordingReplay(), Runnable::run)))
             .isInstanceOf(IllegalStateException.class)
-            .hasMessageContaining("1 writable of 1 bookies (expected: at least 2 writable)");
+            .hasMessageContaining("1 of 1 bookies writable, but 2 are required");
       }
     }
   }

@@ -155,7 +155,8 @@ final class AppendQueueTest {
         .havingRootCause()
         .withMessage("too few bookies");
     assertThat(one.handle((position, failure) -> failure).join())
-        .hasMessageContaining("The journal takes no more entries here: too few bookies");
+        .hasMessageContaining(
+            "The journal no longer accepts entries on this shard: too few bookies");
   }
 
   @Test

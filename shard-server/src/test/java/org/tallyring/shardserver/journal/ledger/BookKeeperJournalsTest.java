@@ -356,7 +356,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
 
     try (StoredJournal stored = get(journals.stored(range))) {
       assertThatThrownBy(() -> get(stored.after(read, stored.snapshots().get(0))))
-          .hasMessageContaining("segment 1 is kept no more");
+          .hasMessageContaining("segment 1 is no longer retained");
     }
   }
 

@@ -97,7 +97,7 @@ final class BookieLossTest {
             .untilAsserted(
                 () ->
                     assertThatThrownBy(() -> owner.reopen())
-                        .hasMessageContaining("1 writable of 3 bookies"));
+                        .hasMessageContaining("1 of 3 bookies writable"));
         cluster.startBookie("bookie-2");
         await()
             .atMost(Duration.ofSeconds(20))

@@ -51,12 +51,12 @@ final class SharedTailTest {
   @Test
   void aGapIsDamage() {
     assertThatThrownBy(() -> missing(Map.of(3L, 7L), entry(3, 9, 0, "b")))
-        .hasMessageContaining("expected: the next place");
+        .hasMessageContaining("expected: the next position");
     assertThatThrownBy(() -> missing(Map.of(3L, 7L), entry(3, 8, 1, "b")))
-        .hasMessageContaining("expected: the next place");
+        .hasMessageContaining("expected: the next position");
     assertThatThrownBy(
             () -> missing(Map.of(3L, 7L), entry(3, 8, 0, "a"), entry(3, 8, 2, "of another range")))
-        .hasMessageContaining("expected: the next place");
+        .hasMessageContaining("expected: the next position");
   }
 
   @Test

@@ -45,7 +45,7 @@ final class OwnedRecordTest {
 
     assertThatThrownBy(() -> get(earlier.change(range -> withGarbage(range, 7))))
         .isInstanceOf(JournalLostException.class)
-        .hasMessageContaining("shard-1 lost it at epoch 1 to shard-1 at epoch 2");
+        .hasMessageContaining("shard-1 lost ownership at epoch 1 to shard-1 at epoch 2");
     assertThat(store.record(1).getGarbageLedgerIdsList()).isEmpty();
   }
 
