@@ -116,7 +116,7 @@ final class ShardLifeIT {
           .pollInterval(Duration.ofMillis(20))
           .atMost(MOMENT)
           .until(() -> naming(cluster.api().topology(), "shard-2") == 0);
-      assertThat(again.stdout()).doesNotContain("not handed on");
+      assertThat(again.stdout()).doesNotContain("not handed off");
       awaitWritten(probes);
       printGaps("shard-2 told to stop", probes);
       assertThat(tally.run("shards", "--output", "tsv").lines())

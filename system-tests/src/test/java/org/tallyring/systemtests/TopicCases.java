@@ -225,7 +225,7 @@ abstract class TopicCases {
     units.terminate();
     assertThat(units.stdout()).isEqualTo("counted 200, left out 1\n");
     assertThat(readers.values())
-        .noneMatch(reader -> reader.stderr().contains("known with another"));
+        .noneMatch(reader -> reader.stderr().contains("already used with another"));
   }
 
   @Test
