@@ -1,9 +1,9 @@
 <?xml version="1.0" encoding="UTF-8"?>
 <!--
-  Everything goes to stderr, so that standard output has nothing but answers. The engines say INFO
-  about every connection and ledger; our own servers say what an operator needs, so the engines are
-  heard from WARN on, and a few of them later still. tally.log.level is INFO for servers and WARN for
-  the verbs that ask them; TALLY_JAVA_OPTS=-Dtally.log.engines=INFO makes the engines talk.
+  Logs go to stderr, so that standard output has only results. ZooKeeper, BookKeeper and the other
+  libraries log every connection and ledger at INFO, so they are limited to WARN, and a few further.
+  tally.log.level is INFO for servers and WARN for client commands.
+  TALLY_JAVA_OPTS=-Dtally.log.engines=INFO enables the libraries' logs.
 -->
 <configuration>
   <statusListener class="ch.qos.logback.core.status.NopStatusListener"/>

@@ -6,10 +6,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Lets a shell complete verbs and options. */
+/** Lets a shell complete commands and options. */
 @Command(
     name = "completion",
-    description = "Prints what makes bash and zsh complete verbs and options.",
+    description = "Prints the completion script for bash and zsh.",
     footer = {"", "Examples:", "  source <(tally completion)"})
 final class CompletionCommand implements Runnable {
 

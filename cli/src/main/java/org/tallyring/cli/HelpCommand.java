@@ -9,25 +9,28 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The same as {@code --help}, for who looks for a verb. */
+/** Offers {@code --help} as a command. */
 @Command(
     name = "help",
-    description = "Says more about a verb.",
+    description = "Shows the help of a command.",
     footer = {"", "Examples:", "  tally help top", "  tally help namespace create"})
 final class HelpCommand implements Runnable {
 
   @Spec private CommandSpec spec = CommandSpec.create();
 
-  @Parameters(paramLabel = "VERB", arity = "0..*", description = "The verb. Default: all.")
-  private List<String> verb = new ArrayList<>();
+  @Parameters(
+      paramLabel = "COMMAND",
+      arity = "0..*",
+      description = "The command, and its subcommand. Default: list all commands.")
+  private List<String> names = new ArrayList<>();
 
   @Override
   public void run() {
     CommandLine command = spec.parent().commandLine();
-    for (int i = 0; i < verb.size(); i++) {
-      CommandLine next = command.getSubcommands().get(verb.get(i));
+    for (int i = 0; i < names.size(); i++) {
+      CommandLine next = command.getSubcommands().get(names.get(i));
       if (next == null) {
-        throw new UnmatchedArgumentException(command, verb.subList(i, verb.size()));
+        throw new UnmatchedArgumentException(command, names.subList(i, names.size()));
       }
       command = next;
     }

@@ -65,13 +65,13 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** The program: every role and every verb. */
+/** Parses the command line and runs a server role or a client command. */
 @Command(
     name = "tally",
-    synopsisSubcommandLabel = "VERB",
+    synopsisSubcommandLabel = "COMMAND",
     description = {
-      "Tallyring counts what people do to products and ranks them, exactly.",
-      "Verbs that ask a cluster take --server HOST:PORT, or TALLY_SERVER."
+      "Tallyring counts events by key and returns exact top-K rankings.",
+      "Client commands connect to --server HOST:PORT, or to TALLY_SERVER."
     },
     versionProvider = Version.class,
     footer = {
@@ -82,97 +82,94 @@ import picocli.CommandLine.UnmatchedArgumentException;
       "  tally replay clicks.csv.gz --key product --time clicked_at",
       "  tally top",
       "",
-      "Exit codes: 0 done, 1 failed, 2 wrong usage, 3 done but some input was rejected.",
-      "`tally help VERB` says more about a verb."
+      "Exit codes: 0 done, 1 failed, 2 usage error, 3 done but some input was rejected.",
+      "Run `tally help COMMAND` for the options of a command."
     })
 public final class Tally {
 
-  /** The verbs that stay and have something to tell an operator. */
+  /** The long-running commands, which log for an operator. */
   private static final Set<String> SERVERS =
       Set.of("standalone", "zookeeper", "bookie", "shard-server", "aggregator");
 
-  /** Those among them that have an aggregator. */
+  /** The servers that include an aggregator. */
   private static final Set<String> AGGREGATORS = Set.of("standalone", "aggregator");
 
-  /** The verbs that say something of others. */
+  /** The commands that need the model of all other commands. */
   private static final Set<String> ABOUT_ALL = Set.of("help", "completion");
 
   @Option(
       names = {"-h", "--help"},
       usageHelp = true,
       scope = CommandLine.ScopeType.INHERIT,
-      description = "Shows this.")
+      description = "Show this help.")
   private boolean help;
 
-  @Option(names = "--version", versionHelp = true, description = "Shows the version.")
+  @Option(names = "--version", versionHelp = true, description = "Show the version.")
   private boolean version;
 
   private Tally() {}
 
   /**
-   * Runs a verb and ends the process with its exit code. Ending it is necessary: after a server has
-   * stopped in good order, threads of its libraries may be left.
+   * Runs a command and exits with its code. The explicit exit is needed because library threads may
+   * outlive a server that has stopped cleanly.
    */
   public static void main(String[] args) {
     // Before the first logger is made, since the configuration of logging reads it.
-    boolean server = args.length > 0 && SERVERS.contains(args[0]) && !isQuestion(args);
-    // Who tries a cluster out on a terminal wants to see its answers, and what goes wrong.
-    boolean tried = server && args[0].equals("standalone") && System.console() != null;
-    System.setProperty("tally.log.level", server && !tried ? "INFO" : "WARN");
+    boolean server = args.length > 0 && SERVERS.contains(args[0]) && !isBookieRemove(args);
+    // A standalone on a terminal logs only warnings, so that its output stays readable.
+    boolean interactive = server && args[0].equals("standalone") && System.console() != null;
+    System.setProperty("tally.log.level", server && !interactive ? "INFO" : "WARN");
     if (server) {
-      // Libraries are heard from warnings on, those that log by Java's own means too: gRPC tells of
-      // every caller who speaks something else.
+      // Also limits java.util.logging to warnings: gRPC logs every client with a wrong protocol.
       Logger.getLogger("").setLevel(Level.WARNING);
       if (AGGREGATORS.contains(args[0])) {
         loadAggregator();
       }
     } else {
-      // Netty asks for its logger before it has anything to say, and to set logging up takes longer
-      // than many an answer.
+      // Netty creates its logger eagerly, and initializing Logback takes longer than most queries.
       InternalLoggerFactory.setDefaultFactory(JdkLoggerFactory.INSTANCE);
     }
     Console console = Console.ofProcess();
-    String verb = args.length == 0 ? "" : args[0];
-    int exitCode = commandLine(console, () -> new ServerRoles(console), verb).execute(args);
+    String called = args.length == 0 ? "" : args[0];
+    int exitCode = commandLine(console, () -> new ServerRoles(console), called).execute(args);
     console.out().flush();
     System.exit(exitCode);
   }
 
-  /** Has another core load what an aggregator needs, while this one reads the command line. */
+  /** Loads the aggregator's classes on another thread while this one parses the arguments. */
   private static void loadAggregator() {
-    // Who asks for a logger first sets logging up, and that must be over before another thread
-    // asks.
+    // Logging must be initialized before a second thread requests a logger.
     LoggerFactory.getILoggerFactory();
     Thread loading = new Thread(AggregatorServer::loadBeforehand, "loading");
     loading.setDaemon(true);
     loading.start();
   }
 
-  /** Whether it is about a server's kind, and starts none. */
-  private static boolean isQuestion(String[] args) {
+  /** Whether the arguments name a server role but do not start a server. */
+  private static boolean isBookieRemove(String[] args) {
     return args.length > 1 && args[0].equals("bookie") && args[1].equals("remove");
   }
 
-  /** All verbs. */
+  /** The command line with all commands. */
   static CommandLine commandLine(Console console, Roles roles) {
     return commandLine(console, () -> roles, "");
   }
 
   /**
-   * The verbs, or the one that is called for: to read the options of all of them takes a fifth of a
-   * second, longer than many of them take.
+   * Builds only the command that is called, because building all takes 0.2 s, longer than many
+   * commands run.
    *
-   * @param roles made for the verbs that start servers: it has all their classes behind it
-   * @param called the first argument; with one that is no verb, or is about all, there are all
+   * @param roles called only for server commands, because it loads all server classes
+   * @param called the first argument; all commands are built if it is unknown or needs them
    */
   static CommandLine commandLine(Console console, Supplier<Roles> roles, String called) {
     CommandLine commandLine = new CommandLine(new Tally());
-    Map<String, Supplier<Object>> verbs = verbs(console, roles);
-    Supplier<Object> only = ABOUT_ALL.contains(called) ? null : verbs.get(called);
+    Map<String, Supplier<Object>> commands = commands(console, roles);
+    Supplier<Object> only = ABOUT_ALL.contains(called) ? null : commands.get(called);
     if (only != null) {
       commandLine.addSubcommand(called, only.get());
     } else {
-      verbs.forEach((name, verb) -> commandLine.addSubcommand(name, verb.get()));
+      commands.forEach((name, command) -> commandLine.addSubcommand(name, command.get()));
     }
     Map<String, IHelpSectionRenderer> sections = new HashMap<>(commandLine.getHelpSectionMap());
     sections.put(UsageMessageSpec.SECTION_KEY_FOOTER, Tally::asWritten);
@@ -182,63 +179,63 @@ public final class Tally {
         .setErr(console.err())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpLongOptionsMaxWidth(28)
-        .setParameterExceptionHandler((e, arguments) -> wrongUsage(console, e))
+        .setParameterExceptionHandler((e, arguments) -> usageError(console, e))
         .setExecutionExceptionHandler((e, command, result) -> failed(console, e));
   }
 
-  private static Map<String, Supplier<Object>> verbs(Console console, Supplier<Roles> roles) {
-    Map<String, Supplier<Object>> verbs = new LinkedHashMap<>();
-    verbs.put("standalone", () -> new StandaloneCommand(roles.get()));
-    verbs.put("replay", () -> new ReplayCommand(console));
-    verbs.put("kafka", () -> new KafkaCommand(console));
-    verbs.put("record", () -> new RecordCommand(console));
-    verbs.put("top", () -> new TopCommand(console).commandLine());
-    verbs.put("trending", () -> new TrendingCommand(console).commandLine());
-    verbs.put("rank", () -> new RankCommand(console).commandLine());
-    verbs.put("ranking", () -> new RankingCommand(console).commandLine());
-    verbs.put("total", () -> new TotalCommand(console).commandLine());
-    verbs.put("count", () -> new CountCommand(console).commandLine());
-    verbs.put("series", () -> new SeriesCommand(console).commandLine());
-    verbs.put("cohorts", () -> new CohortsCommand(console).commandLine());
-    verbs.put("funnel", () -> new FunnelCommand(console).commandLine());
-    verbs.put("export", () -> new ExportCommand(console));
-    verbs.put("namespace", () -> NamespaceCommand.commandLine(console));
-    verbs.put("metric", () -> MetricCommand.commandLine(console));
-    verbs.put("key", () -> KeyCommand.commandLine(console));
-    verbs.put("threshold", () -> ThresholdCommand.commandLine(console));
-    verbs.put("webhook", () -> WebhookCommand.commandLine(console));
-    verbs.put("snapshot", () -> SnapshotCommand.commandLine(console));
-    verbs.put("backup", () -> new BackupCommand(console));
-    verbs.put("restore", () -> new RestoreCommand(console));
-    verbs.put("events", () -> new EventsCommand(console));
-    verbs.put("shards", () -> new ShardsCommand(console));
-    verbs.put("ranges", () -> new RangesCommand(console));
-    verbs.put("drain", () -> new DrainCommand(console));
-    verbs.put("bookies", () -> new BookiesCommand(console));
-    verbs.put("rebalance", () -> new RebalanceCommand(console));
-    verbs.put("verify", () -> new VerifyCommand(console));
-    verbs.put("log", () -> new LogCommand(console));
-    verbs.put("bench", () -> new BenchCommand(console));
-    verbs.put("token", () -> TokenCommand.commandLine(console));
-    verbs.put("init", () -> InitCommand.commandLine(console));
-    verbs.put("zookeeper", () -> new ZooKeeperCommand(roles.get()));
-    verbs.put("bookie", () -> BookieCommand.commandLine(roles.get(), console));
-    verbs.put("shard-server", () -> new ShardServerCommand(roles.get()));
-    verbs.put("aggregator", () -> new AggregatorCommand(roles.get()));
-    verbs.put("completion", () -> new CompletionCommand());
-    verbs.put("help", () -> new HelpCommand());
-    verbs.put("version", () -> new VersionCommand());
-    return verbs;
+  private static Map<String, Supplier<Object>> commands(Console console, Supplier<Roles> roles) {
+    Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
+    commands.put("standalone", () -> new StandaloneCommand(roles.get()));
+    commands.put("replay", () -> new ReplayCommand(console));
+    commands.put("kafka", () -> new KafkaCommand(console));
+    commands.put("record", () -> new RecordCommand(console));
+    commands.put("top", () -> new TopCommand(console).commandLine());
+    commands.put("trending", () -> new TrendingCommand(console).commandLine());
+    commands.put("rank", () -> new RankCommand(console).commandLine());
+    commands.put("ranking", () -> new RankingCommand(console).commandLine());
+    commands.put("total", () -> new TotalCommand(console).commandLine());
+    commands.put("count", () -> new CountCommand(console).commandLine());
+    commands.put("series", () -> new SeriesCommand(console).commandLine());
+    commands.put("cohorts", () -> new CohortsCommand(console).commandLine());
+    commands.put("funnel", () -> new FunnelCommand(console).commandLine());
+    commands.put("export", () -> new ExportCommand(console));
+    commands.put("namespace", () -> NamespaceCommand.commandLine(console));
+    commands.put("metric", () -> MetricCommand.commandLine(console));
+    commands.put("key", () -> KeyCommand.commandLine(console));
+    commands.put("threshold", () -> ThresholdCommand.commandLine(console));
+    commands.put("webhook", () -> WebhookCommand.commandLine(console));
+    commands.put("snapshot", () -> SnapshotCommand.commandLine(console));
+    commands.put("backup", () -> new BackupCommand(console));
+    commands.put("restore", () -> new RestoreCommand(console));
+    commands.put("events", () -> new EventsCommand(console));
+    commands.put("shards", () -> new ShardsCommand(console));
+    commands.put("ranges", () -> new RangesCommand(console));
+    commands.put("drain", () -> new DrainCommand(console));
+    commands.put("bookies", () -> new BookiesCommand(console));
+    commands.put("rebalance", () -> new RebalanceCommand(console));
+    commands.put("verify", () -> new VerifyCommand(console));
+    commands.put("log", () -> new LogCommand(console));
+    commands.put("bench", () -> new BenchCommand(console));
+    commands.put("token", () -> TokenCommand.commandLine(console));
+    commands.put("init", () -> InitCommand.commandLine(console));
+    commands.put("zookeeper", () -> new ZooKeeperCommand(roles.get()));
+    commands.put("bookie", () -> BookieCommand.commandLine(roles.get(), console));
+    commands.put("shard-server", () -> new ShardServerCommand(roles.get()));
+    commands.put("aggregator", () -> new AggregatorCommand(roles.get()));
+    commands.put("completion", () -> new CompletionCommand());
+    commands.put("help", () -> new HelpCommand());
+    commands.put("version", () -> new VersionCommand());
+    return commands;
   }
 
-  /** Examples are to be copied, so no line of theirs is broken. */
+  /** Does not wrap the examples, so that they can be copied. */
   private static String asWritten(Help help) {
     return String.join("\n", help.commandSpec().usageMessage().footer()) + "\n";
   }
 
-  private static int wrongUsage(Console console, ParameterException e) {
-    String verb = e.getCommandLine().getCommandSpec().qualifiedName();
-    console.note(problem(e) + "; see " + verb + " --help");
+  private static int usageError(Console console, ParameterException e) {
+    String command = e.getCommandLine().getCommandSpec().qualifiedName();
+    console.note(problem(e) + "; see " + command + " --help");
     return ExitCode.WRONG_USAGE;
   }
 
@@ -247,11 +244,11 @@ public final class Tally {
       return oneLine(e.getMessage());
     }
     String first = unmatched.getUnmatched().get(0);
-    boolean isVerb = !first.startsWith("-") && !e.getCommandLine().getSubcommands().isEmpty();
-    List<String> alike = unmatched.getSuggestions();
-    return (isVerb ? "no such verb: " : "not expected here: ")
+    boolean isCommand = !first.startsWith("-") && !e.getCommandLine().getSubcommands().isEmpty();
+    List<String> suggestions = unmatched.getSuggestions();
+    return (isCommand ? "unknown command: " : "unexpected argument: ")
         + first
-        + (alike.isEmpty() ? "" : " (perhaps " + alike.get(0) + "?)");
+        + (suggestions.isEmpty() ? "" : " (did you mean " + suggestions.get(0) + "?)");
   }
 
   private static int failed(Console console, Exception e) throws Exception {
@@ -260,7 +257,7 @@ public final class Tally {
       console.note(TerminalText.of(oneLine(failure.getMessage())));
       return failure.exitCode();
     }
-    // A defect: the trace is what a report needs.
+    // A bug: a report needs the stack trace.
     throw e;
   }
 

@@ -4,7 +4,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** The same as {@code --version}, for who looks for a verb. */
+/** Offers {@code --version} as a command. */
 @Command(name = "version", description = "Shows the version.")
 final class VersionCommand implements Runnable {
 

@@ -21,7 +21,7 @@ import org.tallyring.proto.v1.SegmentBegun;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.Window;
 
-/** The verbs verify and log, against a cluster that tells what the test says. */
+/** The commands verify and log, against a cluster that tells what the test says. */
 final class AuditTest {
 
   /** 2012-07-04T07:15:00Z. */

@@ -14,7 +14,7 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
-/** The verbs that ask a cluster, against one that counts in a map. */
+/** The commands that ask a cluster, against one that counts in a map. */
 final class CommandsTest {
 
   private static final String DEFAULT_RETENTION = "minute=26h,hour=40d,day=400d";
@@ -50,7 +50,7 @@ final class CommandsTest {
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
     assertThat(outcome.out()).isEqualTo("0\t1\n");
-    assertThat(outcome.err()).contains("repeating");
+    assertThat(outcome.err()).contains("retrying");
     assertThat(cluster.count("default", "clicks", "a")).isEqualTo(1);
     assertThat(cluster.records()).hasSize(3);
     assertThat(cluster.records()).extracting("requestId").containsOnly(requestId());
@@ -111,7 +111,7 @@ final class CommandsTest {
     Shell.Outcome count = run("count", "lost", "found", "--output", "tsv");
     assertThat(count.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(count.out()).isEqualTo("found\t0\n");
-    assertThat(count.err()).contains("1 keys are left out");
+    assertThat(count.err()).contains("1 keys are omitted");
   }
 
   @Test
@@ -399,7 +399,7 @@ final class CommandsTest {
 
     assertThat(outcome.exitCode()).isZero();
     assertThat(outcome.out()).startsWith("shard-1\t");
-    assertThat(outcome.err()).startsWith("tally: shards: as last known");
+    assertThat(outcome.err()).startsWith("tally: this list may be stale");
   }
 
   private Shell.Outcome run(String... arguments) {

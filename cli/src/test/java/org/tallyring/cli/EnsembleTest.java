@@ -97,7 +97,9 @@ final class EnsembleTest {
                     peers,
                     ZooKeeperPort.PLAIN,
                     QuorumTls.PLAIN))
-        .hasMessage(directory + ": the data of server 2 (expected: of server 1)");
+        .hasMessage(
+            directory
+                + " holds the data of server 2, not of server 1; check zookeeper.id and zookeeper.data-dir");
   }
 
   @Test

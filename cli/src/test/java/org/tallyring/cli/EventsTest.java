@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.proto.v1.Window;
 
-/** The verbs events and threshold, against a cluster that tells what the test says. */
+/** The commands events and threshold, against a cluster that tells what the test says. */
 final class EventsTest {
 
   private static final Event EXCEEDED =
@@ -88,7 +88,7 @@ final class EventsTest {
         .extracting(WatchEventsRequest::getResumeToken)
         .containsExactly("token-0", "token-1", "token-2");
     assertThat(outcome.err())
-        .contains("going on when it is back")
+        .contains("reconnecting")
         .contains("missed 5 events and 1 hits of range 3")
         .endsWith("tally events --resume token-2\n");
   }

@@ -67,7 +67,7 @@ final class InitClusterTest {
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     assertThat(outcome.err())
-        .isEqualTo("tally: DIR: " + directory + " (expected: a new or an empty folder)\n");
+        .isEqualTo("tally: DIR: " + directory + " (expected: a new or empty directory)\n");
     assertThat(directory).isDirectoryContaining(mine::equals);
     assertThat(Files.readString(mine)).isEqualTo("mine");
   }

@@ -95,7 +95,7 @@ final class InitSecurityTest {
         .doesNotContainKey("ca.key");
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
     assertThat(outcome.err()).contains("server.pem expires at", "is not valid for shard-1");
-    assertThat(outcome.out()).doesNotContain("has all that a cluster needs");
+    assertThat(outcome.out()).doesNotContain("is set up\n");
   }
 
   @ParameterizedTest

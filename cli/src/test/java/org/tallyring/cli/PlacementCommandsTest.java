@@ -15,7 +15,7 @@ import org.tallyring.proto.v1.RangeMove;
 import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.ShardMember;
 
-/** The verbs about which shard has which ranges. */
+/** The commands about which shard has which ranges. */
 final class PlacementCommandsTest {
 
   private static final RangeMove MOVE =
@@ -49,7 +49,8 @@ final class PlacementCommandsTest {
     assertThat(cluster.placementCalls()).containsExactly("drain shard-2");
 
     assertThat(run("drain", "shard-2", "--output", "tsv").out()).isEqualTo("shard-2\t2\t0\n");
-    assertThat(run("drain", "shard-2", "--no-wait").out()).isEqualTo("shard-2 hands on 2 ranges\n");
+    assertThat(run("drain", "shard-2", "--no-wait").out())
+        .isEqualTo("shard-2 is handing off 2 ranges\n");
     assertThat(run("drain", "shard-2", "--no-wait", "--output", "json").out())
         .isEqualTo("{\"drains\":[{\"shard\":\"shard-2\",\"handed_on\":0,\"left\":2}]}\n");
   }
@@ -88,8 +89,7 @@ final class PlacementCommandsTest {
     Shell.Outcome removal = run("bookie", "remove", "bookie-2");
     assertThat(removal.exitCode()).as(removal.err()).isEqualTo(ExitCode.DONE);
     assertThat(removal.out()).isEqualTo("bookie-2 is removed\n");
-    assertThat(removal.err())
-        .contains("bookie-2: waits until the others have copied 1 pieces of journals");
+    assertThat(removal.err()).contains("bookie-2: waiting for 1 ledgers to be re-replicated");
     assertThat(cluster.placementCalls()).containsExactly("remove bookie-2", "remove bookie-2");
   }
 
@@ -97,7 +97,7 @@ final class PlacementCommandsTest {
   void whoDoesNotWaitForCopiesIsToldOfThem() {
     cluster.ledgersToCopy = 2;
     assertThat(run("bookie", "remove", "bookie-2", "--no-wait").out())
-        .isEqualTo("bookie-2 is not removed yet: 2 pieces of journals have to be copied\n");
+        .isEqualTo("bookie-2 is not removed yet: 2 ledgers need re-replication\n");
     assertThat(run("bookie", "remove", "bookie-2", "--no-wait", "--output", "tsv").out())
         .isEqualTo("bookie-2\t0\t1\n");
   }
@@ -111,7 +111,8 @@ final class PlacementCommandsTest {
     assertThat(dry.outLines())
         .containsExactly(
             "RANGE  FROM     TO       REASON", "    1  shard-2  shard-1  OWNER_DRAINING");
-    assertThat(dry.err()).contains("1 ranges would move, 3 move now; loads are not known yet");
+    assertThat(dry.err())
+        .contains("1 ranges would move, 3 are moving now; loads are not known yet");
     assertThat(cluster.placementCalls()).containsExactly("rebalance dry");
   }
 
@@ -123,7 +124,7 @@ final class PlacementCommandsTest {
     Shell.Outcome done = run("rebalance", "--output", "tsv");
     assertThat(done.exitCode()).isEqualTo(ExitCode.DONE);
     assertThat(done.out()).isEqualTo("1\tshard-2\tshard-1\tOWNER_DRAINING\n");
-    assertThat(done.err()).contains("1 ranges moved; nothing is left to gain");
+    assertThat(done.err()).contains("1 ranges moved; no further move improves the balance");
     assertThat(cluster.placementCalls()).containsExactly("rebalance", "rebalance", "rebalance");
   }
 

@@ -93,8 +93,8 @@ final class PreviewTest {
         "--key k          | стул~лампа~                    | --encoding: not given",
         "--key x          | k,t~a,1~                       | one of the columns k, t",
         "--key x          | {\"k\":1,\"t\":2}~               | one of the columns k, t",
-        "--key k --time t | k,t~a,6-4~b,6-5~               | how times are written, since ",
-        "--delta n        | k,n~a,1~                       | --key: missing (expected: the column that is counted, one of k, n)",
+        "--key k --time t | k,t~a,6-4~b,6-5~               | the format of the times, since ",
+        "--delta n        | k,n~a,1~                       | --key: missing (expected: the column of the key, one of k, n)",
         "--key k --time t | k,t~a,46350~                   | excel, since ",
         "--key k --sheet s| k,t~a,1~                       | an Excel workbook",
         "--delta 2        | 1 2 3~4 5~                     | --format: not given (expected: items, since ",
@@ -121,7 +121,7 @@ final class PreviewTest {
       nullValues = "-",
       value = {
         "--key k             |         | the file is empty",
-        "--key k             | k,t~    | no row comes after the names of the columns; --no-header ",
+        "--key k             | k,t~    | no row follows the header; --no-header ",
         "--key 1 --no-header | ~       | there is no event",
         "--key k             | []      | there is no event",
       })
@@ -144,8 +144,7 @@ final class PreviewTest {
     Shell.Outcome outcome = preview(file, "--key k");
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(outcome.err())
-        .endsWith("f: cut off before the end of a text, an object or a list\n");
+    assertThat(outcome.err()).endsWith("f: truncated inside a string, an object or an array\n");
   }
 
   @Test
@@ -155,8 +154,7 @@ final class PreviewTest {
     Shell.Outcome outcome = preview(file, "--no-header --key 1");
 
     assertThat(outcome.outLines()).extracting(line -> line.split("\t", 2)[0]).contains("1 2 3");
-    assertThat(outcome.err())
-        .contains("f: several ids on a line, of which --format items counts each");
+    assertThat(outcome.err()).contains("f: several ids on a line; --format items counts each");
   }
 
   @Test
@@ -180,7 +178,7 @@ final class PreviewTest {
     assertThat(outcome.err())
         .contains(
             "f: line 2 has the key 1.23457E+15, a number that a spreadsheet has shortened",
-            "f:4 has the sum of all rows above it and is left out; --exact-keys counts it\n",
+            "f:4 has the sum of all rows above it and is skipped; --exact-keys counts it\n",
             "recorded 2, duplicate 0, rejected 0, left out 1\n");
     assertThat(preview(file, "--key id --delta n --exact-keys").outLines()).hasSize(3);
     Files.writeString(file, "total,3\n", StandardOpenOption.APPEND);
@@ -192,7 +190,7 @@ final class PreviewTest {
     Path file = Files.writeString(directory.resolve("f"), "a,2\nb,3\n");
 
     assertThat(preview(file, "--key 1").err())
-        .contains("f: line 1 is taken for the names of the columns (a, 2); --no-header counts it");
+        .contains("f: line 1 is read as the header (a, 2); --no-header counts it");
   }
 
   @Test

@@ -86,7 +86,7 @@ final class QueryCommandsTest {
     assertThat(run("top --window day --compare week").outLines())
         .contains(
             "RANK  KEY  COUNT",
-            "the time to compare with is not kept any more, or not with these edges");
+            "the comparison period has expired, or is retained only in coarser buckets");
   }
 
   @Test
@@ -160,13 +160,13 @@ final class QueryCommandsTest {
         .contains("no key meets the conditions of --where");
     assertThat(run("top --prefix x").err()).contains("matches --prefix");
     assertThat(run("trending --min-count 2000").err())
-        .contains("no key that was counted 2000 times or more this hour rises");
+        .contains("no key with a count of 2000 or more this hour is trending");
 
     cluster.queries().respond("total { count: 0 } total_count: 0");
     for (String command : List.of("total", "count a b")) {
       assertThat(run(command + " --where country=de").err())
           .containsOnlyOnce("nothing was counted with country=de")
-          .contains("--by country shows");
+          .contains("--by country lists");
     }
   }
 
@@ -245,7 +245,7 @@ final class QueryCommandsTest {
     assertThat(run(series + " --output tsv").out())
         .isEqualTo("1970-01-01T00:00:00Z\t4\n1970-01-02T00:00:00Z\t5\t1\n");
     assertThat(run(series).outLines())
-        .contains("START                 COUNT  THEN", "1970-01-01T00:00:00Z      4  not kept");
+        .contains("START                 COUNT  THEN", "1970-01-01T00:00:00Z      4  expired");
     assertThat(cluster.queries().last().getKeysList()).isEmpty();
   }
 

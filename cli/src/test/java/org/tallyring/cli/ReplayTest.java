@@ -128,7 +128,8 @@ final class ReplayTest {
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
     assertThat(outcome.out()).isEqualTo("recorded 2, duplicate 0, rejected 0\n");
     assertThat(outcome.err())
-        .startsWith("tally: all events are of 1970-01-01T07:30:00Z to 1970-01-01T08:00:00Z; ");
+        .startsWith(
+            "tally: all event times are between 1970-01-01T07:30:00Z and 1970-01-01T08:00:00Z; ");
     assertThat(replay(mixed, "--key k --time t").err()).isEmpty();
   }
 
@@ -316,7 +317,7 @@ final class ReplayTest {
     Shell.Outcome outcome = replay(file, "--key k");
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(outcome.err()).contains("f.gz after line ", "damaged or cut off");
+    assertThat(outcome.err()).contains("f.gz after line ", "damaged or truncated");
     assertThat(outcome.out())
         .isEqualTo(
             "recorded " + cluster.count("default", "clicks", "a") + ", duplicate 0, rejected 0\n");
@@ -353,7 +354,7 @@ final class ReplayTest {
     }
     assertThat(rejected.toString())
         .isEqualTo(
-            "topic-0:1: rejected: message: 2 elements of a list (expected: one event a message)\n");
+            "topic-0:1: rejected: message: an array of 2 elements (expected: one event per message)\n");
   }
 
   private static @Nullable Increment read(MessageReader reader, String message) {

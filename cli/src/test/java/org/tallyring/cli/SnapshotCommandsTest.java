@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.ExitCode;
 
-/** The verbs about snapshots, and the file between an export and a restore. */
+/** The commands about snapshots, and the file between an export and a restore. */
 final class SnapshotCommandsTest {
 
   private final FakeSnapshots cluster = FakeSnapshots.start();
@@ -123,7 +123,7 @@ final class SnapshotCommandsTest {
     byte[] before = Files.readAllBytes(file);
     Shell.Outcome again = run("export", "monday", "--to", file());
     assertThat(again.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(again.err()).contains("exists (expected: a new file)");
+    assertThat(again.err()).contains("it exists. Choose a new file");
     assertThat(file).hasBinaryContent(before);
 
     Files.delete(file);

@@ -29,7 +29,7 @@ final class TokenTest {
     Shell.Outcome first = token("create", "--role", "write:shop", "--role", "read:*");
     assertThat(first.exitCode()).as(first.err()).isEqualTo(ExitCode.DONE);
     assertThat(first.outLines()).singleElement().asString().startsWith("tallyring_");
-    assertThat(first.err()).contains("token-1 may write:shop,read:*");
+    assertThat(first.err()).contains("token-1 has the roles write:shop,read:*");
     assertThat(Files.readString(directory.resolve("callers"))).doesNotContain(first.out().strip());
 
     assertThat(token("create", "--role", "read:shop", "--until", "2027-12-31").err())

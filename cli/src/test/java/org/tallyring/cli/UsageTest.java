@@ -29,7 +29,7 @@ final class UsageTest {
   @ValueSource(
       strings = {
         "",
-        "no-such-verb",
+        "no-such-command",
         "top -k 0",
         "top -k 1001",
         "top -k ten",
@@ -267,31 +267,31 @@ final class UsageTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "top", "namespace", "namespace create"})
-  void helpIsAVerbToo(String verb) {
-    Shell.Outcome outcome = shell.run(words("help " + verb));
+  void helpIsACommandToo(String command) {
+    Shell.Outcome outcome = shell.run(words("help " + command));
 
-    assertThat(outcome).isEqualTo(shell.run(words(verb + " --help")));
+    assertThat(outcome).isEqualTo(shell.run(words(command + " --help")));
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
   }
 
   @ParameterizedTest
   @CsvSource({
-    "recrod x,        no such verb: recrod (perhaps record?); see tally --help",
-    "help toop,       no such verb: toop (perhaps top?); see tally --help",
-    "namespace crate, no such verb: crate (perhaps create?); see tally namespace --help",
-    "top --windw all, not expected here: --windw (perhaps --window?); see tally top --help",
+    "recrod x,        unknown command: recrod (did you mean record?); see tally --help",
+    "help toop,       unknown command: toop (did you mean top?); see tally --help",
+    "namespace crate, unknown command: crate (did you mean create?); see tally namespace --help",
+    "top --windw all, unexpected argument: --windw (did you mean --window?); see tally top --help",
   })
   void whatIsMisspeltIsGuessed(String commandLine, String message) {
     assertThat(shell.run(words(commandLine)).err()).isEqualTo("tally: " + message + "\n");
   }
 
   @Test
-  void everyVerbIsListedWithAWholeSentence() {
+  void everyCommandIsListedWithAWholeSentence() {
     List<String> lines = shell.run("--help").outLines();
-    List<String> verbs =
+    List<String> commands =
         lines.subList(lines.indexOf("Commands:") + 1, lines.indexOf("Examples:") - 1);
-    // A verb stands two columns from the left; what belongs to it, further on.
-    String list = String.join("\n", verbs).replaceAll("\n {4,}", " ");
+    // A command is indented by two columns, and its continuation lines by more.
+    String list = String.join("\n", commands).replaceAll("\n {4,}", " ");
 
     assertThat(list.lines()).hasSizeGreaterThan(20).allMatch(line -> line.endsWith("."));
   }
@@ -339,17 +339,17 @@ final class UsageTest {
   /** Its connections are accepted by the system, and no word is said on them. */
   @ParameterizedTest
   @ValueSource(strings = {"top", "shards", "events", "verify"})
-  void aServerThatDoesNotAnswerIsToldFromOneThatIsNotThere(String verb) throws IOException {
+  void aServerThatDoesNotAnswerIsToldFromOneThatIsNotThere(String command) throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + silent.getLocalPort();
-      Shell.Outcome outcome = shell.run(verb, "--timeout", "300ms", "--server", address);
+      Shell.Outcome outcome = shell.run(command, "--timeout", "300ms", "--server", address);
 
       assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
       assertThat(outcome.err())
           .isEqualTo(
-              "tally: no answer from "
+              "tally: no response from "
                   + address
-                  + " within 300ms; it may be busy: try again, or wait longer with --timeout\n");
+                  + " within 300ms; it may be overloaded: retry, or raise --timeout\n");
     }
   }
 
@@ -365,7 +365,7 @@ final class UsageTest {
       assertThat(outcome.errLines())
           .singleElement()
           .asString()
-          .startsWith("tally: cannot talk to 127.0.0.1:");
+          .startsWith("tally: cannot connect to 127.0.0.1:");
       web.close();
       answers.join();
     }
@@ -393,7 +393,7 @@ final class UsageTest {
     assertThat(outcome.errLines())
         .hasSize(2)
         .allSatisfy(line -> assertThat(line).contains("cannot reach"));
-    assertThat(outcome.errLines().get(0)).endsWith("(repeating for 1s)");
+    assertThat(outcome.errLines().get(0)).endsWith("(retrying for 1s)");
     assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(1));
   }
 
@@ -402,8 +402,7 @@ final class UsageTest {
     Shell.Outcome outcome = shell.run("replay", "/no/such/file", "--key", "key");
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
-    assertThat(outcome.err())
-        .isEqualTo("tally: cannot read /no/such/file: there is no such file\n");
+    assertThat(outcome.err()).isEqualTo("tally: cannot read /no/such/file: no such file\n");
   }
 
   @Test

@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Keeps other processes off a folder for as long as this one lives. It also proves that an earlier
- * process there is dead, so that what that one left registered may be replaced at once.
+ * Keeps other processes off a directory for as long as this one lives. It also proves that an
+ * earlier process there is dead, so that what that one left registered may be replaced at once.
  */
 public final class DirectoryLock implements AutoCloseable {
 
@@ -20,21 +20,23 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Creates the folder if it is absent, and locks it until this is closed or the process ends.
+   * Creates the directory if it is absent, and locks it until this is closed or the process ends.
    *
-   * @param setting what names the folder
-   * @param name of the file that is locked: who shares a folder with others has one of its own
+   * @param setting what names the directory
+   * @param name of the file that is locked: who shares a directory with others has one of its own
    * @throws IOException if it cannot be used, or another process uses it
    */
-  public static DirectoryLock take(String setting, Path folder, String name) throws IOException {
-    Files.createDirectories(folder);
+  public static DirectoryLock take(String setting, Path directory, String name) throws IOException {
+    Files.createDirectories(directory);
     FileChannel file =
-        FileChannel.open(folder.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+        FileChannel.open(
+            directory.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     if (!isTaken(file)) {
       file.close();
       throw new IOException(
-          "%s: %s is in use by another process (expected: stop that one, or name another folder)"
-              .formatted(setting, folder));
+          ("%s: %s is in use by another process; stop that process, or"
+                  + " choose another directory")
+              .formatted(setting, directory));
     }
     return new DirectoryLock(file);
   }

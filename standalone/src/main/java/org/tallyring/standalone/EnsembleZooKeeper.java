@@ -113,7 +113,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     QuorumPeerConfig config = config(dataDir, host, port, tickMillis, peers, kind, between);
     EnsembleZooKeeper server = new EnsembleZooKeeper(dataDir);
     ServiceUtils.setSystemExitProcedure(
-        code -> server.end(new IOException("ZooKeeper gave up with code " + code)));
+        code -> server.end(new IOException("ZooKeeper exited with code " + code)));
     Thread thread = new Thread(() -> server.run(config), "zookeeper-" + id);
     thread.setDaemon(true);
     thread.start();
@@ -136,7 +136,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
   }
 
-  /** Two servers that went on from one folder would both say that they had voted. */
+  /** Two servers that went on from one directory would both say that they had voted. */
   private static void claim(Path dataDir, int id) throws IOException {
     Path file = dataDir.resolve(ID_FILE);
     if (!Files.exists(file)) {
@@ -146,7 +146,9 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     String owner = Files.readString(file).strip();
     if (!owner.equals(Integer.toString(id))) {
       throw new IOException(
-          "%s: the data of server %s (expected: of server %d)".formatted(dataDir, owner, id));
+          ("%s holds the data of server %s, not of server %d; check zookeeper.id and"
+                  + " zookeeper.data-dir")
+              .formatted(dataDir, owner, id));
     }
   }
 
@@ -188,7 +190,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private void run(QuorumPeerConfig config) {
     try {
       main.runFromConfig(config);
-      end(new IOException("ZooKeeper stopped by itself"));
+      end(new IOException("ZooKeeper stopped unexpectedly"));
     } catch (Exception e) {
       end(e);
     }

@@ -15,13 +15,13 @@ public final class ProcessMetrics {
   /** As {@link #registry()}, with the disk that the process keeps its data on. */
   public static PrometheusMeterRegistry registry(Path data) {
     PrometheusMeterRegistry registry = registry();
-    Gauge.builder("tallyring.disk.free", data, folder -> folder.toFile().getUsableSpace())
+    Gauge.builder("tallyring.disk.free", data, directory -> directory.toFile().getUsableSpace())
         .baseUnit("bytes")
-        .description("What is free on the disk that has the data of the process")
+        .description("Free space on the disk of the data directory")
         .register(registry);
-    Gauge.builder("tallyring.disk.total", data, folder -> folder.toFile().getTotalSpace())
+    Gauge.builder("tallyring.disk.total", data, directory -> directory.toFile().getTotalSpace())
         .baseUnit("bytes")
-        .description("The size of the disk that has the data of the process")
+        .description("Total size of the disk of the data directory")
         .register(registry);
     return registry;
   }

@@ -263,12 +263,13 @@ public final class StandaloneCluster implements AutoCloseable {
       CompletableFuture.anyOf(aggregator.complete(), failure)
           .get(READY_WITHIN.toSeconds(), TimeUnit.SECONDS);
     } catch (TimeoutException e) {
-      throw new IOException("cluster: not ready after " + READY_WITHIN + " (see the log above)", e);
+      throw new IOException(
+          "the cluster is not ready after " + READY_WITHIN + "; see the log above", e);
     } catch (ExecutionException e) {
-      throw new IOException("cluster: not ready", e.getCause());
+      throw new IOException("the cluster failed to start", e.getCause());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new IOException("cluster: interrupted while starting", e);
+      throw new IOException("the cluster was interrupted while starting", e);
     }
   }
 

@@ -49,14 +49,14 @@ final class ZooKeeperFiles implements AutoCloseable {
     try {
       deleteOld();
     } catch (IOException | RuntimeException e) {
-      log.warn("{}: old files stay for another hour", directory, e);
+      log.warn("{}: cannot delete old ZooKeeper files; retrying in an hour", directory, e);
     }
   }
 
   /** Keeps the newest snapshots that can be read, and the logs from the oldest of them on. */
   void deleteOld() throws IOException {
-    File folder = directory.toFile();
-    FileTxnSnapLog files = new FileTxnSnapLog(folder, folder);
+    File root = directory.toFile();
+    FileTxnSnapLog files = new FileTxnSnapLog(root, root);
     try {
       List<File> kept = files.findNValidSnapshots(SNAPSHOTS_KEPT);
       if (kept.size() < SNAPSHOTS_KEPT) {

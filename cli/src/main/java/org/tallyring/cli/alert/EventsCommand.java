@@ -25,10 +25,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "events",
     description = {
-      "Shows what happens, until Ctrl-C: windows sealed and corrected, thresholds exceeded,"
-          + " definitions changed, metrics pruned or swapped, and a sample of the increments.",
-      "When the server is lost it goes on where it was as soon as there is an answer again.",
-      "At the end it tells on stderr where to go on with --resume."
+      "Streams events until Ctrl-C: sealed and corrected windows, exceeded thresholds,"
+          + " changed definitions, pruned or swapped metrics, and sampled increments.",
+      "If the connection is lost, it reconnects and resumes from its last position.",
+      "On exit, it prints the token for --resume on standard error."
     },
     footer = {
       "",
@@ -47,7 +47,7 @@ public final class EventsCommand implements Callable<Integer> {
   @Option(
       names = "--namespace",
       paramLabel = "NAME",
-      description = "Only events of this namespace. Default: all.")
+      description = "Show only the events of this namespace. Default: all.")
   private @Nullable String namespace;
 
   @Option(
@@ -55,29 +55,32 @@ public final class EventsCommand implements Callable<Integer> {
       paramLabel = "A,B",
       split = ",",
       description =
-          "Only these kinds: hit_recorded, pruned, strategy_swapped, strategy_reset, window_sealed,"
-              + " window_corrected, threshold_exceeded, metrics_updated, snapshot_restored. Default: all.")
+          "Show only these kinds: hit_recorded, pruned, strategy_swapped,"
+              + " strategy_reset, window_sealed, window_corrected, threshold_exceeded,"
+              + " metrics_updated, snapshot_restored. Default: all.")
   private List<String> kinds = new ArrayList<>();
 
   @Option(
       names = "--resume",
       paramLabel = "TOKEN",
       defaultValue = "",
-      description = "Go on where an earlier run ended. Default: from now on.")
+      description =
+          "Resume from the token that an earlier run printed. Default: start with new events.")
   private String resume = "";
 
   @Option(
       names = "--kept",
       paramLabel = "N",
       defaultValue = "0",
-      description = "Begin with the newest N events that each range keeps. Default: none.")
+      description =
+          "Start with the newest N retained events of each range, at most 1000. Default: 0.")
   private int kept;
 
   @Option(
       names = "--sample",
       paramLabel = "RATE",
       defaultValue = "0",
-      description = "The share of the increments to show, 0 to 1. Default: ${DEFAULT-VALUE}.")
+      description = "The fraction of increments to show, 0 to 1. Default: ${DEFAULT-VALUE}.")
   private double sample;
 
   private volatile String token = "";
@@ -105,8 +108,7 @@ public final class EventsCommand implements Callable<Integer> {
               AdminServiceGrpc.newBlockingStub(connection.channel())
                   .watchEvents(request.setResumeToken(token).build()),
           response -> show(printer, response),
-          failure ->
-              console.note("lost touch with " + server.address() + "; going on when it is back"));
+          failure -> console.note("lost the connection to " + server.address() + "; reconnecting"));
     } finally {
       printToken();
     }
@@ -131,7 +133,9 @@ public final class EventsCommand implements Callable<Integer> {
       checked.add(
           EventText.kind(kind)
               .orElseThrow(
-                  () -> CliException.usage("--kinds", kind, "kinds of events, see --help")));
+                  () ->
+                      CliException.usage(
+                          "--kinds", kind, "event kinds from `tally events --help`")));
     }
     boolean hits = checked.contains(EventKind.EVENT_KIND_HIT_RECORDED);
     if (!kinds.isEmpty() && hits != sample > 0) {
@@ -146,7 +150,7 @@ public final class EventsCommand implements Callable<Integer> {
     if (!told && !token.isEmpty()) {
       told = true;
       console.out().flush();
-      console.note("to go on from here: tally events --resume " + token);
+      console.note("to resume: tally events --resume " + token);
     }
   }
 }

@@ -41,7 +41,7 @@ import picocli.CommandLine.Parameters;
 /** Threshold rules: set, list, delete. */
 @Command(
     name = "threshold",
-    description = "Says when to tell that counts reach a limit; `tally events` shows it.",
+    description = "Manages threshold rules, which fire when a count reaches a limit.",
     footer = {
       "",
       "Examples:",
@@ -111,31 +111,36 @@ public final class ThresholdCommand {
     @Mixin private MetricOption metric = new MetricOption();
     @Mixin private OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "NAME", description = "The rule's name.")
+    @Parameters(paramLabel = "NAME", description = "The rule name.")
     private String name = "";
 
     @Option(
         names = "--window",
         paramLabel = "WINDOW",
-        description = "hour, day, month or all. The rule starts anew with each window.")
+        description =
+            "The window of the count: hour, day, month or all. The rule rearms with each"
+                + " new window.")
     private @Nullable String window;
 
     @Option(
         names = "--last",
         paramLabel = "SPAN",
         description =
-            "Instead of --window: a sliding span of one of the metric's finest buckets to 24h. It"
-                + " ends with the bucket of each increment.")
+            "Instead of --window: a sliding span of 1 to 1440 of the metric's base"
+                + " buckets, at most 24h. It ends with the bucket of each increment.")
     private @Nullable String last;
 
     @Option(
         names = "--limit",
         paramLabel = "N",
         required = true,
-        description = "Told when a count that was below is N or more.")
+        description = "Fire when a count rises to N or more; N must be above 0.")
     private String limit = "";
 
-    @Option(names = "--key", paramLabel = "KEY", description = "Only this key. Default: any.")
+    @Option(
+        names = "--key",
+        paramLabel = "KEY",
+        description = "Watch only this key. Default: every key.")
     private @Nullable String key;
 
     @Option(
@@ -143,27 +148,31 @@ public final class ThresholdCommand {
         paramLabel = "FILTER",
         description =
             "Count only increments with these label values: country=DE, country!=DE or"
-                + " 'country in (DE,FR)'. May be repeated; all must hold.")
+                + " 'country in (DE,FR)'. Repeatable; all must hold.")
     private List<String> where = new ArrayList<>();
 
     @Option(
         names = "--rearm-below",
         paramLabel = "N",
-        description = "Told again only after the count fell below N. Default: the limit.")
+        description =
+            "Fire again only after the count has fallen below N, which is at most the"
+                + " limit. Default: the limit.")
     private @Nullable String rearmBelow;
 
     @Option(
         names = "--above-usual",
         paramLabel = "N",
         description =
-            "With --window hour: only when the count is also N standard deviations above what is usual"
-                + " for the hour and the weekday.")
+            "For the window hour: fire only if the count is also N standard deviations"
+                + " above the baseline for this hour and weekday.")
     private @Nullable Double aboveUsual;
 
     @Option(
         names = "--weeks",
         paramLabel = "N",
-        description = "In how many weeks before to look for what is usual. Default: 4.")
+        description =
+            "The number of earlier weeks in the baseline of --above-usual, 2 to 12 and"
+                + " within the retention of hours. Default: 4.")
     private @Nullable Integer weeks;
 
     Put(Console console) {
@@ -261,12 +270,12 @@ public final class ThresholdCommand {
 
   @Command(
       name = "delete",
-      description = "Removes a rule.",
+      description = "Deletes a rule.",
       footer = {"", "Examples:", "  tally threshold delete busy"})
   private static final class Delete extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
 
-    @Parameters(paramLabel = "NAME", description = "The rule's name.")
+    @Parameters(paramLabel = "NAME", description = "The rule name.")
     private String name = "";
 
     Delete(Console console) {

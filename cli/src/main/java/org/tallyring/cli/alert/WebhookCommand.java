@@ -27,8 +27,8 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "webhook",
     description = {
-      "Sends what `tally threshold` rules tell to an HTTP address.",
-      "Each message comes at least once, signed, and with an id that stays the same."
+      "Manages webhooks, which send the events of threshold rules to an HTTP endpoint.",
+      "Delivery is at least once. Each message is signed, and keeps its id across retries."
     },
     footer = {
       "",
@@ -51,7 +51,7 @@ public final class WebhookCommand {
       name = "set",
       description = {
         "Adds a webhook to a namespace, or replaces the one of the same name.",
-        "Prints the secret that its messages are signed with; set it again to see that again."
+        "Prints the signing secret. Run the command again to see the secret again."
       },
       footer = {
         "",
@@ -63,24 +63,25 @@ public final class WebhookCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "NAME", description = "The webhook's name.")
+    @Parameters(paramLabel = "NAME", description = "The webhook name.")
     private String name = "";
 
     @Option(
         names = "--url",
         paramLabel = "URL",
         required = true,
-        description = "An http or https address that answers 2xx when it has taken a message.")
+        description =
+            "The http or https endpoint. It must acknowledge each message with a 2xx status.")
     private String url = "";
 
     @Option(
         names = "--rules",
         paramLabel = "A,B",
         split = ",",
-        description = "Only what these threshold rules tell. Default: all.")
+        description = "Send only the events of these threshold rules. Default: all.")
     private List<String> rules = new ArrayList<>();
 
-    @Option(names = "--new-secret", description = "Sign with another secret from now on.")
+    @Option(names = "--new-secret", description = "Rotate the signing secret.")
     private boolean newSecret;
 
     @Option(
@@ -132,7 +133,7 @@ public final class WebhookCommand {
 
   @Command(
       name = "list",
-      description = "Shows the webhooks of a namespace, what they have taken and why not.",
+      description = "Shows the webhooks of a namespace, with their delivery counts and failures.",
       footer = {"", "Examples:", "  tally webhook list --namespace shop"})
   private static final class ListAll extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -172,12 +173,12 @@ public final class WebhookCommand {
 
   @Command(
       name = "delete",
-      description = "Removes a webhook; what waits for it is not sent any more.",
+      description = "Deletes a webhook and drops its undelivered messages.",
       footer = {"", "Examples:", "  tally webhook delete pager"})
   private static final class Delete extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
 
-    @Parameters(paramLabel = "NAME", description = "The webhook's name.")
+    @Parameters(paramLabel = "NAME", description = "The webhook name.")
     private String name = "";
 
     Delete(Console console) {

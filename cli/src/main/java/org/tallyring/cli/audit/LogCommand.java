@@ -31,8 +31,8 @@ import picocli.CommandLine.Parameters;
     name = "log",
     description = {
       "Prints the journal of a range: which owner wrote what, and when it was accepted.",
-      "It goes back as far as the journal is kept. A line is a batch, a segment that an owner"
-          + " began, or a namespace that was defined or deleted."
+      "It starts at the oldest retained entry. Each line is a batch, the start of a"
+          + " segment, or a change to a namespace."
     },
     footer = {
       "",
@@ -53,39 +53,40 @@ public final class LogCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "RANGE",
       arity = "0..*",
-      description = "The ranges, one after the other; see `tally ranges`.")
+      description = "The range ids, printed in this order; see `tally ranges`.")
   private List<Integer> rangeIds = new ArrayList<>();
 
-  @Option(names = "--all", description = "All ranges.")
+  @Option(names = "--all", description = "Print all ranges.")
   private boolean all;
 
   @Option(
       names = "--from",
       paramLabel = "SEGMENT:ENTRY",
-      description = "The first entry, by its place. Default: the first that is kept.")
+      description =
+          "The position of the first entry; needs exactly one range. Default: the oldest"
+              + " retained entry.")
   private @Nullable String from;
 
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "How many entries at most. Default: all there are now.")
+      description = "The maximum number of entries per range. Default: all current entries.")
   private @Nullable Long limit;
 
   @Option(
       names = "--namespace",
       paramLabel = "NAME",
-      description = "Only what concerns this namespace. Default: everything.")
+      description = "Print only the entries of this namespace. Default: all.")
   private @Nullable String namespace;
 
   @Option(
       names = "--counted",
-      description = {
-        "Only increments that counted, a line each: without those whose event ids had counted",
-        "already. Needs the journal from its first entry on, see `journal.retention`."
-      })
+      description =
+          "Print one line per counted increment, omitting those with duplicate event"
+              + " ids. Needs the journal from its first entry; see `journal.retention`.")
   private boolean counted;
 
-  @Option(names = "--rows", description = "A line for each increment instead of each batch.")
+  @Option(names = "--rows", description = "Print one line per increment instead of one per batch.")
   private boolean rows;
 
   public LogCommand(Console console) {
@@ -95,7 +96,7 @@ public final class LogCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     if (all != rangeIds.isEmpty()) {
-      throw CliException.usage("RANGE", rangeIds, "the number of a range, or --all");
+      throw CliException.usage("RANGE", rangeIds, "range ids, or --all");
     }
     for (int rangeId : rangeIds) {
       if (rangeId < 0) {
@@ -158,7 +159,7 @@ public final class LogCommand implements Callable<Integer> {
           goOnAfter(next, response.getEntry());
           done[0] = ++printed[0] == most;
         },
-        failure -> console.note(failure.getMessage() + "; going on when it is back"));
+        failure -> console.note(failure.getMessage() + "; reconnecting"));
   }
 
   /** What the next call asks for, should the server go away. */

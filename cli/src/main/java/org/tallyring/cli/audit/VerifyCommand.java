@@ -21,12 +21,11 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "verify",
     description = {
-      "Compares every count with what a replay of the journals gives.",
-      "The journal of every range is replayed beside its owner, and the result compared, key by key,"
-          + " with what the owner holds and with the stored snapshots. The cluster goes on"
-          + " meanwhile.",
-      "It ends with one line that says how many ranges and keys were verified and how many"
-          + " mismatches there are, and fails if there are any or a range could not be verified."
+      "Checks every count against a replay of the journals.",
+      "Each range's journal is replayed and compared, key by key, with the owner's"
+          + " state and with the stored snapshots. The cluster continues to serve.",
+      "The last line gives the number of ranges, keys and mismatches. The command"
+          + " fails if there is a mismatch or a range could not be verified."
     },
     footer = {
       "",
@@ -42,7 +41,7 @@ public final class VerifyCommand implements Callable<Integer> {
   @Mixin private ServerOption server = new ServerOption();
   @Mixin private OutputOption output = new OutputOption();
 
-  @Parameters(paramLabel = "RANGE", arity = "0..*", description = "The ranges. Default: all.")
+  @Parameters(paramLabel = "RANGE", arity = "0..*", description = "The range ids. Default: all.")
   private List<Integer> rangeIds = new ArrayList<>();
 
   private int total;
@@ -69,7 +68,7 @@ public final class VerifyCommand implements Callable<Integer> {
             print(response, printer);
             progress.at(told.size(), total);
           },
-          failure -> console.note(failure.getMessage() + "; going on when it is back"));
+          failure -> console.note(failure.getMessage() + "; reconnecting"));
     }
     return printer.end(total) ? ExitCode.DONE : ExitCode.FAILED;
   }

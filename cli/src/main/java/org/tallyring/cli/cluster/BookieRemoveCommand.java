@@ -22,15 +22,16 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "remove",
     description = {
-      "Forgets a bookie that has gone for good, once the others have copies of all that it kept.",
-      "They begin to copy a minute after it has gone. Afterwards an empty disk may have its name."
+      "Decommissions a bookie that is permanently gone, once its ledgers are re-replicated.",
+      "Re-replication starts one minute after the bookie is lost. After the removal, a"
+          + " bookie with an empty disk can reuse the id."
     },
     footer = {
       "",
       "Examples:",
       "  tally bookie remove bookie-2",
       "  tally bookie remove bookie-2 --no-wait",
-      "TSV rows: bookie, pieces of journals copied, pieces left."
+      "TSV columns: bookie, ledgers re-replicated, ledgers left."
     })
 public final class BookieRemoveCommand implements Callable<Integer> {
 
@@ -42,17 +43,19 @@ public final class BookieRemoveCommand implements Callable<Integer> {
   @Mixin private ServerAddressOption server = new ServerAddressOption();
   @Mixin private OutputOption output = new OutputOption();
 
-  @Parameters(paramLabel = "BOOKIE", description = "Its id, as `tally bookies` shows it.")
+  @Parameters(paramLabel = "BOOKIE", description = "The bookie id, as `tally bookies` shows it.")
   private String bookie = "";
 
-  @Option(names = "--no-wait", description = "Removes it only if nothing has to be copied.")
+  @Option(
+      names = "--no-wait",
+      description = "Do not wait: remove the bookie only if no ledger needs re-replication.")
   private boolean noWait;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
       defaultValue = "1h",
-      description = "How long to wait. Default: ${DEFAULT-VALUE}.")
+      description = "The time to wait for re-replication. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
   public BookieRemoveCommand(Console console) {
@@ -80,14 +83,15 @@ public final class BookieRemoveCommand implements Callable<Integer> {
   }
 
   private void await(ServerConnection connection, int first, Duration limit) {
-    console.note(bookie + ": waits until the others have copied " + first + " pieces of journals");
+    console.note(bookie + ": waiting for " + first + " ledgers to be re-replicated");
     long giveUpAt = System.nanoTime() + limit.toNanos();
     try (TaskProgress progress =
         TaskProgress.of("remove " + bookie, "ledgers", console.terminal().err(), System.err)) {
       for (int left = first; left > 0; left = left(connection)) {
         if (System.nanoTime() - giveUpAt >= 0) {
           throw CliException.failed(
-              "%s: %d pieces left after %d s (expected: 0; are there bookies for all copies?)"
+              ("cannot remove %s: %d ledgers are not re-replicated after %d s; check"
+                      + " with `tally bookies` that enough bookies are writable")
                   .formatted(bookie, left, limit.toSeconds()));
         }
         progress.at(first - Math.min(left, first), first);
@@ -106,10 +110,7 @@ public final class BookieRemoveCommand implements Callable<Integer> {
           .println(
               left == 0
                   ? bookie + " is removed"
-                  : bookie
-                      + " is not removed yet: "
-                      + left
-                      + " pieces of journals have to be copied");
+                  : bookie + " is not removed yet: " + left + " ledgers need re-replication");
       console.out().flush();
       return;
     }

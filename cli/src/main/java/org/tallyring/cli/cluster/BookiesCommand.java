@@ -12,8 +12,9 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "bookies",
     description = {
-      "Shows the bookies, which keep the journals: WRITABLE, READ_ONLY (as a rule a full disk), GONE.",
-      "One that has gone counts until `tally bookie remove` forgets it."
+      "Shows the bookies, which store the journals: WRITABLE, READ_ONLY (usually a"
+          + " full disk) or GONE.",
+      "A GONE bookie remains a member until `tally bookie remove` decommissions it."
     },
     footer = {"", "Examples:", "  tally bookies", "  tally bookies --output json"})
 public final class BookiesCommand extends AdminCommand {

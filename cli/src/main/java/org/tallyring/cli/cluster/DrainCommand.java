@@ -18,15 +18,15 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "drain",
     description = {
-      "Hands all ranges of a shard on to others, and says when it may be stopped.",
-      "It gets its share back when it is stopped and started again."
+      "Hands off all ranges of a shard, and reports when the shard can be stopped.",
+      "After a restart, the shard is assigned ranges again."
     },
     footer = {
       "",
       "Examples:",
       "  tally drain shard-2",
       "  tally drain shard-2 --no-wait",
-      "TSV rows: shard, ranges handed on, ranges left."
+      "TSV columns: shard, ranges handed off, ranges left."
     })
 public final class DrainCommand implements Callable<Integer> {
 
@@ -35,17 +35,17 @@ public final class DrainCommand implements Callable<Integer> {
   @Mixin private ServerAddressOption server = new ServerAddressOption();
   @Mixin private OutputOption output = new OutputOption();
 
-  @Parameters(paramLabel = "SHARD", description = "Its id, as `tally shards` shows it.")
+  @Parameters(paramLabel = "SHARD", description = "The shard id, as `tally shards` shows it.")
   private String shard = "";
 
-  @Option(names = "--no-wait", description = "Only says that it is to be emptied.")
+  @Option(names = "--no-wait", description = "Request the drain and return immediately.")
   private boolean noWait;
 
   @Option(
       names = "--timeout",
       paramLabel = "TIME",
       defaultValue = "10m",
-      description = "How long to wait. Default: ${DEFAULT-VALUE}.")
+      description = "The time to wait for the drain. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
   public DrainCommand(Console console) {
@@ -79,7 +79,7 @@ public final class DrainCommand implements Callable<Integer> {
           .println(
               left == 0
                   ? shard + " is empty and may be stopped"
-                  : shard + " hands on " + left + " ranges");
+                  : shard + " is handing off " + left + " ranges");
       console.out().flush();
       return;
     }

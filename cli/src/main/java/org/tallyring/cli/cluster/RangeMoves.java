@@ -57,7 +57,12 @@ final class RangeMoves {
       while (now > 0) {
         if (System.nanoTime() - giveUpAt >= 0) {
           throw CliException.failed(
-              task + ": " + now + " ranges left after " + limit.toSeconds() + " s; it goes on");
+              task
+                  + ": "
+                  + now
+                  + " ranges left after "
+                  + limit.toSeconds()
+                  + " s; the moves continue, see `tally ranges`");
         }
         LockSupport.parkNanos(POLL.toNanos());
         if (Thread.currentThread().isInterrupted()) {

@@ -22,8 +22,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "ranges",
     description = {
-      "Shows all ranges: who owns them and what is in them.",
-      "A range whose owner does not answer is shown with the state UNAVAILABLE."
+      "Shows all ranges, with their owner, size and throughput.",
+      "A range whose owner does not respond has the state UNAVAILABLE."
     },
     footer = {"", "Examples:", "  tally ranges", "  tally ranges --output tsv | cut -f1,2,4"})
 public final class RangesCommand implements Callable<Integer> {

@@ -25,8 +25,9 @@ import picocli.CommandLine.Option;
 @Command(
     name = "rebalance",
     description = {
-      "Evens out who owns what, with the loads of this moment, and waits until it is done.",
-      "The cluster does so by itself; this also moves heavy ranges apart when it gains little."
+      "Rebalances the ranges by their current load, and waits for the moves.",
+      "The cluster rebalances automatically. This command also separates heavy ranges"
+          + " when the gain is small."
     },
     footer = {
       "",
@@ -34,7 +35,8 @@ import picocli.CommandLine.Option;
       "  tally rebalance --dry-run",
       "  tally rebalance",
       "  tally rebalance --history",
-      "TSV rows: range, from, to, reason; with --history: time, controller, ranges moved, reason."
+      "TSV columns: range, from, to, reason; with --history: time, controller, ranges"
+          + " moved, reason."
     })
 public final class RebalanceCommand implements Callable<Integer> {
 
@@ -52,15 +54,19 @@ public final class RebalanceCommand implements Callable<Integer> {
       names = "--timeout",
       paramLabel = "TIME",
       defaultValue = "10m",
-      description = "How long to wait. Default: ${DEFAULT-VALUE}.")
+      description = "The time to wait for the moves. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
   /** What changes nothing. */
   private static final class Only {
-    @Option(names = "--dry-run", description = "Shows what would move and why; changes nothing.")
+    @Option(
+        names = "--dry-run",
+        description = "Show the planned moves and their reasons, and change nothing.")
     private boolean dryRun;
 
-    @Option(names = "--history", description = "Shows the last decisions; changes nothing.")
+    @Option(
+        names = "--history",
+        description = "Show the controller's latest decisions, and change nothing.")
     private boolean history;
   }
 
@@ -81,7 +87,9 @@ public final class RebalanceCommand implements Callable<Integer> {
         console.note(
             plan.getMovesCount()
                 + " ranges would move"
-                + (plan.getRangesMoving() == 0 ? "" : ", " + plan.getRangesMoving() + " move now")
+                + (plan.getRangesMoving() == 0
+                    ? ""
+                    : ", " + plan.getRangesMoving() + " are moving now")
                 + (plan.getLoadsKnown() ? "" : "; loads are not known yet"));
       } else {
         print(done(connection, moves));
@@ -97,11 +105,14 @@ public final class RebalanceCommand implements Callable<Integer> {
       RebalanceResponse begun = rebalance(connection, false);
       done.addAll(begun.getMovesList());
       if (begun.getMovesCount() == 0 && begun.getRangesMoving() == 0) {
-        console.note(done.size() + " ranges moved; nothing is left to gain");
+        console.note(done.size() + " ranges moved; no further move improves the balance");
         return done;
       }
     }
-    throw CliException.failed("rebalance: not done after " + MAX_ROUNDS + " rounds");
+    throw CliException.failed(
+        "the rebalance did not finish in "
+            + MAX_ROUNDS
+            + " rounds; check `tally rebalance --history` and `tally shards`");
   }
 
   private static RebalanceResponse rebalance(ServerConnection connection, boolean dryRun) {

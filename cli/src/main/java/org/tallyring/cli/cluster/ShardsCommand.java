@@ -25,8 +25,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "shards",
     description = {
-      "Shows the shards and how they stand: JOINING, ACTIVE, DRAINING.",
-      "One that is gone is shown as DEAD while ranges are in its name, as LEFT after a drain."
+      "Shows the shard servers and their state: JOINING, ACTIVE or DRAINING.",
+      "A stopped shard is DEAD while ranges are still assigned to it, and LEFT after a drain."
     },
     footer = {"", "Examples:", "  tally shards", "  tally shards --output json"})
 public final class ShardsCommand implements Callable<Integer> {
@@ -53,8 +53,9 @@ public final class ShardsCommand implements Callable<Integer> {
       warn(topology);
       if (topology.getOutOfTouch()) {
         console.note(
-            "shards: as last known; the shard that answered cannot reach ZooKeeper. If none can,"
-                + " nothing moves, increments are taken and reads refused");
+            "this list may be stale: the responding shard is disconnected from"
+                + " ZooKeeper. If all shards are, no range moves, increments are accepted"
+                + " and reads are rejected");
       }
     }
     return ExitCode.DONE;
@@ -72,7 +73,8 @@ public final class ShardsCommand implements Callable<Integer> {
             Duration.between(Instant.now(), Instant.ofEpochMilli(shard.getCertificateEndMillis()))
                 .toDays();
         warned
-            .computeIfAbsent("the certificate ends in " + days + " days", none -> new ArrayList<>())
+            .computeIfAbsent(
+                "the certificate expires in " + days + " days", none -> new ArrayList<>())
             .add(shard.getId());
       }
     }

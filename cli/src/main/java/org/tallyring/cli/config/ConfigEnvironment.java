@@ -29,7 +29,7 @@ final class ConfigEnvironment {
    * @param known the settings of the role
    */
   static Map<String, GivenValue> read(
-      Map<String, String> environment, List<Setting<?>> known, ConfigErrors mistakes) {
+      Map<String, String> environment, List<Setting<?>> known, ConfigErrors errors) {
     Map<String, String> keys =
         known.stream().collect(Collectors.toMap(s -> variable(s.key()), Setting::key));
     Set<String> others = ofAllRoles();
@@ -43,7 +43,7 @@ final class ConfigEnvironment {
               if (key != null) {
                 values.put(key, new GivenValue(value.text(), "from " + name));
               } else if (!others.contains(name) && isMeantFor(name, keys.keySet())) {
-                mistakes.add(name, value, NearestName.expectation(name, keys.keySet()));
+                errors.add(name, value, NearestName.expectation(name, keys.keySet()));
               }
             });
     return values;

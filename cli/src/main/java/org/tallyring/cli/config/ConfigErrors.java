@@ -10,7 +10,7 @@ import org.tallyring.console.failure.CliException;
  */
 final class ConfigErrors {
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> messages = new ArrayList<>();
 
   /** Adds one about {@code name}, which was given {@code value}. */
   void add(String name, GivenValue value, String expected) {
@@ -22,8 +22,8 @@ final class ConfigErrors {
    *
    * @param origin where the value was given; may be empty
    */
-  void add(CliException mistake, String origin) {
-    told.add(origin.isEmpty() ? mistake.getMessage() : mistake.getMessage() + " " + origin);
+  void add(CliException error, String origin) {
+    messages.add(origin.isEmpty() ? error.getMessage() : error.getMessage() + " " + origin);
   }
 
   /**
@@ -31,9 +31,9 @@ final class ConfigErrors {
    *
    * @throws CliException if there are; its message has them all
    */
-  void tell() {
-    if (!told.isEmpty()) {
-      throw CliException.usage(String.join("; ", told));
+  void throwIfAny() {
+    if (!messages.isEmpty()) {
+      throw CliException.usage(String.join("; ", messages));
     }
   }
 }

@@ -22,16 +22,18 @@ final class ConfigFile {
    *
    * @throws CliException if it cannot be read
    */
-  static Map<String, GivenValue> read(Path file, ConfigErrors mistakes) {
+  static Map<String, GivenValue> read(Path file, ConfigErrors errors) {
     String origin = "in " + file;
-    OnceOnly properties = new OnceOnly(origin, mistakes);
+    OnceOnly properties = new OnceOnly(origin, errors);
     try (Reader reader = new StringReader(Files.readString(file, StandardCharsets.UTF_8))) {
       properties.load(reader);
     } catch (CharacterCodingException e) {
       throw CliException.usage("--config", file, "a file in UTF-8");
     } catch (IOException e) {
       throw CliException.usage(
-          "--config", file, "a file that can be read; conf, beside bin, has one for each role");
+          "--config",
+          file,
+          "a readable file; the directory conf, next to bin, has a sample for each role");
     } catch (IllegalArgumentException e) {
       throw CliException.usage("--config", file, "lines of key = value; " + e.getMessage());
     }
@@ -47,17 +49,17 @@ final class ConfigFile {
     private static final long serialVersionUID = 1L;
 
     private final String origin;
-    private final transient ConfigErrors mistakes;
+    private final transient ConfigErrors errors;
 
-    OnceOnly(String origin, ConfigErrors mistakes) {
+    OnceOnly(String origin, ConfigErrors errors) {
       this.origin = origin;
-      this.mistakes = mistakes;
+      this.errors = errors;
     }
 
     @Override
     public synchronized Object put(Object key, Object value) {
       if (containsKey(key)) {
-        mistakes.add(key.toString(), new GivenValue(value.toString(), origin), "given once");
+        errors.add(key.toString(), new GivenValue(value.toString(), origin), "given once");
       }
       return super.put(key, value);
     }

@@ -13,18 +13,18 @@ final class ConfigFlags {
   private ConfigFlags() {}
 
   /** What the flags say, by key. Those that say nothing, or something again, are mistakes. */
-  static Map<String, GivenValue> read(List<String> flags, ConfigErrors mistakes) {
+  static Map<String, GivenValue> read(List<String> flags, ConfigErrors errors) {
     Map<String, GivenValue> values = new HashMap<>();
     for (String flag : flags) {
       int equals = flag.indexOf('=');
       if (equals < 1) {
-        mistakes.add(NAME, new GivenValue(flag, ""), "NAME=VALUE, for example shard.port=7071");
+        errors.add(NAME, new GivenValue(flag, ""), "NAME=VALUE, for example shard.port=7071");
         continue;
       }
       String key = flag.substring(0, equals).strip();
       GivenValue value = new GivenValue(flag.substring(equals + 1).strip(), ORIGIN);
       if (values.put(key, value) != null) {
-        mistakes.add(key, value, "given once");
+        errors.add(key, value, "given once");
       }
     }
     return values;

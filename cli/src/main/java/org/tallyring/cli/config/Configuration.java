@@ -20,14 +20,14 @@ final class Configuration {
 
   private final Map<String, GivenValue> values = new HashMap<>();
   private final Set<Setting<?>> wrong = new HashSet<>();
-  private final ConfigErrors mistakes = new ConfigErrors();
+  private final ConfigErrors errors = new ConfigErrors();
 
   private Configuration(ConfigSources sources, List<Setting<?>> known) {
     if (sources.file() != null) {
-      addKnown(ConfigFile.read(sources.file(), mistakes), known);
+      addKnown(ConfigFile.read(sources.file(), errors), known);
     }
-    values.putAll(ConfigEnvironment.read(sources.environment(), known, mistakes));
-    addKnown(ConfigFlags.read(sources.flags(), mistakes), known);
+    values.putAll(ConfigEnvironment.read(sources.environment(), known, errors));
+    addKnown(ConfigFlags.read(sources.flags(), errors), known);
   }
 
   /**
@@ -41,7 +41,7 @@ final class Configuration {
       ConfigSources sources, List<Setting<?>> known, Function<Configuration, C> role) {
     Configuration configuration = new Configuration(sources, known);
     C config = role.apply(configuration);
-    configuration.mistakes.tell();
+    configuration.errors.throwIfAny();
     return config;
   }
 
@@ -52,7 +52,7 @@ final class Configuration {
           if (keys.contains(key)) {
             values.put(key, value);
           } else {
-            mistakes.add(key, value, NearestName.expectation(key, keys));
+            errors.add(key, value, NearestName.expectation(key, keys));
           }
         });
   }
@@ -65,7 +65,7 @@ final class Configuration {
         return setting.read(given.text());
       } catch (CliException e) {
         wrong.add(setting);
-        mistakes.add(e, given.origin());
+        errors.add(e, given.origin());
       }
     }
     return setting.read(setting.defaultText());
@@ -77,8 +77,8 @@ final class Configuration {
   }
 
   /** Refuses a value, or a part of one, that does not go with another setting. */
-  void refuse(Setting<?> setting, Object value, String expected) {
-    mistakes.add(
+  void reject(Setting<?> setting, Object value, String expected) {
+    errors.add(
         CliException.usage(setting.key(), value, expected),
         values.getOrDefault(setting.key(), NOT_GIVEN).origin());
   }

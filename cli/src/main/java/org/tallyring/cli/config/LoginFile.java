@@ -30,7 +30,7 @@ final class LoginFile {
     } catch (IOException unreadable) {
       // Which is told as any other content is.
     }
-    given.refuse(SETTING, file.get(), "a file with NAME:PASSWORD in one line");
+    given.reject(SETTING, file.get(), "a file with NAME:PASSWORD on one line");
     return null;
   }
 }

@@ -21,7 +21,7 @@ final class NearestName {
   static String expectation(String name, Collection<String> names) {
     String nearest = nearest(name, names);
     return changes(name, nearest) <= nearest.length() / 2
-        ? "a name that exists, perhaps " + nearest
+        ? "a known name, such as " + nearest
         : "one of " + String.join(", ", names.stream().sorted().toList());
   }
 

@@ -27,7 +27,7 @@ public final class OriginText {
         String site = part.strip();
         if (!site.equals(asBrowsersDo(site))) {
           throw CliException.usage(
-              name, site, "sites such as https://shop.example, without a path");
+              name, site, "origins such as https://shop.example, without a path");
         }
         sites.add(site);
       }

@@ -99,7 +99,7 @@ public record SecurityConfig(
     try {
       address = URI.create(keys);
     } catch (IllegalArgumentException e) {
-      throw CliException.usage(JWKS.key(), keys, "an address, or a file of keys");
+      throw CliException.usage(JWKS.key(), keys, "a URL, or the path of a JWKS file");
     }
     return new JwtSettings(
         address,

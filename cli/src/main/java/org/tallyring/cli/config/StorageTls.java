@@ -38,7 +38,7 @@ public record StorageTls(Path certificate, Path key, Path authorities, boolean p
     boolean plainToo = given.get(OPTIONAL);
     boolean none = FILES.stream().allMatch(file -> given.get(file).isEmpty());
     if (none && plainToo) {
-      given.refuse(OPTIONAL, true, "with tls.cert, tls.key and tls.ca");
+      given.reject(OPTIONAL, true, "with tls.cert, tls.key and tls.ca");
     }
     return none ? null : files(given, plainToo);
   }
@@ -51,7 +51,8 @@ public record StorageTls(Path certificate, Path key, Path authorities, boolean p
   private static @Nullable StorageTls files(Configuration given, boolean plainToo) {
     for (Setting<Optional<Path>> file : FILES) {
       if (given.get(file).isEmpty()) {
-        given.refuse(file, "none", "a file, as tls.cert, tls.key and tls.ca go together here");
+        given.reject(
+            file, "none", "a file, because tls.cert, tls.key and tls.ca are required together");
         return null;
       }
     }

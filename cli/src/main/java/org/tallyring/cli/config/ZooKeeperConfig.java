@@ -86,7 +86,7 @@ public record ZooKeeperConfig(
       config.compare(given);
     }
     if (config.tls == null && config.between != QuorumTls.PLAIN) {
-      given.refuse(BETWEEN, config.between, "with tls.cert, tls.key and tls.ca");
+      given.reject(BETWEEN, config.between, "with tls.cert, tls.key and tls.ca");
     }
     return config;
   }
@@ -97,21 +97,21 @@ public record ZooKeeperConfig(
     Set<HostPort> addresses = new HashSet<>();
     for (ZooKeeperPeer server : servers) {
       if (!ids.add(server.id())) {
-        given.refuse(SERVERS, server.id(), "each number once");
+        given.reject(SERVERS, server.id(), "unique server numbers");
       }
       for (int taken : List.of(server.quorumPort(), server.electionPort())) {
         HostPort address = new HostPort(server.host(), taken);
         if (!addresses.add(address)) {
-          given.refuse(SERVERS, address, "each port of a host once");
+          given.reject(SERVERS, address, "unique ports on each host");
         }
         if (server.id() == id && taken == port) {
-          given.refuse(PORT, port, "another port than in " + SERVERS.key());
+          given.reject(PORT, port, "a port that is not in " + SERVERS.key());
         }
       }
     }
     if (!servers.isEmpty() && !ids.contains(id)) {
       String listed = ids.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
-      given.refuse(ID, id, "one of " + listed + ", as in " + SERVERS.key());
+      given.reject(ID, id, "one of " + listed + ", as in " + SERVERS.key());
     }
   }
 }

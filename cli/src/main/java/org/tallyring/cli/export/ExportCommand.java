@@ -38,9 +38,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "export",
     description = {
-      "Writes the rankings of final windows to files or a database, each window and revision once.",
-      "Run it again, also after it was killed: it writes what became final since, and anew what was"
-          + " corrected. --follow does so by itself."
+      "Exports the rankings of final windows to files or PostgreSQL, each window and"
+          + " revision once.",
+      "Each run, also after a crash, writes the new windows and rewrites the corrected"
+          + " ones. --follow exports continuously."
     },
     footer = {
       "",
@@ -80,16 +81,16 @@ public final class ExportCommand implements Callable<Integer> {
       names = "--format",
       paramLabel = "FORMAT",
       required = true,
-      description = "csv, jsonl, parquet or postgres.")
+      description = "The output format: csv, jsonl, parquet or postgres.")
   private Format format = Format.CSV;
 
   @Option(
       names = "--to",
-      paramLabel = "FOLDER|URL",
+      paramLabel = "DIR|URL",
       required = true,
       description =
-          "A folder, which gets a file for each window, for example"
-              + " clicks/hour/2026-11-24T05.csv. For postgres the database,"
+          "The directory, which gets one file per window, such as"
+              + " clicks/hour/2026-11-24T05.csv. For postgres: the database,"
               + " postgresql://USER@HOST:PORT/NAME, which gets the tables tally_counts and"
               + " tally_windows.")
   private String to = "";
@@ -98,7 +99,7 @@ public final class ExportCommand implements Callable<Integer> {
       names = "--metric",
       paramLabel = "NAME",
       split = ",",
-      description = "The metrics. Default: all of the namespace.")
+      description = "The metrics, comma-separated. Default: all metrics of the namespace.")
   private List<String> metrics = new ArrayList<>();
 
   @Option(
@@ -106,28 +107,30 @@ public final class ExportCommand implements Callable<Integer> {
       paramLabel = "WINDOW",
       split = ",",
       defaultValue = "hour",
-      description = "hour, day or month, or several. Default: ${DEFAULT-VALUE}.")
+      description = "The windows, comma-separated: hour, day or month. Default: ${DEFAULT-VALUE}.")
   private List<String> windows = new ArrayList<>();
 
   @Option(
       names = "--start",
       paramLabel = "TIME",
       description =
-          "When the first window starts, or a time in it, for example 2012-07-04 or"
-              + " 2012-07-04T07:15:00Z. Without an offset it is in UTC, also where the namespace has"
-              + " a time zone. Default: all that are kept.")
+          "The start of the first window, or a time in it, for example 2012-07-04 or"
+              + " 2012-07-04T07:15:00Z. Without an offset, in UTC, even if the namespace has"
+              + " a time zone. Default: the oldest retained window.")
   private @Nullable String start;
 
   @Option(
       names = "--end",
       paramLabel = "TIME",
-      description = "When the last window ends, or a time in it, as --start. Default: now.")
+      description =
+          "The end of the last window, or a time in it, in the format of --start."
+              + " Default: now.")
   private @Nullable String end;
 
   @Option(
       names = "-k",
       paramLabel = "K",
-      description = "Only the first K keys of each window. Default: all.")
+      description = "Export only the top K keys of each window. Default: all.")
   private @Nullable Long k;
 
   @Option(
@@ -148,13 +151,13 @@ public final class ExportCommand implements Callable<Integer> {
       names = "--password-file",
       paramLabel = "FILE",
       description =
-          "The first line is the password for postgres. Default: what the URL says, PGPASSWORD, or"
-              + " ~/.pgpass.")
+          "Read the PostgreSQL password from the first line of this file. Default: the"
+              + " password in the URL, PGPASSWORD, or ~/.pgpass.")
   private @Nullable Path passwordFile;
 
   @Option(
       names = "--follow",
-      description = "Go on as windows become final and are corrected, until Ctrl-C.")
+      description = "Export new and corrected windows continuously, until Ctrl-C.")
   private boolean follow;
 
   public ExportCommand(Console console) {
@@ -188,7 +191,11 @@ public final class ExportCommand implements Callable<Integer> {
               } catch (CliException e) {
                 end.completeExceptionally(e);
               } catch (RuntimeException defect) {
-                end.completeExceptionally(CliException.failed("defect: " + defect, defect));
+                end.completeExceptionally(
+                    CliException.failed(
+                        "the export failed with an internal error; please report this bug: "
+                            + defect,
+                        defect));
               }
             },
             "export");
@@ -216,10 +223,10 @@ public final class ExportCommand implements Callable<Integer> {
       throw CliException.usage("-k", k, "1 or more");
     }
     if (spreadsheet && format != Format.CSV) {
-      throw CliException.usage("--spreadsheet: given (expected: only with --format csv)");
+      throw CliException.usage("--spreadsheet needs --format csv");
     }
     if (passwordFile != null && format != Format.POSTGRES) {
-      throw CliException.usage("--password-file: given (expected: only with --format postgres)");
+      throw CliException.usage("--password-file needs --format postgres");
     }
     metrics.forEach(metric -> NameChecks.checked("--metric", metric));
     long startMillis = start == null ? WindowLevel.MIN_TIME_MILLIS : time("--start", start);
@@ -265,25 +272,26 @@ public final class ExportCommand implements Callable<Integer> {
         scope.describeRows(
             (k == null ? "all" : "top " + k) + (spreadsheet ? ", for spreadsheets" : ""));
     return switch (format) {
-      case CSV -> folder(new CsvFormat(spreadsheet), scope, rows);
-      case JSONL -> folder(new JsonLinesFormat(), scope, rows);
-      case PARQUET -> folder(new ParquetFormat(), scope, rows);
+      case CSV -> directory(new CsvFormat(spreadsheet), scope, rows);
+      case JSONL -> directory(new JsonLinesFormat(), scope, rows);
+      case PARQUET -> directory(new ParquetFormat(), scope, rows);
       case POSTGRES -> PostgresTarget.at(to, passwordFile, scope.namespace(), rows);
     };
   }
 
-  private Target.Opener folder(FileFormat files, Scope scope, String rows) {
+  private Target.Opener directory(FileFormat files, Scope scope, String rows) {
     if (to.contains("://")) {
       // Without the text, which may have a password.
       throw CliException.usage(
-          "--to: an address (expected: a folder; a database only with --format postgres)");
+          "--to is a URL, which needs --format postgres; the other formats"
+              + " write to a directory");
     }
-    Path folder;
+    Path directory;
     try {
-      folder = Path.of(to);
+      directory = Path.of(to);
     } catch (InvalidPathException e) {
-      throw CliException.usage("--to", to, "a folder");
+      throw CliException.usage("--to", to, "a directory");
     }
-    return DirectoryTarget.at(folder, files, scope.namespace(), rows);
+    return DirectoryTarget.at(directory, files, scope.namespace(), rows);
   }
 }

@@ -74,20 +74,20 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   public void retired(MetricWindow kept, boolean missed) {
     String what = kept.kind() + "s of " + kept.metric() + " before " + kept.start();
     if (missed) {
-      console.note(what + " were gone before all of them were exported; export more often");
+      console.note(what + " expired before all of them were exported; export more often");
     } else if (timeGiven) {
-      console.note(what + " are not kept any more");
+      console.note(what + " have expired");
     }
   }
 
   @Override
   public void withoutWindows(String metric) {
-    console.note(metric + " is left out: it counts in a sliding window and has no hours to export");
+    console.note(metric + " is skipped: a sliding_window metric has no windows to export");
   }
 
   @Override
   public void waiting(CliException why) {
-    console.note(why.getMessage() + "; going on when it is back");
+    console.note(why.getMessage() + "; reconnecting");
   }
 
   @Override

@@ -163,7 +163,7 @@ final class FollowedReplay implements AutoCloseable {
           .accept(log + ": a snapshot has replaced the counts; reading again what may be missing");
     } else if (totals.failure() != null) {
       throw CliException.failed(
-          totals.failure() + "; started again, it goes on with the first line that does not count");
+          totals.failure() + "; run the command again to resume at the first uncounted line");
     }
     return !totals.replaced();
   }

@@ -42,10 +42,10 @@ import picocli.CommandLine.Option;
 @Command(
     name = "kafka",
     description = {
-      "Counts what is in a Kafka topic, and what comes, until Ctrl-C.",
-      "Each record counts once, however often the topic is read, by however many members of a"
-          + " group, whatever is killed. Run it several times to share the partitions. COL is a"
-          + " field of the JSON object that a record is, or a path like a.b."
+      "Consumes a Kafka topic and counts its records, until Ctrl-C.",
+      "Each record counts exactly once, across rereads, rebalances and crashes. Run"
+          + " several instances to share the partitions. Each record is a JSON object; COL"
+          + " is a field name, or a path such as a.b."
     },
     footer = {
       "",
@@ -71,7 +71,7 @@ public final class KafkaCommand implements Callable<Integer> {
       names = "--bootstrap",
       paramLabel = "HOST:PORT",
       required = true,
-      description = "A broker of Kafka, or some, separated by commas.")
+      description = "The Kafka bootstrap servers, comma-separated.")
   private String bootstrap = "";
 
   @Option(names = "--topic", paramLabel = "NAME", required = true, description = "The topic.")
@@ -86,9 +86,10 @@ public final class KafkaCommand implements Callable<Integer> {
 
   @Option(
       names = "--from",
-      paramLabel = "PLACE",
+      paramLabel = "POSITION",
       defaultValue = "beginning",
-      description = "Where a new group begins: " + FROM_RULE + ". Default: ${DEFAULT-VALUE}.")
+      description =
+          "The start position of a new group: " + FROM_RULE + ". Default: ${DEFAULT-VALUE}.")
   private String from = "";
 
   @Mixin private ReplayColumns columns = new ReplayColumns();
@@ -102,16 +103,16 @@ public final class KafkaCommand implements Callable<Integer> {
   @Option(
       names = "--time-format",
       paramLabel = "FORMAT",
-      description = "As in `tally replay`, if the times of --time are not understood.")
+      description = "The format of --time, as in `tally replay`. Default: detected.")
   private @Nullable String timeFormat;
 
-  @Option(names = "--create", description = "Make the namespace and the metrics that are missing.")
+  @Option(names = "--create", description = "Create the namespace and metrics if they are missing.")
   private boolean create;
 
   @Option(
       names = "--property",
       paramLabel = "NAME=VALUE",
-      description = "A setting of Kafka's consumer, for example security.protocol=SSL.")
+      description = "A Kafka consumer property, for example security.protocol=SSL. Repeatable.")
   private Map<String, String> properties = new HashMap<>();
 
   @Option(
@@ -119,7 +120,8 @@ public final class KafkaCommand implements Callable<Integer> {
       paramLabel = "PORT",
       defaultValue = "0",
       description =
-          "Show position, lag and numbers of records to Prometheus at 127.0.0.1:PORT/metrics.")
+          "Serve the position, lag and record counts to Prometheus at"
+              + " 127.0.0.1:PORT/metrics. Default: 0 (off).")
   private int metricsPort;
 
   public KafkaCommand(Console console) {
@@ -159,7 +161,7 @@ public final class KafkaCommand implements Callable<Integer> {
     ReplayTarget target =
         new ReplayTarget(
             server.address(),
-            server.patience(),
+            server.timeouts(),
             server.login(),
             namespace.name(),
             null,
@@ -235,7 +237,7 @@ public final class KafkaCommand implements Callable<Integer> {
               }
             },
             "read-topic");
-    console.note("reading " + topic + " as " + member + "; Ctrl-C ends it");
+    console.note("reading " + topic + " as " + member + "; press Ctrl-C to stop");
     thread.start();
     Foreground.run(
         () -> {

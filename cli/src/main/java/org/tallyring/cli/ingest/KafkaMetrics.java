@@ -38,14 +38,14 @@ final class KafkaMetrics {
             .register(registry);
     lag =
         MultiGauge.builder("tallyring.kafka.lag")
-            .description("How many records come behind it.")
+            .description("Consumer lag: the number of records after the position.")
             .register(registry);
     FunctionCounter.builder("tallyring.kafka.records", reader, TopicReader::counted)
         .description("Records that were counted, now or earlier.")
         .tag("topic", topic)
         .register(registry);
     FunctionCounter.builder("tallyring.kafka.records.left.out", reader, TopicReader::leftOut)
-        .description("Records that mean nothing that can be counted.")
+        .description("Records that were skipped because they hold no valid increment.")
         .tag("topic", topic)
         .register(registry);
     FunctionCounter.builder("tallyring.kafka.records.duplicate", reader, TopicReader::duplicates)

@@ -36,10 +36,7 @@ import picocli.CommandLine.Parameters;
 
 @Command(
     name = "record",
-    description = {
-      "Records one increment.",
-      "It is repeated until the cluster says what became of it, and counts once."
-    },
+    description = {"Records one increment.", "Retries are idempotent, and stop after 30 s."},
     footer = {
       "",
       "Examples:",
@@ -71,35 +68,36 @@ public final class RecordCommand implements Callable<Integer> {
       paramLabel = "N",
       defaultValue = "1",
       description =
-          "How much to add, such as 3, or 19.99 for a metric with a scale; negative to subtract. Default: ${DEFAULT-VALUE}.")
+          "The amount to add, such as 3, or 19.99 for a metric with a scale; negative"
+              + " to subtract. Default: ${DEFAULT-VALUE}.")
   private String delta = "1";
 
   @Option(
       names = "--time",
       paramLabel = "TIME",
-      description = "When it happened, for example 2012-07-04T07:15:00Z. Default: now.")
+      description = "The event time, for example 2012-07-04T07:15:00Z. Default: now.")
   private @Nullable String time;
 
   @Option(
       names = "--user",
       paramLabel = "USER",
-      description = "Who did it; a metric that counts distinct users needs it.")
+      description = "The user id. Required for a distinct metric.")
   private @Nullable String user;
 
   @Option(
       names = "--event-id",
       paramLabel = "ID",
-      description = {
-        "Which event this is: within the namespace's horizon it counts once, whoever records it.",
-        "A UUID, 0x and hexadecimal digits, or a text of at most 128 bytes."
-      })
+      description =
+          "The idempotency key: a UUID, 0x and hexadecimal digits, or a string of at"
+              + " most 128 bytes. Duplicates within the namespace's deduplication"
+              + " window count once.")
   private @Nullable String eventId;
 
   @Option(
       names = "--label",
       paramLabel = "NAME=VALUE",
       description =
-          "What it can be broken down by; the metric must have the label. May be repeated.")
+          "A label value, for example country=DE. The metric must have the label. Repeatable.")
   private Map<String, String> labels = new TreeMap<>();
 
   public RecordCommand(Console console) {
@@ -150,7 +148,7 @@ public final class RecordCommand implements Callable<Integer> {
               LIMIT,
               CounterServiceGrpc.newBlockingStub(connection.channel()),
               stub -> stub.record(request),
-              failure -> console.note(failure.getMessage() + " (repeating)"));
+              failure -> console.note(failure.getMessage() + " (retrying)"));
       print(request, amount, response);
     }
     return ExitCode.DONE;

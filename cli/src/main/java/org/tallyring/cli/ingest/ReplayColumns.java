@@ -20,56 +20,58 @@ final class ReplayColumns {
       names = "--key",
       paramLabel = "COL",
       description =
-          "What is counted. In an access log it may be left out: then it is the target,"
-              + " behind the name of the site if the log has one.")
+          "The column of the key. Optional for an access log, where the default is the"
+              + " request target, prefixed with the host if the log has one.")
   private @Nullable String key;
 
   @Option(
       names = "--time",
       paramLabel = "COL",
       description =
-          "When it happened. Give it twice if date and time of day have a column each. Without it:"
-              + " when it is recorded.")
+          "The column of the event time. Give it twice for separate date and time"
+              + " columns. Default: the time of recording.")
   private List<String> times = new ArrayList<>();
 
   @Option(
       names = "--metric-column",
       paramLabel = "COL",
       description = {
-        "Which metric to add to, a row at a time.",
-        "Names become lower case, with _ for spaces and punctuation, and code points for other"
-            + " letters and signs: 'Add to cart' is add_to_cart, \uD83D\uDC4D is u1f44d. Of"
-            + " different names that become the same one, only the first is recorded."
+        "The column of each row's metric.",
+        "Names are lowercased; spaces and punctuation become _, and other characters"
+            + " their code points: 'Add to cart' is add_to_cart, \uD83D\uDC4D is u1f44d. If"
+            + " different names collide, only the first is recorded."
       })
   private @Nullable String metricColumn;
 
-  @Option(names = "--delta", paramLabel = "COL", description = "How much to add. Without it: 1.")
+  @Option(
+      names = "--delta",
+      paramLabel = "COL",
+      description = "The column of the amount to add. Default: 1 per row.")
   private @Nullable String delta;
 
   @Option(
       names = "--user",
       paramLabel = "COL",
-      description = "Who did it; a metric that counts distinct users needs it.")
+      description = "The column of the user id. Required for a distinct metric.")
   private @Nullable String user;
 
   @Option(
       names = "--event-id",
       paramLabel = "COL",
-      description = {
-        "Which event a row is: within the namespace's horizon it counts once, whoever records it.",
-        "A UUID, 0x and hexadecimal digits, or a text of at most 128 bytes."
-      })
+      description =
+          "The column of the idempotency key: a UUID, 0x and hexadecimal digits, or a"
+              + " string of at most 128 bytes. Duplicates within the namespace's deduplication"
+              + " window count once.")
   private @Nullable String eventId;
 
   @Option(
       names = "--label",
       paramLabel = "NAME[=COL]",
       mapFallbackValue = Option.NULL_VALUE,
-      description = {
-        "What counts can be broken down by, for example country, or country=region if",
-        "the column has another name. May be repeated.",
-        "The metric must have been created with these labels; --create does that."
-      })
+      description =
+          "A label and its column: country, or country=region if the column has another"
+              + " name. Repeatable, up to 4 labels. The metric must have the label; --create"
+              + " adds it to new metrics.")
   private Map<String, @Nullable String> labels = new TreeMap<>();
 
   /**
@@ -80,7 +82,9 @@ final class ReplayColumns {
   Columns columns() {
     if (times.size() > 2) {
       throw CliException.usage(
-          "--time: given " + times.size() + " times (expected: once, or for date and time of day)");
+          "--time is given "
+              + times.size()
+              + " times; give it once, or twice for separate date and time columns");
     }
     return new Columns(
         column("--key", key),

@@ -39,11 +39,12 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "replay",
     description = {
-      "Records the events in files, each once, however often it has to be sent.",
+      "Imports events from files. Each row counts exactly once, across retries.",
       "A file can be CSV, JSON, Excel, Parquet or an access log, compressed or not; its format"
           + " is detected. --preview shows what would be counted.",
-      "Lines that cannot be recorded are counted and the first of them shown; then the exit code is"
-          + " 3. Empty lines are skipped. COL is a column's name or its number, from 1."
+      "Invalid lines are rejected: the first five are shown, and the exit code is 3."
+          + " Empty lines are skipped. COL is a column name, or a column number"
+          + " starting at 1."
     },
     footer = {
       "",
@@ -76,40 +77,38 @@ public final class ReplayCommand implements Callable<Integer> {
       paramLabel = "FILE",
       arity = "1..*",
       description =
-          "What to read; - is standard input. gzip, zip, bzip2, xz and zstd are unpacked.")
+          "The files; - is standard input. gzip, zip, bzip2, xz and zstd are decompressed.")
   private List<String> files = new ArrayList<>();
 
   @Option(
       names = "--preview",
       description =
-          "Record nothing, and ask no server: show the first events as they would be counted, and"
-              + " how many there are of each day.")
+          "Show the first events and the number of events per day, without connecting"
+              + " to a server.")
   private boolean preview;
 
-  @Option(names = "--create", description = "Make the namespace and the metrics that are missing.")
+  @Option(names = "--create", description = "Create the namespace and metrics if they are missing.")
   private boolean create;
 
   @Option(
       names = "--source",
       paramLabel = "NAME",
-      description = {
-        "The files are of a log that grows; any name for it will do. Each goes on where its last"
-            + " import ended, whatever its name is now, and packed or not. A last line that has no"
-            + " end yet is left for next time."
-      })
+      description =
+          "Make the import resumable under this name. Each file resumes where its last"
+              + " import ended, even if it was renamed or compressed. An incomplete last line"
+              + " is left for the next import.")
   private @Nullable String source;
 
   @Option(
       names = "--follow",
-      description =
-          "With --source: go on as the file grows, and with the next one when it is rotated, until"
-              + " Ctrl-C.")
+      description = "With --source: follow the file as it grows and is rotated, until Ctrl-C.")
   private boolean follow;
 
   @Option(
       names = "--undo",
       description =
-          "Take back an import, given the same files, --source and options. The files can then be imported again.")
+          "Undo an import, given the same files, --source and options. The files can"
+              + " then be imported again.")
   private boolean undo;
 
   @Option(
@@ -117,8 +116,8 @@ public final class ReplayCommand implements Callable<Integer> {
       paramLabel = "SPAN",
       defaultValue = "10m",
       description =
-          "For how long to repeat what is not answered before giving up. Default:"
-              + " ${DEFAULT-VALUE}.")
+          "The time to retry an unacknowledged request before the import fails."
+              + " Default: ${DEFAULT-VALUE}.")
   private String deadline = "10m";
 
   public ReplayCommand(Console console) {
@@ -139,7 +138,7 @@ public final class ReplayCommand implements Callable<Integer> {
     ReplayTarget target =
         new ReplayTarget(
             server.address(),
-            server.patience(),
+            server.timeouts(),
             server.login(),
             namespaceName,
             source,
@@ -174,7 +173,8 @@ public final class ReplayCommand implements Callable<Integer> {
   private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
     if (source == null || files.size() != 1 || files.get(0).equals("-") || preview) {
       throw CliException.usage(
-          "--follow: given (expected: with --source, one file, and without --preview)");
+          "--follow needs --source and exactly one file, and cannot be used with"
+              + " --preview or standard input");
     }
     List<Replay.Totals> all = Collections.synchronizedList(new ArrayList<>());
     FollowedReplay followed =
@@ -204,7 +204,7 @@ public final class ReplayCommand implements Callable<Integer> {
         note("nothing from these files is counted under source " + source + " in their metrics");
       }
       confirmation.require(
-          console, () -> counted == 0 ? null : "Taking back " + counted + " increments.");
+          console, () -> counted == 0 ? null : "Undoing " + counted + " increments.");
       undone = confirmation.isDryRun() ? counted : silently(plan, inputs, importer::takeBack);
     }
     PrintWriter out = console.out();

@@ -24,54 +24,54 @@ final class ReplayOptions {
       names = "--format",
       paramLabel = "FORMAT",
       description = {
-        "How the file is written, if that is not found out.",
-        "csv: fields with commas between them, or with what --delimiter says.",
-        "tsv: fields with tabs between them.",
-        "jsonl, json: JSON objects; COL is a field's name, or a path like a.b.",
+        "The file format. Default: detected.",
+        "csv: fields separated by commas, or by --delimiter.",
+        "tsv: fields separated by tabs.",
+        "jsonl, json: JSON objects; COL is a field name, or a path such as a.b.",
         "xlsx: an Excel workbook.",
         "parquet: a Parquet file.",
         "log, combined: an access log of Apache, nginx, IIS, CloudFront, Caddy, Traefik or an AWS"
             + " load balancer. COL is target, path, method, host, address, user, status, referrer,"
             + " agent, or a name in the log's #Fields line.",
-        "items: a session of item ids a line, with spaces or -1 between them. This one has to be"
-            + " given."
+        "items: one session per line, with item ids separated by spaces or -1. This"
+            + " format is never detected."
       })
   private @Nullable ReplayFormat format;
 
   @Option(
       names = "--delimiter",
       paramLabel = "C",
-      description = "One character between fields, in csv and tsv; \\t is a tab.")
+      description =
+          "The field separator of csv and tsv, one character; \\t is a tab."
+              + " Default: detected.")
   private @Nullable String delimiter;
 
-  @Option(
-      names = "--no-header",
-      description = "The first line is a row, not the names of the columns.")
+  @Option(names = "--no-header", description = "Read the first line as data, not as a header.")
   private boolean noHeader;
 
   @Option(
       names = "--sheet",
       paramLabel = "NAME",
-      description = "The sheet of an Excel workbook. Without it: the first that has the columns.")
+      description = "The sheet of an Excel workbook. Default: the first that has the columns.")
   private @Nullable String sheet;
 
   @Option(
       names = "--log-format",
       paramLabel = "LINE",
       description =
-          "How the lines of an access log are made, as the server's configuration has it: Apache's"
-              + " LogFormat or nginx's log_format.")
+          "The format of an access log, as in the server's configuration: Apache's"
+              + " LogFormat or nginx's log_format. Default: detected.")
   private @Nullable String logFormat;
 
   @Option(
       names = "--time-format",
       paramLabel = "FORMAT",
       description = {
-        "How times are written, if they have more than one meaning or none that is found out: dmy,"
-            + " mdy or ymd (the order of day, month and year), epoch_s, epoch_ms, epoch_us or"
-            + " epoch_ns (since 1970), excel (days since 1900), iso, or a pattern of java.time, for"
-            + " example 'yyyy-MM-dd HH:mm:ss'.",
-        "What a pattern lacks is the earliest: 1970, January, the 1st, midnight."
+        "The format of --time: dmy, mdy or ymd (the order of day, month and year),"
+            + " epoch_s, epoch_ms, epoch_us or epoch_ns (since 1970), excel (days since"
+            + " 1900), iso, or a java.time pattern such as 'yyyy-MM-dd HH:mm:ss'. Default:"
+            + " detected, unless it is ambiguous.",
+        "Fields that a pattern omits are taken from 1970-01-01T00:00."
       })
   private @Nullable String timeFormat;
 
@@ -79,7 +79,8 @@ final class ReplayOptions {
       names = "--time-zone",
       paramLabel = "ZONE",
       description =
-          "The zone of times that have none, for example Europe/Berlin or -07:00. Default: UTC.")
+          "The time zone of times without an offset, for example Europe/Berlin or"
+              + " -07:00. Default: UTC.")
   private @Nullable String timeZone;
 
   @Option(
@@ -91,8 +92,8 @@ final class ReplayOptions {
   @Option(
       names = "--exact-keys",
       description =
-          "Leave keys, users and names of metrics as they are. Otherwise surrounding whitespace"
-              + " and zero-width spaces are removed, and accents are normalized.")
+          "Do not normalize keys, users and metric names. By default, surrounding"
+              + " whitespace and zero-width spaces are removed, and accents are normalized.")
   private boolean exactKeys;
 
   /**
@@ -102,23 +103,23 @@ final class ReplayOptions {
    */
   ReplayPlan plan() {
     if (metric != null && columns.hasMetric()) {
-      throw CliException.usage("--metric and --metric-column: both (expected: one of them)");
+      throw CliException.usage("--metric cannot be used with --metric-column");
     }
     RowOptions rowOptions = rows.options();
     if (format == ReplayFormat.ITEMS) {
-      refuse(rowOptions.where().isEmpty() ? null : "--where");
-      refuse(columns.firstGiven());
-      refuse(timeFormat == null ? null : "--time-format");
+      rejectForFormat(rowOptions.where().isEmpty() ? null : "--where");
+      rejectForFormat(columns.firstGiven());
+      rejectForFormat(timeFormat == null ? null : "--time-format");
     }
     if (timeFormat != null && !columns.hasTime()) {
-      throw CliException.usage("--time-format: without --time (expected: both)");
+      throw CliException.usage("--time-format needs --time");
     }
     if (format != null && !format.isDelimited()) {
-      refuse(delimiter == null ? null : "--delimiter");
-      refuse(noHeader && format != ReplayFormat.XLSX ? "--no-header" : null);
+      rejectForFormat(delimiter == null ? null : "--delimiter");
+      rejectForFormat(noHeader && format != ReplayFormat.XLSX ? "--no-header" : null);
     }
     if (format != null && !format.isLog()) {
-      refuse(logFormat == null ? null : "--log-format");
+      rejectForFormat(logFormat == null ? null : "--log-format");
     }
     return new ReplayPlan(
         format,
@@ -135,10 +136,9 @@ final class ReplayOptions {
         scale.scale());
   }
 
-  private void refuse(@Nullable String given) {
+  private void rejectForFormat(@Nullable String given) {
     if (given != null && format != null) {
-      throw CliException.usage(
-          given + ": given (expected: not with --format " + format.optionText() + ")");
+      throw CliException.usage(given + " cannot be used with --format " + format.optionText());
     }
   }
 

@@ -39,7 +39,7 @@ final class ReplayRowOptions {
   @Option(
       names = "--fill-down",
       paramLabel = "COL",
-      description = "Fill the empty cells of a column with the value above them. May be repeated.")
+      description = "Fill the empty cells of a column with the value above them. Repeatable.")
   private List<String> fillDown = new ArrayList<>();
 
   @Option(

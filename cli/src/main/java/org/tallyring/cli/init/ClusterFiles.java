@@ -40,14 +40,14 @@ final class ClusterFiles {
   /**
    * Writes them, with the instructions beside them.
    *
-   * @throws CliException if the folder has something in it, or cannot be written to
+   * @throws CliException if the directory has something in it, or cannot be written to
    */
   void write() {
     try {
       Files.createDirectories(directory);
       try (Stream<Path> present = Files.list(directory)) {
         if (present.findAny().isPresent()) {
-          throw CliException.usage("DIR", directory, "a new or an empty folder");
+          throw CliException.usage("DIR", directory, "a new or empty directory");
         }
       }
       if (security != null) {
@@ -59,7 +59,7 @@ final class ClusterFiles {
       }
       Files.writeString(directory.resolve("README"), instructions());
     } catch (FileAlreadyExistsException e) {
-      throw CliException.usage("DIR", directory, "a new or an empty folder");
+      throw CliException.usage("DIR", directory, "a new or empty directory");
     } catch (IOException e) {
       throw CliException.failed("cannot write to " + directory + ": " + e, e);
     }
@@ -83,7 +83,7 @@ final class ClusterFiles {
       out.println();
       processes.forEach(process -> out.println(command(process)));
     } else {
-      out.println("Copy the folder to all hosts, and start the processes, in this order:");
+      out.println("Copy the directory to all hosts, and start the processes, in this order:");
       out.println();
       TextTable table = new TextTable("HOST", "COMMAND");
       processes.forEach(process -> table.add(process.address().host(), command(process)));
@@ -97,7 +97,7 @@ final class ClusterFiles {
             .orElseThrow();
     out.println();
     String scheme = security == null ? "http://" : "https://";
-    out.println("Then look at " + scheme + aggregator + ", or count something:");
+    out.println("Then open " + scheme + aggregator + ", or record and query a count:");
     out.println();
     if (security != null) {
       out.println("export TALLY_CA=" + security.authority());

@@ -14,8 +14,8 @@ import org.tallyring.cli.security.SecurityDirectory;
  * @param bookies how many bookies
  * @param shards how many shards
  * @param aggregators how many aggregators
- * @param data where each process keeps its data, in a folder of its name
- * @param security the folder of certificates and callers; null for a cluster that is open to all
+ * @param data where each process keeps its data, in a directory of its name
+ * @param security the directory of certificates and callers; null for a cluster that is open to all
  */
 public record ClusterSpec(
     List<String> hosts,

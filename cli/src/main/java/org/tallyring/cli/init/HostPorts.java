@@ -83,7 +83,7 @@ final class HostPorts {
     HostPort address = new HostPort(host, base + offset);
     if (!taken.add(address)) {
       throw CliException.usage(
-          "--hosts", host, "more hosts for so many processes; two would share " + address);
+          "--hosts", host, "more hosts for this many processes; two would share " + address);
     }
     return address.port();
   }

@@ -18,7 +18,7 @@ import picocli.CommandLine.Parameters;
     name = "certificate",
     description = {
       "Issues a new server certificate from the cluster's CA, and keeps the hosts of the current one.",
-      "Copy server.pem and server.key to all hosts; the servers take them within 5 s."
+      "Copy server.pem and server.key to all hosts; the servers reload them within 5 s."
     },
     footer = {
       "",
@@ -31,7 +31,7 @@ final class InitCertificateCommand implements Callable<Integer> {
 
   @Parameters(
       paramLabel = "DIR",
-      description = "The folder security of the cluster; an authority is made if it has none.")
+      description = "The cluster's security directory. A CA is created if it has none.")
   private Path directory = Path.of("");
 
   @Option(
@@ -57,17 +57,17 @@ final class InitCertificateCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    SecurityDirectory folder = new SecurityDirectory(directory);
+    SecurityDirectory files = new SecurityDirectory(directory);
     List<String> names;
     List<String> warnings;
     try {
-      folder.renew(hosts, removed, Instant.now());
-      names = folder.hosts();
-      warnings = folder.warnings(hosts, Instant.now());
+      files.renew(hosts, removed, Instant.now());
+      names = files.hosts();
+      warnings = files.warnings(hosts, Instant.now());
     } catch (IOException | IllegalArgumentException e) {
-      throw CliException.failed("cannot make a certificate: " + e.getMessage(), e);
+      throw CliException.failed("cannot issue a certificate: " + e.getMessage(), e);
     }
-    console.out().println("wrote " + folder.certificate() + " and " + folder.key());
+    console.out().println("wrote " + files.certificate() + " and " + files.key());
     console.out().println("hosts: " + String.join(", ", names));
     console.out().flush();
     warnings.forEach(warning -> console.err().println("warning: " + warning));

@@ -18,8 +18,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "cluster",
     description = {
-      "Writes a configuration file for each process of a new cluster, and says how to start them.",
-      "Processes are spread over the hosts; on one host, no two listen on the same port."
+      "Writes a configuration file for each process of a new cluster, and prints the"
+          + " start commands.",
+      "Processes are spread over the hosts, and get distinct ports on each host."
     },
     footer = {
       "",
@@ -44,7 +45,7 @@ final class InitClusterCommand implements Callable<Integer> {
 
   private final Console console;
 
-  @Parameters(paramLabel = "DIR", description = "Where to write them: a new or an empty folder.")
+  @Parameters(paramLabel = "DIR", description = "The output directory; must be new or empty.")
   private Path directory = Path.of("");
 
   @Option(
@@ -52,37 +53,38 @@ final class InitClusterCommand implements Callable<Integer> {
       paramLabel = "A,B",
       split = ",",
       defaultValue = "127.0.0.1",
-      description = {
-        "The machines, by names or addresses under which all of them reach each other.",
-        "Default: ${DEFAULT-VALUE}."
-      })
+      description =
+          "The host names or IP addresses, comma-separated. Every host must be reachable"
+              + " from the others. Default: ${DEFAULT-VALUE}.")
   private List<String> hosts = new ArrayList<>();
 
   @Option(
       names = "--shards",
       paramLabel = "N",
       defaultValue = "3",
-      description = "How many shards. Default: ${DEFAULT-VALUE}.")
+      description = "The number of shard servers, 1 to 99. Default: ${DEFAULT-VALUE}.")
   private int shards;
 
   @Option(
       names = "--bookies",
       paramLabel = "N",
       defaultValue = "3",
-      description = "How many bookies, 2 or more. Default: ${DEFAULT-VALUE}.")
+      description = "The number of bookies, 2 to 99. Default: ${DEFAULT-VALUE}.")
   private int bookies;
 
   @Option(
       names = "--zookeepers",
       paramLabel = "N",
-      description = "How many ZooKeeper servers: 1, 3, 5 or 7. Default: 3 on three hosts, or 1.")
+      description =
+          "The number of ZooKeeper servers: 1, 3, 5 or 7. Default: 3 with three or more"
+              + " hosts, otherwise 1.")
   private @Nullable Integer zookeepers;
 
   @Option(
       names = "--aggregators",
       paramLabel = "N",
       defaultValue = "1",
-      description = "How many aggregators. Default: ${DEFAULT-VALUE}.")
+      description = "The number of aggregators, 1 to 99. Default: ${DEFAULT-VALUE}.")
   private int aggregators;
 
   @Option(
@@ -90,26 +92,25 @@ final class InitClusterCommand implements Callable<Integer> {
       paramLabel = "P",
       defaultValue = "7070",
       description = {
-        "Where the aggregators serve REST and gRPC. Default: ${DEFAULT-VALUE}.",
-        "Shard i listens on P+i and shows its metrics on P+300+i, ZooKeeper listens on P+20,"
-            + " bookies",
-        "on P+200, with metrics on P+140 and P+400; further ones of a host on the ports after that."
+        "The aggregators' port for REST and gRPC. Default: ${DEFAULT-VALUE}.",
+        "Shard i listens on P+i (metrics: P+300+i), ZooKeeper on P+20 (metrics: P+140)"
+            + " and bookies on P+200 (metrics: P+400). Further ZooKeeper servers and bookies"
+            + " on a host use the following ports."
       })
   private int port;
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "Where the processes keep their data, on each host. Default: data in DIR.")
+      description = "The data directory on each host. Default: data in the output directory.")
   private @Nullable Path data;
 
   @Option(
       names = "--secure",
       negatable = true,
-      description = {
-        "Encrypt connections, and ask callers for a token; makes certificates and a first token.",
-        "Default: yes, unless all is on this machine's loopback addresses."
-      })
+      description =
+          "Use TLS and require tokens; creates the certificates and an admin token."
+              + " Default: on, unless the only host is a loopback address.")
   private @Nullable Boolean secure;
 
   InitClusterCommand(Console console) {
@@ -161,7 +162,8 @@ final class InitClusterCommand implements Callable<Integer> {
         throw CliException.usage("--hosts", host, "host names or addresses, separated by commas");
       }
       if (hosts.size() > 1 && LOOPBACK.matcher(host).matches()) {
-        throw CliException.usage("--hosts", host, "an address that the other hosts reach");
+        throw CliException.usage(
+            "--hosts", host, "an address that is reachable from the other hosts");
       }
     }
     if (new HashSet<>(hosts).size() < hosts.size()) {

@@ -7,7 +7,7 @@ import picocli.CommandLine.Command;
 /** What begins something new: a cluster, what it knows its callers by, a certificate. */
 @Command(
     name = "init",
-    description = "Writes the configuration of a new cluster, and its certificates.",
+    description = "Generates the configuration and certificates of a cluster.",
     footer = {"", "Examples:", "  tally init cluster my-cluster"})
 public final class InitCommand {
 

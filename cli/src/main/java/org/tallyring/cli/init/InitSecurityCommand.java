@@ -20,9 +20,10 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "security",
     description = {
-      "Makes what a cluster encrypts with and knows its callers by, as far as it is missing:",
-      "an authority, a certificate for all servers, the file of callers with a first token, one for"
-          + " who reads metrics, and with what shards log in to ZooKeeper.",
+      "Creates the missing TLS and authentication files of a cluster.",
+      "These are a certificate authority (CA), one certificate for all servers, the"
+          + " callers file, an admin token, a metrics token, and the shards' ZooKeeper"
+          + " credentials.",
       "Renews a generated certificate that expires within 30 days or lacks a host, and keeps its hosts.",
       "Never replaces a file that Tallyring did not create."
     },
@@ -36,7 +37,7 @@ final class InitSecurityCommand implements Callable<Integer> {
 
   private final Console console;
 
-  @Parameters(paramLabel = "DIR", description = "The folder for it.")
+  @Parameters(paramLabel = "DIR", description = "The security directory.")
   private Path directory = Path.of("");
 
   @Option(
@@ -44,21 +45,17 @@ final class InitSecurityCommand implements Callable<Integer> {
       paramLabel = "A,B",
       split = ",",
       required = true,
-      description = {
-        "The names and addresses under which the servers are reached, *.example.org for all of a"
-            + " domain.",
-        "Each also is localhost to itself."
-      })
+      description =
+          "DNS names and IP addresses of the servers; *.example.org covers a domain."
+              + " localhost and 127.0.0.1 are always included.")
   private List<String> hosts = new ArrayList<>();
 
   @Option(
       names = "--kubernetes-secret",
       paramLabel = "NAME",
-      description = {
-        "Keep the files in this secret, too: those in it are there at first, and it gets what is"
-            + " made.",
-        "For a pod whose service account may get, create and update secrets."
-      })
+      description =
+          "Load the files from this Kubernetes secret, and store new ones in it. Must"
+              + " run in a pod whose service account may get, create and update secrets.")
   private @Nullable String secret;
 
   InitSecurityCommand(Console console) {
@@ -74,27 +71,23 @@ final class InitSecurityCommand implements Callable<Integer> {
       if (kept != null) {
         kept.readInto(directory);
       }
-      SecurityDirectory folder = new SecurityDirectory(directory);
-      folder.complete(
+      SecurityDirectory files = new SecurityDirectory(directory);
+      files.complete(
           Stream.concat(Stream.of("localhost", "127.0.0.1"), hosts.stream()).distinct().toList(),
           Instant.now());
-      folder.addZookeeperLogin();
-      warnings = folder.warnings(hosts, Instant.now());
+      files.addZookeeperLogin();
+      warnings = files.warnings(hosts, Instant.now());
       if (kept != null) {
         kept.writeFrom(directory);
       }
     } catch (IOException e) {
-      throw CliException.failed("cannot make what " + directory + " should have: " + e, e);
+      throw CliException.failed("cannot set up " + directory + ": " + e, e);
     }
     warnings.forEach(warning -> console.err().println("warning: " + warning));
     console.err().flush();
     console
         .out()
-        .println(
-            directory
-                + (warnings.isEmpty()
-                    ? " has all that a cluster needs"
-                    : " is set up, with warnings"));
+        .println(directory + (warnings.isEmpty() ? " is set up" : " is set up, with warnings"));
     console.out().flush();
     return ExitCode.DONE;
   }

@@ -7,7 +7,7 @@ import org.tallyring.console.connection.HostPort;
 /**
  * A process of a new cluster.
  *
- * @param role the verb that runs it
+ * @param role the command that runs it
  * @param name what it and its file are called
  * @param address where it listens
  * @param settings what it is told, in the order in which to write it
@@ -28,9 +28,10 @@ public record PlannedProcess(
         + role
         + " --config "
         + fileName()
-        + "\n# What is not here has its default; "
+        + "\n# Omitted settings have their defaults; see"
+        + " docs/reference/configuration.md, or conf/"
         + role
-        + ".conf in the folder conf, beside bin, has every setting.\n\n"
+        + ".conf next to bin.\n\n"
         + settings.entrySet().stream()
             .map(setting -> setting.getKey() + " = " + escaped(setting.getValue()) + "\n")
             .collect(Collectors.joining());

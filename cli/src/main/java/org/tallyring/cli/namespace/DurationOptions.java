@@ -17,29 +17,32 @@ final class DurationOptions {
   @Option(
       names = "--lateness",
       paramLabel = "SPAN",
-      description = "How long a window waits for late events after its end. Initially 60s.")
+      description =
+          "The time that a window waits for late increments after its end, at most 24h."
+              + " Initially 60s.")
   private @Nullable String lateness;
 
   @Option(
       names = "--retention",
       paramLabel = "LEVEL=SPAN",
       split = ",",
-      description = {
-        "How long minute, hour and day buckets are retained, back from the newest event.",
-        "Initially minute=26h,hour=40d,day=400d."
-      })
+      description =
+          "The retention of minute, hour and day buckets, measured from the newest event"
+              + " time. Initially minute=26h,hour=40d,day=400d.")
   private List<String> retention = new ArrayList<>();
 
   @Option(
       names = "--event-id-horizon",
       paramLabel = "SPAN",
-      description = "How long event ids are deduplicated, 1m to 30d. Initially 24h.")
+      description = "The deduplication window for event ids, 1m to 30d. Initially 24h.")
   private @Nullable String eventIdHorizon;
 
   @Option(
       names = "--key-ttl",
       paramLabel = "SPAN",
-      description = "Delete keys without an increment for this long, at least 1d. Initially none.")
+      description =
+          "Delete keys without an increment for this long: at least 1d, or none."
+              + " Initially none.")
   private @Nullable String keyTtl;
 
   /** The durations that were given. */

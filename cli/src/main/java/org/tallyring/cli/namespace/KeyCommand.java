@@ -69,7 +69,7 @@ public final class KeyCommand {
     @Override
     public void run() {
       if (keys.isEmpty() == (prefix == null)) {
-        throw CliException.usage("name either keys or --prefix");
+        throw CliException.usage("give either keys or --prefix");
       }
       DeleteKeysRequest.Builder request =
           DeleteKeysRequest.newBuilder().setNamespace(namespace.name());

@@ -18,28 +18,37 @@ final class LimitOptions {
   @Option(
       names = "--max-rate",
       paramLabel = "N",
-      description = "The most increments a second. Default: no limit.")
+      description = "The rate limit in increments per second, or none. Initially none.")
   private @Nullable String maxRate;
 
   @Option(
       names = "--max-keys",
       paramLabel = "N",
-      description = "The most keys; those that are there go on counting. Default: no limit.")
+      description =
+          "The maximum number of keys, or none. At the limit, existing keys still count."
+              + " Initially none.")
   private @Nullable String maxKeys;
 
-  @Option(names = "--max-metrics", paramLabel = "N", description = "The most metrics. Default: 64.")
+  @Option(
+      names = "--max-metrics",
+      paramLabel = "N",
+      description =
+          "The maximum number of metrics, or none. A namespace never has more than 64."
+              + " Initially none.")
   private @Nullable String maxMetrics;
 
   @Option(
       names = "--max-watchers",
       paramLabel = "N",
-      description = "The most who follow rankings, or events. Default: no limit.")
+      description =
+          "The maximum number of subscribers to rankings and events, or none. Initially none.")
   private @Nullable String maxWatchers;
 
   @Option(
       names = "--max-bytes-in-flight",
       paramLabel = "N",
-      description = "The most bytes of increments that are not answered. Default: no limit.")
+      description =
+          "The maximum size of unacknowledged increments in bytes, or none. Initially none.")
   private @Nullable String maxBytesInFlight;
 
   /** Those that are given as numbers. */
@@ -78,7 +87,7 @@ final class LimitOptions {
       // Told as any other wrong value.
     }
     throw CliException.usage(
-        "--" + limit.text().replace('_', '-'), value, "a whole number above 0, or none");
+        "--" + limit.text().replace('_', '-'), value, "a positive integer, or none");
   }
 
   private Map<NamespaceLimit, String> given() {

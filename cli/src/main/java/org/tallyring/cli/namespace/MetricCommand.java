@@ -52,7 +52,7 @@ public final class MetricCommand {
 
   @Command(
       name = "create",
-      description = "Adds a metric to a namespace; does nothing if it is there.",
+      description = "Adds a metric to a namespace; does nothing if it exists.",
       footer = {
         "",
         "Examples:",
@@ -74,7 +74,7 @@ public final class MetricCommand {
         paramLabel = "NAMES",
         split = ",",
         description = {
-          "What its counts can be broken down by, at most 4: country,device. Only with"
+          "The labels to filter and group by, at most 4: country,device. Only with"
               + " fixed_window and distinct.",
           "`tally metric add-label` adds one later."
         })
@@ -94,7 +94,7 @@ public final class MetricCommand {
             "Reject increments that would take a key's all-time count below N, which is at most 0. Only with fixed_window. Default: no minimum.")
     private @Nullable String minimum;
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
 
     Create(Console console) {
@@ -121,8 +121,9 @@ public final class MetricCommand {
   @Command(
       name = "swap",
       description = {
-        "Gives a metric another strategy while the cluster runs.",
-        "What can be converted is kept; for the rest, answers say since when they hold."
+        "Changes the strategy of a metric while the cluster runs.",
+        "Convertible counts are retained. For the rest, responses report since when"
+            + " the metric has counted."
       },
       footer = {
         "",
@@ -135,7 +136,7 @@ public final class MetricCommand {
     @Mixin private OutputOption output = new OutputOption();
     @Mixin private StrategyOptions strategy = new StrategyOptions();
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
 
     Swap(Console console) {
@@ -156,7 +157,7 @@ public final class MetricCommand {
 
   @Command(
       name = "list",
-      description = "Shows the metrics of a namespace and what they hold.",
+      description = "Shows the metrics of a namespace, with their strategy and size.",
       footer = {"", "Examples:", "  tally metric list --namespace shop --output tsv"})
   private static final class ListAll extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
@@ -175,13 +176,13 @@ public final class MetricCommand {
 
   @Command(
       name = "describe",
-      description = "Shows one metric and what it holds.",
+      description = "Shows the strategy and size of one metric.",
       footer = {"", "Examples:", "  tally metric describe clicks"})
   private static final class Describe extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The metric name.")
     private String name = "";
 
     Describe(Console console) {
@@ -204,10 +205,10 @@ public final class MetricCommand {
     }
   }
 
-  static GetMetricStatsResponse stats(AdminCommand verb, String namespace) {
+  static GetMetricStatsResponse stats(AdminCommand command, String namespace) {
     GetMetricStatsRequest request =
         GetMetricStatsRequest.newBuilder().setNamespace(namespace).build();
-    return verb.ask(stub -> stub.getMetricStats(request));
+    return command.ask(stub -> stub.getMetricStats(request));
   }
 
   private static void print(
@@ -234,7 +235,7 @@ public final class MetricCommand {
               + stats.getRangesIncluded()
               + " of "
               + stats.getRangesTotal()
-              + " ranges are in this answer; `tally ranges` shows which have no owner");
+              + " ranges are in this result; `tally ranges` shows which have no owner");
     }
   }
 }

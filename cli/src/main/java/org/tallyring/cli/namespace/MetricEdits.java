@@ -31,7 +31,7 @@ final class MetricEdits {
     @Parameters(index = "0", paramLabel = "METRIC", description = "The metric.")
     private String metric = "";
 
-    @Parameters(index = "1", paramLabel = "LABEL", description = "The label's name.")
+    @Parameters(index = "1", paramLabel = "LABEL", description = "The label name.")
     private String label = "";
 
     AddLabel(Console console) {

@@ -105,16 +105,17 @@ public final class NamespaceCommand {
   }
 
   /** Shows a namespace, and its limits with what is used of them. */
-  private static void show(AdminCommand verb, OutputOption output, NamespaceDefinition namespace) {
+  private static void show(
+      AdminCommand command, OutputOption output, NamespaceDefinition namespace) {
     Listing definition = listing(List.of(namespace));
-    PrintWriter out = verb.console.out();
+    PrintWriter out = command.console.out();
     if (!namespace.hasLimits()) {
       definition.print(output.format(), out);
       return;
     }
     GetNamespaceUseRequest request =
         GetNamespaceUseRequest.newBuilder().setNamespace(namespace.getName()).build();
-    GetNamespaceUseResponse use = verb.ask(stub -> stub.getNamespaceUse(request));
+    GetNamespaceUseResponse use = command.ask(stub -> stub.getNamespaceUse(request));
     Listing limits = new Listing("limits", "limit", "value", "used");
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       if (limit.isSet(namespace.getLimits())) {
@@ -155,23 +156,22 @@ public final class NamespaceCommand {
     @Mixin private DurationOptions durations = new DurationOptions();
     @Mixin private LimitOptions limits = new LimitOptions();
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The namespace name.")
     private String name = "";
 
     @Option(
         names = "--metrics",
         paramLabel = "A,B",
         split = ",",
-        description = "Its metrics. Default: clicks.")
+        description = "The metrics to create, comma-separated. Default: clicks.")
     private List<String> metrics = new ArrayList<>();
 
     @Option(
         names = "--time-zone",
         paramLabel = "ZONE",
-        description = {
-          "Whose clock begins its hours, days and months, for ever, such as Asia/Kolkata.",
-          "Default: that of UTC."
-        })
+        description =
+            "The time zone of its hours, days and months, such as Asia/Kolkata. It"
+                + " cannot be changed later. Default: UTC.")
     private @Nullable String timeZone;
 
     Create(Console console) {
@@ -219,7 +219,7 @@ public final class NamespaceCommand {
     @Mixin private DurationOptions durations = new DurationOptions();
     @Mixin private LimitOptions limits = new LimitOptions();
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The namespace name.")
     private String name = "";
 
     Set(Console console) {
@@ -294,7 +294,7 @@ public final class NamespaceCommand {
 
   @Command(
       name = "describe",
-      description = "Shows one namespace, and what it uses of its limits.",
+      description = "Shows one namespace, with its limits and their usage.",
       footer = {"", "Examples:", "  tally namespace describe shop"})
   private static final class Describe extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
@@ -303,7 +303,7 @@ public final class NamespaceCommand {
         paramLabel = "NAME",
         arity = "0..1",
         defaultValue = Namespaces.DEFAULT,
-        description = "Its name. Default: ${DEFAULT-VALUE}.")
+        description = "The namespace name. Default: `${DEFAULT-VALUE}`.")
     private String name = "";
 
     Describe(Console console) {
@@ -320,11 +320,11 @@ public final class NamespaceCommand {
 
   @Command(
       name = "delete",
-      description = "Deletes a namespace and all its counts, at once and for good.",
+      description = "Deletes a namespace and all its counts, immediately and permanently.",
       footer = {"", "Examples:", "  tally namespace delete shop"})
   private static final class Delete extends AdminCommand {
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The namespace name.")
     private String name = "";
 
     Delete(Console console) {

@@ -25,11 +25,13 @@ final class StrategyOptions {
       names = "--strategy",
       paramLabel = "NAME",
       description = {
-        "fixed_window: exact, in buckets of minutes or --bucket, hours, days, months and all time.",
+        "The counting strategy. A new metric has fixed_window by default.",
+        "fixed_window: exact, in buckets of minutes or --bucket, hours, days, months"
+            + " and all time.",
         "sliding_window: exact to the millisecond over --horizon, and exact totals.",
-        "morris: about, two bytes a counter.",
+        "morris: approximate, two bytes per counter.",
         "heavy_hitters: the keys with the highest counts, in bounded memory.",
-        "distinct: how many different users, about."
+        "distinct: the approximate number of distinct users."
       })
   private @Nullable String strategy;
 
@@ -37,32 +39,38 @@ final class StrategyOptions {
       names = "--bucket",
       paramLabel = "SPAN",
       description =
-          "fixed_window: the finest bucket, which divides a minute or an hour, 1s to 1h. Default:"
-              + " 1m.")
+          "For fixed_window: the base resolution, 1s to 1h. It must divide a minute or"
+              + " an hour. Default: 1m.")
   private @Nullable String bucket;
 
   @Option(
       names = "--horizon",
       paramLabel = "SPAN",
-      description = "sliding_window: how far back, up to 1h.")
+      description = "For sliding_window: the time that hits are retained, up to 1h. Required.")
   private @Nullable String horizon;
 
   @Option(
       names = "--base",
       paramLabel = "N",
-      description = "morris: over 1; the standard error is sqrt((N-1)/2). Default: 1.0004.")
+      description =
+          "For morris: the base, 1.0003 to 16. The standard error is sqrt((N-1)/2)."
+              + " Default: 1.0004.")
   private @Nullable Double base;
 
   @Option(
       names = "--map-size",
       paramLabel = "N",
-      description = "heavy_hitters: a power of two; 3/4 of it keys are held. Default: 4096.")
+      description =
+          "For heavy_hitters: the map size, a power of two, 8 to 65536. The map holds up"
+              + " to 3N/4 keys. Default: 4096.")
   private @Nullable Integer mapSize;
 
   @Option(
       names = "--log2-registers",
       paramLabel = "N",
-      description = "distinct: 4 to 16; the standard error is 1.04/sqrt(2^N). Default: 12.")
+      description =
+          "For distinct: the precision, 4 to 16. The standard error is 1.04/sqrt(2^N)."
+              + " Default: 12.")
   private @Nullable Integer log2Registers;
 
   /**
@@ -73,11 +81,11 @@ final class StrategyOptions {
   MetricDefinition definition(String name) {
     MetricDefinition.Builder metric =
         MetricDefinition.newBuilder().setName(NameChecks.checked("name", name));
-    refuseUnless("fixed_window", "--bucket", bucket);
-    refuseUnless("sliding_window", "--horizon", horizon);
-    refuseUnless("morris", "--base", base);
-    refuseUnless("heavy_hitters", "--map-size", mapSize);
-    refuseUnless("distinct", "--log2-registers", log2Registers);
+    rejectUnless("fixed_window", "--bucket", bucket);
+    rejectUnless("sliding_window", "--horizon", horizon);
+    rejectUnless("morris", "--base", base);
+    rejectUnless("heavy_hitters", "--map-size", mapSize);
+    rejectUnless("distinct", "--log2-registers", log2Registers);
     if (strategy == null) {
       return metric.build();
     }
@@ -132,9 +140,9 @@ final class StrategyOptions {
         : Distinct.newBuilder().setLog2Registers(log2Registers).build();
   }
 
-  private void refuseUnless(String wanted, String option, @Nullable Object given) {
+  private void rejectUnless(String wanted, String option, @Nullable Object given) {
     if (given != null && !wanted.equals(strategy)) {
-      throw CliException.usage(option + ": given (expected: only with --strategy " + wanted + ")");
+      throw CliException.usage(option + " needs --strategy " + wanted);
     }
   }
 

@@ -8,7 +8,7 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 import picocli.CommandLine.Mixin;
 
-/** A verb that asks the admin service and shows what it answers. */
+/** A command that calls the admin service and prints the response. */
 public abstract class AdminCommand implements Callable<Integer> {
 
   public final Console console;
@@ -19,7 +19,7 @@ public abstract class AdminCommand implements Callable<Integer> {
     this.console = console;
   }
 
-  /** Does what the verb says; returns when it is done and shown. */
+  /** Runs the command and prints its result. */
   public abstract void run();
 
   @Override

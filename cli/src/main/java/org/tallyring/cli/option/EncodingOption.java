@@ -14,8 +14,8 @@ public final class EncodingOption {
       names = "--encoding",
       paramLabel = "NAME",
       description =
-          "The encoding, for example windows-1251. UTF-8, UTF-16 and windows-1252 are found"
-              + " without it.")
+          "The character encoding, for example windows-1251. Default: detected among"
+              + " UTF-8, UTF-16 and windows-1252.")
   private @Nullable String encoding;
 
   /**

@@ -7,38 +7,42 @@ import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.connection.Login;
 import picocli.CommandLine.Option;
 
-/** As whom a server is asked, and by which authority it is known. */
+/** The TLS and authentication options of client commands. */
 public final class LoginOptions {
 
-  /** All of them, for verbs that need none at times. */
+  /** The option names, for commands that reject them in some modes. */
   public static final List<String> NAMES = List.of("--ca", "--token-file", "--cert", "--cert-key");
 
   @Option(
       names = "--ca",
       paramLabel = "FILE",
       defaultValue = "${env:TALLY_CA:-}",
-      description = "Encrypt, and trust servers by this authority. Default: TALLY_CA.")
+      description =
+          "Use TLS and verify the server against this CA certificate (PEM)."
+              + " Default: TALLY_CA.")
   private String authorities = "";
 
   @Option(
       names = "--token-file",
       paramLabel = "FILE",
       defaultValue = "${env:TALLY_TOKEN_FILE:-}",
-      description = "The file with the token to show. Default: TALLY_TOKEN_FILE, else TALLY_TOKEN.")
+      description =
+          "Read the bearer token from this file. Default: TALLY_TOKEN_FILE, else the token"
+              + " in TALLY_TOKEN.")
   private String tokenFile = "";
 
   @Option(
       names = "--cert",
       paramLabel = "FILE",
       defaultValue = "${env:TALLY_CERT:-}",
-      description = "The certificate to show. Default: TALLY_CERT.")
+      description = "The client certificate for mutual TLS (PEM). Default: TALLY_CERT.")
   private String certificate = "";
 
   @Option(
       names = "--cert-key",
       paramLabel = "FILE",
       defaultValue = "${env:TALLY_CERT_KEY:-}",
-      description = "The key of that certificate. Default: TALLY_CERT_KEY.")
+      description = "The private key of the client certificate (PEM). Default: TALLY_CERT_KEY.")
   private String key = "";
 
   /**

@@ -13,8 +13,8 @@ public final class MetricOption {
       names = "--metric",
       paramLabel = "NAME",
       description =
-          "The metric. Default: the namespace's first one, which is clicks in the namespace"
-              + " default.")
+          "The metric. Default: the first metric of the namespace (clicks in the"
+              + " namespace `default`).")
   private @Nullable String metric;
 
   /**

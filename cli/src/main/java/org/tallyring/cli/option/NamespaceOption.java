@@ -9,7 +9,7 @@ public final class NamespaceOption {
       names = "--namespace",
       paramLabel = "NAME",
       defaultValue = "default",
-      description = "The namespace. Default: ${DEFAULT-VALUE}.")
+      description = "The namespace. Default: `${DEFAULT-VALUE}`.")
   private String namespace = "";
 
   /**

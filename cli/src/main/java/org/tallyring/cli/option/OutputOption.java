@@ -10,7 +10,7 @@ public final class OutputOption {
       names = "--output",
       paramLabel = "FORMAT",
       defaultValue = "table",
-      description = "table, tsv (tabs, no headings) or json. Default: ${DEFAULT-VALUE}.")
+      description = "The output format: table, tsv (no header) or json. Default: ${DEFAULT-VALUE}.")
   private OutputFormat format = OutputFormat.TABLE;
 
   public OutputFormat format() {

@@ -7,14 +7,14 @@ import org.tallyring.console.connection.Timeouts;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Which server to ask, and as whom; for verbs whose {@code --timeout} is about something else. */
+/** The server address and credentials, for commands that define their own {@code --timeout}. */
 public class ServerAddressOption {
 
   @Option(
       names = "--server",
       paramLabel = "HOST:PORT",
       defaultValue = "${env:TALLY_SERVER:-127.0.0.1:7070}",
-      description = "The aggregator to ask. Default: TALLY_SERVER, else 127.0.0.1:7070.")
+      description = "The address of an aggregator. Default: TALLY_SERVER, else 127.0.0.1:7070.")
   private String server = "";
 
   @Mixin private LoginOptions login = new LoginOptions();
@@ -27,11 +27,11 @@ public class ServerAddressOption {
     return login.login(server);
   }
 
-  Timeouts patience() {
+  Timeouts timeouts() {
     return Timeouts.DEFAULT;
   }
 
   public final ServerConnection connection() {
-    return ServerConnection.to(address(), patience(), login());
+    return ServerConnection.to(address(), timeouts(), login());
   }
 }

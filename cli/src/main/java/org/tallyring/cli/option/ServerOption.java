@@ -14,12 +14,12 @@ public final class ServerOption extends ServerAddressOption {
       names = "--timeout",
       paramLabel = "SPAN",
       description =
-          "How long to wait for the server, for example 1m. Default: 15s for a connection, 30s for"
-              + " an answer.")
+          "The timeout for connecting and for each response, for example 1m. Default:"
+              + " 15s to connect, 30s for a response.")
   private @Nullable String timeout;
 
   @Override
-  public Timeouts patience() {
+  public Timeouts timeouts() {
     if (timeout == null) {
       return Timeouts.DEFAULT;
     }

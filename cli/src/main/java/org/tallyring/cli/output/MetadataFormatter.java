@@ -35,7 +35,7 @@ public final class MetadataFormatter {
               ? "buckets of " + MetadataFields.bucket(label)
               : MetadataFields.bucket(label) + "s")
           + zone()
-          + (label.getWider() ? ", wider than asked for" : "");
+          + (label.getWider() ? ", wider than requested" : "");
     }
     if (label.getWindow() == Window.WINDOW_ALL) {
       return "all time" + zone();
@@ -70,9 +70,7 @@ public final class MetadataFormatter {
         + " of "
         + label.getRangesTotal()
         + " ranges"
-        + (label.getRangesOutdated() == 0
-            ? ""
-            : ", " + label.getRangesOutdated() + " as they were then");
+        + (label.getRangesOutdated() == 0 ? "" : ", " + label.getRangesOutdated() + " stale");
   }
 
   private String precision() {
@@ -109,7 +107,7 @@ public final class MetadataFormatter {
       return label.getRangesOutdated()
           + " of "
           + label.getRangesTotal()
-          + " ranges are in this answer as they were at "
+          + " ranges in this result are stale, as of "
           + asOf()
           + "; their shards cannot reach ZooKeeper";
     }
@@ -117,7 +115,7 @@ public final class MetadataFormatter {
         + (label.getRangesIncluded() + label.getRangesOutdated())
         + " of "
         + label.getRangesTotal()
-        + " ranges are in this answer; `tally ranges` shows which have no owner";
+        + " ranges are in this result; `tally ranges` shows which have no owner";
   }
 
   /** Writes the metadata as fields of the open object. */

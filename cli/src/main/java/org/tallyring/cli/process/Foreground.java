@@ -75,7 +75,7 @@ public final class Foreground {
       server.close();
       foreground.inGoodOrder = true;
     } catch (Exception e) {
-      throw new IllegalStateException("stop: not in good order", e);
+      throw new IllegalStateException("the server did not stop cleanly", e);
     } finally {
       foreground.stopped.countDown();
     }
@@ -89,7 +89,7 @@ public final class Foreground {
     return cause instanceof CliException told
         ? told
         : CliException.failed(
-            "stopped after a failure: " + cause + ". Check the log, and start it again", cause);
+            "stopped after a failure: " + cause + ". Check the log, then start it again", cause);
   }
 
   private void passOn() {
@@ -97,7 +97,7 @@ public final class Foreground {
     try {
       if (!stopped.await(stopWithin.toMillis(), TimeUnit.MILLISECONDS)) {
         System.err.println(
-            "tally: did not stop within " + stopWithin.toSeconds() + " s; ending all the same");
+            "tally: did not stop within " + stopWithin.toSeconds() + " s; exiting anyway");
       } else if (inGoodOrder) {
         System.out.flush();
         System.err.flush();

@@ -42,7 +42,7 @@ public final class StartedParts implements AutoCloseable {
       }
     }
     if (first != null) {
-      throw new IllegalStateException("stop: not in good order", first);
+      throw new IllegalStateException("a component did not stop cleanly", first);
     }
   }
 }

@@ -125,7 +125,8 @@ public final class CountCommand extends QueryCommand {
     if (batches.missing > 0) {
       console.note(
           batches.missing
-              + " keys are left out, because their ranges have no owner at the moment; `tally ranges` shows which, ask again soon");
+              + " keys are omitted because their ranges have no owner; check `tally"
+              + " ranges`, then retry");
       return ExitCode.FAILED;
     }
     return exitCode;

@@ -45,13 +45,13 @@ final class EmptyAdvice {
             ? DEFAULT_MIN_COUNT
             : request.getTrend().getDecimalMinCount();
     Window window = request.getWindow().getWindow();
-    return "no key that was counted "
+    return "no key with a count of "
         + minCount
-        + " times or more this "
+        + " or more this "
         + (window == Window.WINDOW_UNSPECIFIED ? "hour" : Windows.name(window))
-        + " rises"
+        + " is trending"
         + (new BigDecimal(minCount).compareTo(BigDecimal.ONE) > 0
-            ? "; --min-count 1 takes in those with less"
+            ? "; --min-count 1 includes lower counts"
             : "");
   }
 
@@ -60,7 +60,7 @@ final class EmptyAdvice {
         + EmptyResult.text(filters)
         + " in this time; --by "
         + filters.get(0).getName()
-        + " shows which values there are, as they have to be written";
+        + " lists the values with their exact spelling";
   }
 
   private static String noKeys(Result result) {
@@ -81,15 +81,17 @@ final class EmptyAdvice {
       return "nothing was counted in this date range; --end is exclusive, --window all shows everything";
     }
     if (window.hasLast()) {
-      return "nothing was counted in this span; --at 2012-07-04 lets it end in the past, --window all shows everything";
+      return "nothing was counted in this span; --at 2012-07-04 moves its end to the past,"
+          + " --window all shows everything";
     }
     if (RequestChecks.isAllTime(window)) {
       return "nothing is counted in "
           + result.response().getMetric()
-          + " yet; tally record KEY counts something, tally replay FILE a whole file, tally metric list shows what is in other metrics";
+          + " yet; add counts with `tally record KEY` or `tally replay FILE`, or check the"
+          + " other metrics with `tally metric list`";
     }
     return "nothing was counted in this window; "
         + (window.getCurrent() ? "" : "--at current shows the open one, ")
-        + "--at 2012-07-04 the one of a day in the past, --window all everything";
+        + "--at 2012-07-04 shows a past one, --window all shows everything";
   }
 }

@@ -91,9 +91,9 @@ record ParameterHelp(String valueLabel, String description) {
 
   private static String window(QueryForm form) {
     return switch (form) {
-      case TRENDING -> "hour, day or week. Default: hour.";
+      case TRENDING -> "The window: hour, day or week. Default: hour.";
       case SERIES -> "Instead of --last: hour, day, week, month, quarter, year or all.";
-      default -> "hour, day, week, month, quarter, year or all. Default: all.";
+      default -> "The window: hour, day, week, month, quarter, year or all. Default: all.";
     };
   }
 
@@ -143,7 +143,7 @@ record ParameterHelp(String valueLabel, String description) {
   private static String k(QueryForm form) {
     return switch (form) {
       case TOP, TRENDING -> "The number of rows, 1 to " + Limits.RANKED_KEYS + ". Default: 10.";
-      default -> "The most label values to show with --by, 1 to " + Limits.RANKED_KEYS + ".";
+      default -> "The maximum number of label values with --by, 1 to " + Limits.RANKED_KEYS + ".";
     };
   }
 }

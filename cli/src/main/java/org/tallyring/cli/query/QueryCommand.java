@@ -32,7 +32,8 @@ public abstract class QueryCommand implements Callable<Integer> {
       paramLabel = "FORMAT",
       defaultValue = "table",
       description =
-          "table, tsv (tabs, no header), csv (with a header) or json. Default: ${DEFAULT-VALUE}.")
+          "The output format: table, tsv (no header), csv (with a header) or json."
+              + " Default: ${DEFAULT-VALUE}.")
   ResultFormat format = ResultFormat.TABLE;
 
   QueryCommand(Console console, QueryForm form) {

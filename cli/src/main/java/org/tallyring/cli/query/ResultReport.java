@@ -14,7 +14,7 @@ import org.tallyring.proto.v1.QueryRow;
 
 /** Prints a result for a person: a title, the numbers and the response metadata. */
 final class ResultReport {
-  private static final String EXPIRED = " is not kept any more, or not with these edges";
+  private static final String EXPIRED = " has expired, or is retained only in coarser buckets";
 
   private final Result result;
   private final QueryRequest request;
@@ -46,13 +46,14 @@ final class ResultReport {
       if (response.hasCompared()) {
         out.println("compared with " + earlierTime());
       } else if (result.isCompared() && result.innermost() != Dimension.Kind.KIND_TIME) {
-        out.println("the time to compare with" + EXPIRED);
+        out.println("the comparison period" + EXPIRED);
       }
     }
     if (response.getUnknown() != 0 && !result.has(Dimension.Kind.KIND_KEY)) {
       out.println(
           result.amount(response.getUnknown())
-              + " were counted without a value that is known: there were too many different ones");
+              + " were counted without a label value, because the label had too many"
+              + " distinct values");
     }
     out.println(result.metadata().quality() + (request.hasTrend() ? ", " + baseline() : ""));
   }
@@ -86,7 +87,7 @@ final class ResultReport {
   private String change() {
     QueryRow total = response.getTotal();
     if (!total.hasCompared()) {
-      return "the time to compare with" + EXPIRED;
+      return "the comparison period" + EXPIRED;
     }
     long was = total.getCompared().getCount();
     String change =
@@ -106,7 +107,7 @@ final class ResultReport {
     String rank =
         ordinal(own) + String.format(Locale.ROOT, " of %,d", response.getTotal().getKeys());
     if (!own.hasCompared()) {
-      return result.isCompared() ? rank + "; the time before" + EXPIRED : rank;
+      return result.isCompared() ? rank + "; the previous period" + EXPIRED : rank;
     }
     QueryRow then = own.getCompared();
     if (request.getComparePrevious()) {

@@ -90,7 +90,7 @@ final class RowTable {
               row.getCount(), ofTotal ? response.getTotalCount() : leaf.parent().getCount()));
     }
     if (compared && !ranked) {
-      cells.add(row.hasCompared() ? result.value(row.getCompared()) : "not kept");
+      cells.add(row.hasCompared() ? result.value(row.getCompared()) : "expired");
     } else if (compared && row.hasCompared()) {
       QueryRow then = row.getCompared();
       cells.add(then.getRank() == 0 ? "-" : then.getRank());

@@ -21,7 +21,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
 
 /**
- * A secret of Kubernetes in which the files of a folder are kept. It is reached as the service
+ * A secret of Kubernetes in which the files of a directory are kept. It is reached as the service
  * account of the pod that this process is in. Of all that Kubernetes can be asked this needs three
  * calls, for which its client would bring 20 MB of libraries. Not thread-safe.
  */
@@ -30,7 +30,7 @@ public final class KubernetesSecret {
   /** Where a pod finds its service account. */
   private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
 
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int OK = 200;
   private static final int CREATED = 201;
   private static final int NOT_FOUND = 404;
@@ -66,7 +66,7 @@ public final class KubernetesSecret {
     String host = environment.get("KUBERNETES_SERVICE_HOST");
     String port = environment.get("KUBERNETES_SERVICE_PORT");
     if (host == null || port == null) {
-      throw CliException.usage("--kubernetes-secret", name, "to be in a pod of Kubernetes");
+      throw CliException.usage("--kubernetes-secret", name, "to run in a Kubernetes pod");
     }
     try {
       String address = host.indexOf(':') < 0 ? host : "[" + host + "]";
@@ -74,7 +74,7 @@ public final class KubernetesSecret {
       return new KubernetesSecret(
           HttpClient.newBuilder()
               .version(HttpClient.Version.HTTP_1_1)
-              .connectTimeout(PATIENCE)
+              .connectTimeout(TIMEOUT)
               .sslContext(CertificateFiles.open(null, null, account.resolve("ca.crt")).context())
               .build(),
           URI.create(
@@ -82,36 +82,36 @@ public final class KubernetesSecret {
           Files.readString(account.resolve("token")).strip(),
           name);
     } catch (IOException | IllegalArgumentException e) {
-      throw CliException.failed("the pod has no service account that can be used: " + e, e);
+      throw CliException.failed("cannot use the pod's service account: " + e, e);
     }
   }
 
   /**
-   * Writes the files that are in it to a folder; none if there is no such secret.
+   * Writes the files that are in it to a directory; none if there is no such secret.
    *
    * @throws IOException if it cannot be read or they cannot be written
    */
-  public void readInto(Path folder) throws IOException {
+  public void readInto(Path directory) throws IOException {
     HttpResponse<String> answer = call("GET", URI.create(all + "/" + name), null);
     if (answer.statusCode() == NOT_FOUND) {
       return;
     }
     stored = (ObjectNode) JSON.readTree(require(answer, OK).body());
-    Files.createDirectories(folder);
+    Files.createDirectories(directory);
     for (Map.Entry<String, JsonNode> file : stored.path("data").properties()) {
-      Files.write(folder.resolve(file.getKey()), file.getValue().binaryValue());
+      Files.write(directory.resolve(file.getKey()), file.getValue().binaryValue());
     }
   }
 
   /**
-   * Puts the files of a folder into it, if they are others than it has. It is made if there was
+   * Puts the files of a directory into it, if they are others than it has. It is made if there was
    * none when it was read.
    *
    * @throws IOException if they cannot be read, or it cannot be written or was changed meanwhile
    */
-  public void writeFrom(Path folder) throws IOException {
+  public void writeFrom(Path directory) throws IOException {
     ObjectNode data = JSON.createObjectNode();
-    try (Stream<Path> files = Files.list(folder)) {
+    try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.sorted().toList()) {
         data.put(file.getFileName().toString(), Files.readAllBytes(file));
       }
@@ -134,7 +134,7 @@ public final class KubernetesSecret {
       throws IOException {
     HttpRequest request =
         HttpRequest.newBuilder(address)
-            .timeout(PATIENCE)
+            .timeout(TIMEOUT)
             .header("Authorization", "Bearer " + token)
             .header("Content-Type", "application/json")
             .method(
@@ -155,7 +155,12 @@ public final class KubernetesSecret {
       throws IOException {
     if (answer.statusCode() != expected) {
       throw new IOException(
-          "secret " + name + ": Kubernetes answers " + answer.statusCode() + " " + answer.body());
+          "cannot access secret "
+              + name
+              + ": Kubernetes returned "
+              + answer.statusCode()
+              + " "
+              + answer.body());
     }
     return answer;
   }

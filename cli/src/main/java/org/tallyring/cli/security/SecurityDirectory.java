@@ -23,7 +23,7 @@ import org.tallyring.proto.credential.CertificateFiles;
  * What a cluster needs to know its callers and itself: an authority, one certificate for all its
  * servers, the callers, a token for whoever runs it and one for what watches it.
  *
- * @param path the folder
+ * @param path the directory
  */
 public record SecurityDirectory(Path path) {
 

@@ -29,9 +29,9 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "token",
     description = {
-      "Makes tokens by which servers know their callers, and takes them back.",
-      "They are kept in the file that auth.callers of the servers names, which see a change within"
-          + " 5 s."
+      "Creates, lists and revokes the bearer tokens of callers.",
+      "It edits the callers file that the setting auth.callers names. Servers reload"
+          + " the file within 5 s."
     },
     footer = {
       "",
@@ -66,7 +66,9 @@ public final class TokenCommand {
         paramLabel = "FILE",
         defaultValue =
             "${env:TALLY_AUTH_CALLERS:-${sys:user.home}/.tallyring/standalone/security/callers}",
-        description = "The file of callers. Default: that of `tally standalone --secure`.")
+        description =
+            "The callers file. Default: TALLY_AUTH_CALLERS, else"
+                + " ~/.tallyring/standalone/security/callers.")
     private Path path = Path.of("callers");
 
     CallerFile callers() {
@@ -76,7 +78,7 @@ public final class TokenCommand {
 
   @Command(
       name = "create",
-      description = "Makes a token and prints it. Only its hash is kept, so keep it.",
+      description = "Creates a token and prints it once. Only its hash is stored.",
       footer = {
         "",
         "Examples:",
@@ -90,23 +92,24 @@ public final class TokenCommand {
     @Parameters(
         arity = "0..1",
         paramLabel = "NAME",
-        description = "Whose it is. Default: token-1, token-2 and so on.")
+        description = "The caller name. Default: token-1, token-2 and so on.")
     private @Nullable String name;
 
     @Option(
         names = "--role",
         paramLabel = "ROLE:NAMESPACE",
         required = true,
-        description = {
-          "What its bearer may do: read, write or admin, in a namespace or with * in all of them.",
-          "Can be given several times."
-        })
+        description =
+            "Grant a role (read, write or admin) in a namespace, or with * in all"
+                + " namespaces. Repeatable.")
     private List<String> roles = new ArrayList<>();
 
     @Option(
         names = "--until",
         paramLabel = "DAY",
-        description = "The first day on which it is not taken, 2027-12-31. Default: none.")
+        description =
+            "The first day on which the token is rejected, for example 2027-12-31."
+                + " Default: no expiry.")
     private @Nullable String until;
 
     Create(Console console) {
@@ -120,7 +123,8 @@ public final class TokenCommand {
       String token = told(() -> file.callers().add(caller, grants, day()));
       console.out().println(token);
       console.out().flush();
-      console.note(caller + " may " + Grant.text(grants) + "; the token is not shown again");
+      console.note(
+          caller + " has the roles " + Grant.text(grants) + "; the token is not shown again");
       return ExitCode.DONE;
     }
 
@@ -128,7 +132,7 @@ public final class TokenCommand {
       try {
         return until == null ? null : LocalDate.parse(until);
       } catch (DateTimeParseException e) {
-        throw CliException.usage("--until", String.valueOf(until), "a day, 2027-12-31");
+        throw CliException.usage("--until", String.valueOf(until), "a date such as 2027-12-31");
       }
     }
 
@@ -147,7 +151,7 @@ public final class TokenCommand {
 
   @Command(
       name = "list",
-      description = "Shows who is known, what each may do and until when.",
+      description = "Shows the callers, with their roles and expiry dates.",
       footer = {"", "Examples:", "  tally token list --file /etc/tallyring/callers"})
   private static final class ListAll implements Callable<Integer> {
     private final Console console;
@@ -175,13 +179,13 @@ public final class TokenCommand {
 
   @Command(
       name = "revoke",
-      description = "Takes a caller out: calls under way end, too, within 5 s.",
+      description = "Revokes a caller's token. Its calls in progress end within 5 s.",
       footer = {"", "Examples:", "  tally token revoke checkout"})
   private static final class Revoke implements Callable<Integer> {
     private final Console console;
     @Mixin private FileOption file = new FileOption();
 
-    @Parameters(paramLabel = "NAME", description = "Whose it is.")
+    @Parameters(paramLabel = "NAME", description = "The caller name.")
     private String name = "";
 
     Revoke(Console console) {

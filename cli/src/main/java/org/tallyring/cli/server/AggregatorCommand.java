@@ -8,7 +8,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "aggregator",
-    description = "Runs an aggregator, which ranks and answers, until Ctrl-C.",
+    description = "Runs an aggregator, which merges rankings and serves queries, until Ctrl-C.",
     footer = {
       "",
       "Examples:",

@@ -13,19 +13,17 @@ final class ConfigOption {
   @Option(
       names = "--config",
       paramLabel = "FILE",
-      description = {
-        "Its configuration. The folder conf, beside bin, has a file with every setting and its",
-        "default. Without one, what is not given otherwise has its default."
-      })
+      description =
+          "The configuration file. The directory conf, next to bin, has a sample for"
+              + " each role; see also docs/reference/configuration.md. Default: none.")
   private @Nullable Path file;
 
   @Option(
       names = "--set",
       paramLabel = "NAME=VALUE",
-      description = {
-        "A setting, in place of what the file says. May be given several times.",
-        "Beats the environment, where shard.port is TALLY_SHARD_PORT; that beats the file."
-      })
+      description =
+          "Override a setting. Repeatable. --set takes precedence over the environment"
+              + " (TALLY_SHARD_PORT for shard.port), and the environment over the file.")
   private List<String> settings = new ArrayList<>();
 
   ConfigSources sources() {

@@ -20,7 +20,7 @@ record ListeningPort(String setting, String host, int port) {
       socket.bind(new InetSocketAddress(host, port));
       return null;
     } catch (IOException e) {
-      return "%s: %s:%d: %s (expected: a free port of this machine)"
+      return "%s: %s:%d: %s (expected: a free port on this host)"
           .formatted(setting, host, port, e.getMessage());
     }
   }

@@ -52,15 +52,16 @@ final class SecuritySetup {
    * For servers in one process. What they show each other is made up anew each time, and nobody
    * else knows it.
    */
-  static ServerSecurity standalone(SecurityDirectory folder, Path audit) {
+  static ServerSecurity standalone(SecurityDirectory directory, Path audit) {
     byte[] secret = new byte[PEER_TOKEN_BYTES];
     new SecureRandom().nextBytes(secret);
     String token = HexFormat.of().formatHex(secret);
     CertificateFiles shown =
-        CertificateFiles.open(folder.certificate(), folder.key(), folder.authority());
+        CertificateFiles.open(directory.certificate(), directory.key(), directory.authority());
     return new ServerSecurity(
         shown,
-        Authenticator.of(new AuthSettings(folder.callers(), null), InstantSource.system(), token),
+        Authenticator.of(
+            new AuthSettings(directory.callers(), null), InstantSource.system(), token),
         Credentials.of(shown, ShownToken.of(token)),
         auditIn(audit));
   }

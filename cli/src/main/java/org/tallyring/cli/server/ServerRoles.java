@@ -60,20 +60,22 @@ public final class ServerRoles implements Roles {
   @Override
   public void standalone(StandaloneOptions options) {
     say("data: " + options.data().toAbsolutePath().normalize());
-    say("copies: one; acknowledged counts survive a crash of process and system, not of the disk");
+    say(
+        "replicas: 1; acknowledged counts survive a process or system crash, but not the"
+            + " loss of the disk");
     StartedParts started = new StartedParts();
     Login login = Login.NONE;
     ServerSecurity security = ServerSecurity.NONE;
     CompletableFuture<Void> failure;
     try {
       if (options.secure()) {
-        SecurityDirectory folder = SecurityDirectory.ofStandalone(options.data());
-        folder.complete(LOOPBACK, Instant.now());
-        folder.warnings(LOOPBACK, Instant.now()).forEach(console::note);
-        security = SecuritySetup.standalone(folder, options.data().resolve("audit.log"));
-        login = Login.asAdmin(folder.authority(), folder.adminToken());
-        say("export TALLY_CA=" + folder.authority().toAbsolutePath().normalize());
-        say("export TALLY_TOKEN_FILE=" + folder.adminToken().toAbsolutePath().normalize());
+        SecurityDirectory directory = SecurityDirectory.ofStandalone(options.data());
+        directory.complete(LOOPBACK, Instant.now());
+        directory.warnings(LOOPBACK, Instant.now()).forEach(console::note);
+        security = SecuritySetup.standalone(directory, options.data().resolve("audit.log"));
+        login = Login.asAdmin(directory.authority(), directory.adminToken());
+        say("export TALLY_CA=" + directory.authority().toAbsolutePath().normalize());
+        say("export TALLY_TOKEN_FILE=" + directory.adminToken().toAbsolutePath().normalize());
       }
       StandaloneCluster cluster =
           StandaloneCluster.start(
@@ -88,7 +90,7 @@ public final class ServerRoles implements Roles {
       started.push(cluster);
       failure = cluster.failure();
       if (options.ranges() != null && cluster.ranges() != options.ranges()) {
-        say("ranges: " + cluster.ranges() + ", as the data was created with");
+        say("ranges: " + cluster.ranges() + ", fixed when the data was created");
       }
       say("tallyring is ready: " + scheme(security) + cluster.server());
       if (options.demo()) {
@@ -102,8 +104,9 @@ public final class ServerRoles implements Roles {
   }
 
   /**
-   * ZooKeeper does not look: a second server on the folder of a first starts, and both write over
-   * each other's log. The file is its own, since a bookie that shares the folder locks another.
+   * ZooKeeper does not look: a second server on the directory of a first starts, and both write
+   * over each other's log. The file is its own, since a bookie that shares the directory locks
+   * another.
    */
   private static DirectoryLock lock(ZooKeeperConfig config) throws IOException {
     return DirectoryLock.take("zookeeper.data-dir", config.dataDir(), "zookeeper.lock");
@@ -148,13 +151,14 @@ public final class ServerRoles implements Roles {
     int needed = servers / 2 + 1;
     if (servers % 2 == 0) {
       console.note(
-          "zookeeper.servers: %d servers (expected: an odd number; one fewer is as safe)"
+          ("zookeeper.servers: %d servers (expected: an odd number; one fewer tolerates"
+                  + " as many failures)")
               .formatted(servers));
     }
     if (config.tls() != null && config.between() == QuorumTls.PLAIN) {
       console.note(
-          "tls.servers: plain (expected: optional in the files of all ZooKeeper servers, and then"
-              + " required); they do not encrypt what they say to each other");
+          "tls.servers is plain, so the ZooKeeper servers do not use TLS with each"
+              + " other; set it to optional on all of them, then to required");
     }
     try (DirectoryLock ignored = lock(config)) {
       EnsembleZooKeeper server =
@@ -168,7 +172,7 @@ public final class ServerRoles implements Roles {
               StorageTlsSetup.ofZooKeeper(config.tls()),
               config.between());
       say(
-          "zookeeper %d is started; it answers when %d of %d servers have found each other"
+          "zookeeper %d is started; waiting for a quorum of %d of %d servers"
               .formatted(config.id(), needed, servers));
       server
           .serving()

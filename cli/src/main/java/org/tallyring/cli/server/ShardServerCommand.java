@@ -8,7 +8,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "shard-server",
-    description = "Runs a shard, which counts, until Ctrl-C.",
+    description = "Runs a shard server, which owns ranges and counts their keys, until Ctrl-C.",
     footer = {
       "",
       "Examples:",

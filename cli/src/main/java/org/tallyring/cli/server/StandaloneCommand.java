@@ -38,23 +38,24 @@ public final class StandaloneCommand implements Callable<Integer> {
       names = "--data",
       paramLabel = "DIR",
       defaultValue = "${sys:user.home}/.tallyring/standalone",
-      description = "Where everything is kept; made when missing. Default: ${DEFAULT-VALUE}.")
+      description =
+          "The data directory; created if it is missing. Default: ~/.tallyring/standalone.")
   private Path data = Path.of(System.getProperty("user.home"), ".tallyring", "standalone");
 
   @Option(
       names = "--shards",
       paramLabel = "N",
       defaultValue = "3",
-      description = "How many shards, 1 to 16. Default: ${DEFAULT-VALUE}.")
+      description = "The number of shard servers, 1 to 16. Default: ${DEFAULT-VALUE}.")
   private int shards = 3;
 
   @Option(
       names = "--ranges",
       paramLabel = "N",
-      description = {
-        "Into how many ranges the keys are cut, a power of two, 1 to 4096. Default: 8, or as many as",
-        "there are processors. For new data; what exists keeps its own."
-      })
+      description =
+          "The number of ranges of a new cluster: a power of two, 1 to 4096. Existing"
+              + " data keeps its number. Default: the number of cores, rounded up to a power"
+              + " of two, and at least 8.")
   private @Nullable Integer ranges;
 
   @Option(
@@ -62,7 +63,7 @@ public final class StandaloneCommand implements Callable<Integer> {
       paramLabel = "P",
       defaultValue = "7070",
       description = {
-        "Where the aggregator serves REST and gRPC. Default: ${DEFAULT-VALUE}.",
+        "The aggregator's port for REST, gRPC and the web UI. Default: ${DEFAULT-VALUE}.",
         "Shard i listens on P+i, ZooKeeper on P+20."
       })
   private int port = 7070;
@@ -71,31 +72,30 @@ public final class StandaloneCommand implements Callable<Integer> {
       names = "--journal-retention",
       paramLabel = "TIME",
       defaultValue = "0s",
-      description = {
-        "For how long at least journals are kept after snapshots have made them unnecessary, for",
-        "example 7d. Default: ${DEFAULT-VALUE}."
-      })
+      description =
+          "The minimum time to retain journal entries after a snapshot covers them, for"
+              + " example 7d. Default: ${DEFAULT-VALUE}.")
   private String journalRetention = "0s";
 
   @Option(
       names = "--sites",
-      paramLabel = "SITES",
+      paramLabel = "ORIGINS",
       defaultValue = "",
-      description = {
-        "Whose pages in a browser may use it besides its own, separated by commas, for example",
-        "http://localhost:3000. Default: none."
-      })
+      description =
+          "Allowed CORS origins, comma-separated, for example http://localhost:3000."
+              + " Default: none.")
   private String sites = "";
 
   @Option(
       names = "--secure",
-      description = {
-        "Encrypt connections, and ask callers for a token. Certificates and a first token are made",
-        "in the folder security of the data."
-      })
+      description =
+          "Use TLS and require tokens. Certificates and an admin token are created in"
+              + " the subdirectory security of --data.")
   private boolean secure;
 
-  @Option(names = "--demo", description = "Make up the traffic of a small shop.")
+  @Option(
+      names = "--demo",
+      description = "Generate the traffic of a small shop, and show a live top 10.")
   private boolean demo;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -129,17 +129,18 @@ public final class StandaloneCommand implements Callable<Integer> {
     }
     boolean chosen = spec.commandLine().getParseResult().hasMatchedOption("--data");
     if (chosen || !demo) {
-      throw CliException.usage("--data", data, "a folder that can be made and written to");
+      throw CliException.usage("--data", data, "a directory that can be created and written to");
     }
     try {
       return Files.createTempDirectory("tallyring-demo-");
     } catch (IOException e) {
-      throw CliException.failed("cannot make a folder for the demo; give it one with --data", e);
+      throw CliException.failed(
+          "cannot create a temporary directory for the demo; choose a directory with --data", e);
     }
   }
 
-  private static boolean canBeWritten(Path folder) {
-    Path present = folder.toAbsolutePath().normalize();
+  private static boolean canBeWritten(Path directory) {
+    Path present = directory.toAbsolutePath().normalize();
     while (!Files.exists(present) && present.getParent() != null) {
       present = present.getParent();
     }

@@ -40,11 +40,11 @@ final class StartFailure {
   /** Java has only the path in the message, unless the system gave a reason of its own. */
   private static String problem(FileSystemException failure) {
     if (failure instanceof AccessDeniedException) {
-      return "no permission (expected: a folder that this user can write to)";
+      return "permission denied (expected: a directory that this user can write to)";
     }
     if (failure instanceof FileAlreadyExistsException) {
-      return "is a file (expected: a folder)";
+      return "is a file (expected: a directory)";
     }
-    return "cannot be used (expected: a folder that this user can write to)";
+    return "cannot be used (expected: a directory that this user can write to)";
   }
 }

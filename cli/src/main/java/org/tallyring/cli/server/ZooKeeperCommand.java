@@ -8,8 +8,7 @@ import picocli.CommandLine.Mixin;
 
 @Command(
     name = "zookeeper",
-    description =
-        "Runs a ZooKeeper server, alone or one of three, which keep who owns what, until Ctrl-C.",
+    description = "Runs a ZooKeeper server, single or in an ensemble, until Ctrl-C.",
     footer = {
       "",
       "Examples:",

@@ -142,7 +142,7 @@ public final class SnapshotClient {
   /** Describes why a file could not be read or written. */
   public static String reason(Exception e) {
     return e instanceof NoSuchFileException
-        ? "no such file or directory (expected: one)"
+        ? "no such file or directory"
         : e.getClass().getSimpleName() + " " + e.getMessage();
   }
 

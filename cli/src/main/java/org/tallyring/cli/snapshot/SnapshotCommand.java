@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
 /** Named snapshots: create, list, export, restore, delete. */
 @Command(
     name = "snapshot",
-    description = "Makes, shows, exports, restores and deletes snapshots of namespaces.",
+    description = "Creates, lists, exports, restores and deletes named snapshots of namespaces.",
     footer = {
       "",
       "Examples:",
@@ -75,15 +75,15 @@ public final class SnapshotCommand {
   @Command(
       name = "create",
       description = {
-        "Makes a snapshot of a namespace, while it is written to.",
-        "Each range is cut at one place of its journal."
+        "Takes a named snapshot of a namespace, while writes continue.",
+        "Each range is captured at one position of its journal."
       },
       footer = {"", "Examples:", "  tally snapshot create monday --namespace shop"})
   private static final class Create extends AdminCommand {
     @Mixin private NamespaceOption namespace = new NamespaceOption();
     @Mixin private OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
 
     Create(Console console) {
@@ -103,7 +103,7 @@ public final class SnapshotCommand {
   @Command(
       name = "list",
       description =
-          "Shows all snapshots. One that is not complete was interrupted, or is being made.",
+          "Shows all named snapshots. An incomplete one was interrupted or is in progress.",
       footer = {"", "Examples:", "  tally snapshot list --output tsv"})
   private static final class ListAll extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
@@ -125,14 +125,14 @@ public final class SnapshotCommand {
   private static final class Export extends AdminCommand {
     @Mixin private OutputOption output = new OutputOption();
 
-    @Parameters(paramLabel = "NAME", description = "The snapshot's name.")
+    @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
 
     @Option(
         names = "--to",
         paramLabel = "FILE",
         required = true,
-        description = "Where to write it. It must not exist.")
+        description = "The output file; must not exist.")
     private Path to = Path.of("");
 
     Export(Console console) {
@@ -147,9 +147,10 @@ public final class SnapshotCommand {
         listing.add(name, to.toString(), Files.size(to));
         listing.print(output.format(), console.out());
       } catch (FileAlreadyExistsException e) {
-        throw CliException.failed("--to: " + to + " exists (expected: a new file)", e);
+        throw CliException.failed(
+            "cannot export to " + to + ": it exists. Choose a new file with --to", e);
       } catch (IOException e) {
-        throw CliException.failed("--to: " + to + ": " + SnapshotClient.reason(e), e);
+        throw CliException.failed("cannot export to " + to + ": " + SnapshotClient.reason(e), e);
       }
     }
   }
@@ -157,10 +158,12 @@ public final class SnapshotCommand {
   @Command(
       name = "restore",
       description = {
-        "Makes a namespace what a snapshot says, whole or not at all, while others are served.",
-        "A namespace that does not exist is created; one that does must have the same metrics,",
-        "and what was counted in it since is gone. It can be repeated when it was interrupted.",
-        "What is no name is a file: write ./monday for one whose name could be a snapshot's."
+        "Restores a namespace from a snapshot, atomically, while other namespaces are served.",
+        "A missing namespace is created. An existing one must have the same metrics,"
+            + " and loses what it has counted since the snapshot. If the command is"
+            + " interrupted, run it again.",
+        "An argument that is not a valid snapshot name is read as a file: write"
+            + " ./monday for a file named monday."
       },
       footer = {
         "",
@@ -173,13 +176,13 @@ public final class SnapshotCommand {
 
     @Parameters(
         paramLabel = "NAME|FILE",
-        description = "The snapshot's name, or a file of `tally snapshot export`.")
+        description = "The snapshot name, or a file from `tally snapshot export`.")
     private String source = "";
 
     @Option(
         names = "--namespace",
         paramLabel = "NAME",
-        description = "Restore into this one. Default: the one that the snapshot is of.")
+        description = "The namespace to restore into. Default: the snapshot's own.")
     private @Nullable String namespace;
 
     Restore(Console console) {
@@ -221,11 +224,12 @@ public final class SnapshotCommand {
 
   @Command(
       name = "delete",
-      description = "Deletes a snapshot. Namespaces restored from it stay.",
+      description =
+          "Deletes a named snapshot. Namespaces that were restored from it are not affected.",
       footer = {"", "Examples:", "  tally snapshot delete monday"})
   private static final class Delete extends AdminCommand {
 
-    @Parameters(paramLabel = "NAME", description = "Its name.")
+    @Parameters(paramLabel = "NAME", description = "The snapshot name.")
     private String name = "";
 
     Delete(Console console) {

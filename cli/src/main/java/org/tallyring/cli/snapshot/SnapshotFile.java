@@ -59,7 +59,8 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
   /** Gives all blocks but the end to a consumer. */
   public void forEach(BlockConsumer consumer) throws IOException {
     if (read(file, consumer) != crc32c) {
-      throw new DamagedFileException(file, "it was changed meanwhile", "no change");
+      throw new DamagedFileException(
+          file, "it changed while it was being read", "an unchanged file");
     }
   }
 
@@ -91,14 +92,15 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
         consumer.accept(block);
       }
     } catch (EOFException e) {
-      throw new DamagedFileException(file, "it ends early", "a whole file");
+      throw new DamagedFileException(file, "it is truncated", "a complete file");
     }
   }
 
   private static void readBeginning(Path file, DataInputStream in) throws IOException {
     byte[] magic = in.readNBytes(SnapshotFileWriter.MAGIC.length());
     if (!new String(magic, StandardCharsets.ISO_8859_1).equals(SnapshotFileWriter.MAGIC)) {
-      throw new DamagedFileException(file, "it is no snapshot", "a file of `snapshot export`");
+      throw new DamagedFileException(
+          file, "it is not a snapshot", "a file from `tally snapshot export`");
     }
     int version = in.readInt();
     if (version != SnapshotFileWriter.VERSION) {
@@ -133,7 +135,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     try {
       return PortableBlock.parseFrom(block);
     } catch (InvalidProtocolBufferException e) {
-      throw new DamagedFileException(file, "block " + number + " cannot be read", "a block");
+      throw new DamagedFileException(file, "block " + number + " cannot be read", "a valid block");
     }
   }
 
@@ -143,7 +145,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     if (end.getBlocks() != blocks || !nothingFollows) {
       throw new DamagedFileException(
           file,
-          blocks + " blocks" + (nothingFollows ? "" : " and something behind its end"),
+          blocks + " blocks" + (nothingFollows ? "" : " and trailing data"),
           Long.toString(end.getBlocks()));
     }
     if (end.getCrc32C() != crc) {

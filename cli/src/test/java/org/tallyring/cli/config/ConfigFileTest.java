@@ -49,7 +49,7 @@ final class ConfigFileTest {
     assertThatThrownBy(() -> AggregatorRoleConfig.read(misspelt))
         .isInstanceOf(CliException.class)
         .hasMessage(
-            "aggregator.prot: 1 (expected: a name that exists, perhaps aggregator.port) in "
+            "aggregator.prot: 1 (expected: a known name, such as aggregator.port) in "
                 + misspelt.file())
         .extracting(e -> ((CliException) e).exitCode())
         .isEqualTo(ExitCode.WRONG_USAGE);

@@ -59,10 +59,10 @@ final class ConfigSourcesTest {
 
     assertThatThrownBy(() -> ShardConfig.read(sources))
         .hasMessage(
-            "TALLY_SHARD_WIGHT: 2 (expected: a name that exists, perhaps TALLY_SHARD_WEIGHT)"
+            "TALLY_SHARD_WIGHT: 2 (expected: a known name, such as TALLY_SHARD_WEIGHT)"
                 + " from the environment"
                 + "; --set: weight (expected: NAME=VALUE, for example shard.port=7071)"
-                + "; shard.prot: 7071 (expected: a name that exists, perhaps shard.port) from --set"
+                + "; shard.prot: 7071 (expected: a known name, such as shard.port) from --set"
                 + "; shard.port: x (expected: 1-65535) from TALLY_SHARD_PORT"
                 + "; shard.weight: heavy (expected: 1-100) in "
                 + file
@@ -83,7 +83,7 @@ final class ConfigSourcesTest {
     ConfigSources sources = new ConfigSources(null, List.of(), Map.of("TALLY_SHRAD_PORT", "1"));
 
     assertThatThrownBy(() -> ShardConfig.read(sources))
-        .hasMessageContaining("perhaps TALLY_SHARD_PORT");
+        .hasMessageContaining("such as TALLY_SHARD_PORT");
   }
 
   @Test

@@ -58,7 +58,8 @@ final class StorageTlsTest {
   @Test
   void halfOfItIsRefused() {
     assertThatThrownBy(() -> BookieConfig.read(flags(FILES.get(0), FILES.get(1))))
-        .hasMessageStartingWith("tls.ca: none (expected: a file, as tls.cert, tls.key and tls.ca");
+        .hasMessageStartingWith(
+            "tls.ca: none (expected: a file, because tls.cert, tls.key and tls.ca");
     assertThatThrownBy(() -> ZooKeeperConfig.read(flags("tls.optional=true")))
         .hasMessageStartingWith("tls.optional: true (expected: with tls.cert");
     assertThatThrownBy(() -> ZooKeeperConfig.read(flags("tls.servers=required", "tls.optional=1")))

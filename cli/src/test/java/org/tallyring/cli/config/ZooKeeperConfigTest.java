@@ -46,14 +46,14 @@ final class ZooKeeperConfigTest {
   @Test
   void aNumberAndAPortAreGivenOnce() {
     assertThatThrownBy(() -> zookeeper("zookeeper.servers = 1@a:1:2, 1@b:1:2"))
-        .hasMessage("zookeeper.servers: 1 (expected: each number once) from --set");
+        .hasMessage("zookeeper.servers: 1 (expected: unique server numbers) from --set");
     assertThatThrownBy(() -> zookeeper("zookeeper.servers = 1@a:1:2, 2@a:2:3"))
-        .hasMessage("zookeeper.servers: a:2 (expected: each port of a host once) from --set");
+        .hasMessage("zookeeper.servers: a:2 (expected: unique ports on each host) from --set");
     assertThatThrownBy(() -> zookeeper("zookeeper.servers = 1@a:1:1"))
-        .hasMessage("zookeeper.servers: a:1 (expected: each port of a host once) from --set");
+        .hasMessage("zookeeper.servers: a:1 (expected: unique ports on each host) from --set");
     assertThatThrownBy(() -> zookeeper(THREE + "zookeeper.port = 7191"))
         .hasMessage(
-            "zookeeper.port: 7191 (expected: another port than in zookeeper.servers) from --set");
+            "zookeeper.port: 7191 (expected: a port that is not in zookeeper.servers) from --set");
   }
 
   @ParameterizedTest

@@ -27,7 +27,7 @@ final class MetadataFormatterTest {
         .isEqualTo("2026-10-01T00:00:00Z to 2026-10-03T00:00:00Z, whole days");
     assertThat(new MetadataFormatter(wider).window())
         .isEqualTo(
-            "2026-10-01T00:00:00Z to 2026-10-03T00:00:00Z, whole days, wider than asked for");
+            "2026-10-01T00:00:00Z to 2026-10-03T00:00:00Z, whole days, wider than requested");
     assertThat(json(wider)).contains("\"end\":\"2026-10-03T00:00:00Z\",\"wider\":true,");
     assertThat(json(DAYS)).doesNotContain("wider");
   }
@@ -42,9 +42,9 @@ final class MetadataFormatterTest {
 
   @Test
   void outdatedRangesDoNotHideMissingOnes() {
-    assertThat(incomplete(40, 0)).startsWith("only 40 of 64 ranges are in this answer");
-    assertThat(incomplete(40, 20)).startsWith("only 60 of 64 ranges are in this answer");
-    assertThat(incomplete(40, 24)).startsWith("24 of 64 ranges are in this answer as they were");
+    assertThat(incomplete(40, 0)).startsWith("only 40 of 64 ranges are in this result");
+    assertThat(incomplete(40, 20)).startsWith("only 60 of 64 ranges are in this result");
+    assertThat(incomplete(40, 24)).startsWith("24 of 64 ranges in this result are stale");
   }
 
   private static String incomplete(int included, int outdated) {

@@ -139,13 +139,13 @@ final class KubernetesSecretTest {
 
     assertThatThrownBy(() -> late.writeFrom(folder))
         .isInstanceOf(IOException.class)
-        .hasMessageContaining("shop-security: Kubernetes answers 409");
+        .hasMessageContaining("shop-security: Kubernetes returned 409");
   }
 
   @Test
   void outsideOfAPodThereIsNone() {
     assertThatThrownBy(() -> KubernetesSecret.ofThisPod("shop-security", Map.of()))
         .isInstanceOf(CliException.class)
-        .hasMessageContaining("expected: to be in a pod of Kubernetes");
+        .hasMessageContaining("expected: to run in a Kubernetes pod");
   }
 }

@@ -43,7 +43,7 @@ final class StartFailureTest {
         catchThrowable(() -> DirectoryLock.take("zookeeper.data-dir", file, "lock"));
 
     assertThat(StartFailure.reason(failure, List.of()))
-        .isEqualTo(file + ": is a file (expected: a folder)");
+        .isEqualTo(file + ": is a file (expected: a directory)");
   }
 
   @Test

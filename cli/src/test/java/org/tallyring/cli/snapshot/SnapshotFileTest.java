@@ -119,7 +119,7 @@ class SnapshotFileTest {
 
     assertThatThrownBy(() -> SnapshotFile.check(file))
         .isInstanceOf(DamagedFileException.class)
-        .hasMessageContaining("behind its end");
+        .hasMessageContaining("trailing data");
   }
 
   @Test
@@ -131,7 +131,7 @@ class SnapshotFileTest {
         .hasMessage(file + ": version 2 (expected: 1)");
 
     Files.writeString(file, "key,time\na,2024-05-01T10:00:00Z\n");
-    assertThatThrownBy(() -> SnapshotFile.check(file)).hasMessageContaining("is no snapshot");
+    assertThatThrownBy(() -> SnapshotFile.check(file)).hasMessageContaining("is not a snapshot");
   }
 
   @Test

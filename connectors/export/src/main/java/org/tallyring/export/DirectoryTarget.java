@@ -15,7 +15,7 @@ import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 
 /**
- * A folder with a file for each window in which anything was counted, for example {@code
+ * A directory with a file for each window in which anything was counted, for example {@code
  * clicks/hour/2026-11-24T05.csv}. A file is written beside and renamed, so whoever reads it finds
  * all of a revision. What is written and not in the manifest yet when the process is killed is
  * written again, and replaces itself.
@@ -25,15 +25,15 @@ public final class DirectoryTarget implements Target {
   private static final String LOCK = ".lock";
   private static final String PART = ".part";
 
-  private final Path folder;
+  private final Path directory;
   private final String namespace;
   private final FileFormat format;
   private final FileChannel lock;
   private final Manifest manifest;
 
   private DirectoryTarget(
-      Path folder, String namespace, FileFormat format, FileChannel lock, Manifest manifest) {
-    this.folder = folder;
+      Path directory, String namespace, FileFormat format, FileChannel lock, Manifest manifest) {
+    this.directory = directory;
     this.namespace = namespace;
     this.format = format;
     this.lock = lock;
@@ -41,51 +41,55 @@ public final class DirectoryTarget implements Target {
   }
 
   /**
-   * A folder, which is made if it is missing.
+   * A directory, which is made if it is missing.
    *
    * @param rows which rows are written and how, as the options say it: files that were written with
    *     other ones are written anew
    */
-  public static Opener at(Path folder, FileFormat format, String namespace, String rows) {
+  public static Opener at(Path directory, FileFormat format, String namespace, String rows) {
     return (namespaceUid, calendar) ->
-        open(folder, format, new Subject(namespace, namespaceUid, rows), calendar);
+        open(directory, format, new Subject(namespace, namespaceUid, rows), calendar);
   }
 
   private static DirectoryTarget open(
-      Path folder, FileFormat format, Subject subject, Calendar calendar) {
+      Path directory, FileFormat format, Subject subject, Calendar calendar) {
     try {
-      Files.createDirectories(folder);
+      Files.createDirectories(directory);
       FileChannel lock =
           FileChannel.open(
-              folder.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+              directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       try {
         if (!isLocked(lock)) {
           throw CliException.failed(
               "--to: "
-                  + folder
-                  + " is being written by another export (expected: one at a time; --window and"
-                  + " --metric take several, separated by commas)");
+                  + directory
+                  + " is locked by another export; run one at a time, and pass"
+                  + " comma-separated lists to --window and --metric");
         }
-        Path manifest = manifestIn(folder, format);
+        Path manifest = manifestIn(directory, format);
         return new DirectoryTarget(
-            folder, subject.namespace(), format, lock, Manifest.read(manifest, subject, calendar));
+            directory,
+            subject.namespace(),
+            format,
+            lock,
+            Manifest.read(manifest, subject, calendar));
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;
       }
     } catch (IOException e) {
-      throw failure(folder, e);
+      throw failure(directory, e);
     }
   }
 
   /** Returns the manifest's path, and moves a manifest with the unprefixed name there. */
-  private static Path manifestIn(Path folder, FileFormat format) throws IOException {
-    Path plain = folder.resolve("manifest-" + format.extension() + ".json");
+  private static Path manifestIn(Path directory, FileFormat format) throws IOException {
+    Path plain = directory.resolve("manifest-" + format.extension() + ".json");
     if (!(format instanceof ParquetFormat)) {
       return plain;
     }
     // Arrow and Spark read every file of a dataset as Parquet, unless it starts with _ or a dot.
-    Path hidden = folder.resolve("_" + plain.getFileName());
+    Path hidden = directory.resolve("_" + plain.getFileName());
     if (Files.exists(plain)) {
       Files.move(plain, hidden, StandardCopyOption.ATOMIC_MOVE);
     }
@@ -102,14 +106,13 @@ public final class DirectoryTarget implements Target {
 
   private static CliException failure(Path path, IOException e) {
     return CliException.failed(
-        "--to: "
+        "--to: cannot write "
             + path
             + ": "
             + e.getClass().getSimpleName()
             + " "
             + e.getMessage()
-            + " (expected: a folder that can be written to); start it again when it can, it goes on"
-            + " where it was",
+            + ". Check its permissions and free space, then run the export again to resume",
         e);
   }
 
@@ -123,7 +126,7 @@ public final class DirectoryTarget implements Target {
     try {
       return new FileWriting(window, revision, scale);
     } catch (IOException e) {
-      throw failure(folder.resolve(PART), e);
+      throw failure(directory.resolve(PART), e);
     }
   }
 
@@ -132,13 +135,13 @@ public final class DirectoryTarget implements Target {
     try (lock) {
       manifest.save();
     } catch (IOException e) {
-      throw failure(folder, e);
+      throw failure(directory, e);
     }
   }
 
   private final class FileWriting implements Writing {
 
-    private final Path part = folder.resolve(PART);
+    private final Path part = directory.resolve(PART);
     private final Path file;
     private final MetricWindow window;
     private final long revision;
@@ -148,7 +151,7 @@ public final class DirectoryTarget implements Target {
 
     FileWriting(MetricWindow window, long revision, int scale) throws IOException {
       this.window = window;
-      this.file = folder.resolve(window.name() + "." + format.extension());
+      this.file = directory.resolve(window.name() + "." + format.extension());
       this.revision = revision;
       OutputStream out = Files.newOutputStream(part);
       try {

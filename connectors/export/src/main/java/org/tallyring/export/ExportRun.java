@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
  */
 public final class ExportRun {
 
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(2);
 
   /** Who follows waits for a cluster as long as it takes. */
   private static final Duration FOR_EVER = Duration.ofDays(10_000);
@@ -47,7 +47,7 @@ public final class ExportRun {
    */
   public List<Series> once() {
     try (ServerConnection connection = connections.get()) {
-      return run(rankings(connection, PATIENCE), null);
+      return run(rankings(connection, RETRY_TIMEOUT), null);
     }
   }
 
@@ -67,8 +67,9 @@ public final class ExportRun {
     stopped = true;
   }
 
-  private Rankings rankings(ServerConnection connection, Duration patience) {
-    return new Rankings(connection, scope.namespace(), scope.where(), patience, listener::waiting);
+  private Rankings rankings(ServerConnection connection, Duration retryTimeout) {
+    return new Rankings(
+        connection, scope.namespace(), scope.where(), retryTimeout, listener::waiting);
   }
 
   private List<Series> run(Rankings rankings, @Nullable Corrections corrections) {

@@ -17,8 +17,8 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.topology.window.Calendar;
 
 /**
- * Which revision of each window a folder has, in a file that is replaced as a whole. It may lag
- * behind the folder, since to write a window again does no harm, and is never ahead of it.
+ * Which revision of each window a directory has, in a file that is replaced as a whole. It may lag
+ * behind the directory, since to write a window again does no harm, and is never ahead of it.
  */
 final class Manifest {
 
@@ -63,16 +63,15 @@ final class Manifest {
       found = JSON.readValue(file.toFile(), Content.class);
     } catch (JacksonException e) {
       throw CliException.failed(
-          file + ": damaged (expected: as an export left it; delete it, and all is written anew)",
-          e);
+          file + " is damaged; delete it, and the next export rewrites all windows", e);
     }
     if (!found.subject().namespace().equals(subject.namespace())) {
       throw CliException.failed(
           "--to: "
               + file.getParent()
-              + " has the namespace "
+              + " holds an export of namespace "
               + found.subject().namespace()
-              + " (expected: a folder for each namespace)");
+              + "; use a separate directory for each namespace");
     }
     subject.checkSameFilters(
         found.subject().rows(), String.valueOf(file.getParent()), "another directory");

@@ -91,7 +91,7 @@ public record MetricWindow(String metric, WindowLevel level, long startMillis, C
     return BucketWidth.MINUTE.in(calendar).end(level, startMillis);
   }
 
-  /** Its name in a folder, for example {@code clicks/hour/2026-11-24T05}. */
+  /** Its name in a directory, for example {@code clicks/hour/2026-11-24T05}. */
   String name() {
     // The clock shows a date from the first moment of its day on.
     OffsetDateTime shown =

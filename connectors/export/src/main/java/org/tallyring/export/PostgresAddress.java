@@ -45,12 +45,12 @@ record PostgresAddress(String url, Properties properties) {
       uri = new URI(text.startsWith(JDBC) ? text.substring(JDBC.length()) : text);
     } catch (URISyntaxException e) {
       // Not the cause: it has the text, which may have a password.
-      throw CliException.usage("--to: no such address (expected: " + RULE + ")");
+      throw CliException.usage("--to: malformed URL (expected: " + RULE + ")");
     }
     boolean known = "postgresql".equals(uri.getScheme()) || "postgres".equals(uri.getScheme());
     @Nullable String place = uri.getRawAuthority();
     if (!known || place == null) {
-      throw CliException.usage("--to: no address of a database (expected: " + RULE + ")");
+      throw CliException.usage("--to: not a PostgreSQL URL (expected: " + RULE + ")");
     }
     int at = place.lastIndexOf('@');
     if (at >= 0) {

@@ -160,8 +160,7 @@ public final class PostgresTarget implements Target {
             + (refused
                 ? " (expected: the user's password, from --password-file, PGPASSWORD or ~/.pgpass,"
                     + " and a server that meets sslmode and channel_binding)"
-                : " (expected: a database that can be written to); start it again when it can, it"
-                    + " goes on where it was"),
+                : " (expected: a writable database); run the export again to resume"),
         e);
   }
 

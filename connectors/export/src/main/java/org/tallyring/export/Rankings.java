@@ -39,7 +39,7 @@ final class Rankings {
   private final String namespace;
   private final List<Filter> where;
   private final TopKServiceBlockingStub stub;
-  private final Duration patience;
+  private final Duration retryTimeout;
   private final Consumer<CliException> onWaiting;
   private boolean isKnown;
 
@@ -47,20 +47,20 @@ final class Rankings {
    * Asks a server.
    *
    * @param where applies to rows only: windows are found, and have their revision, without it
-   * @param patience for how long to ask again while a server that has answered does not
+   * @param retryTimeout for how long to ask again while a server that has answered does not
    * @param onWaiting told when it has to be asked again, why
    */
   Rankings(
       ServerConnection connection,
       String namespace,
       List<Filter> where,
-      Duration patience,
+      Duration retryTimeout,
       Consumer<CliException> onWaiting) {
     this.connection = connection;
     this.namespace = namespace;
     this.where = where;
     this.stub = TopKServiceGrpc.newBlockingStub(connection.channel());
-    this.patience = patience;
+    this.retryTimeout = retryTimeout;
     this.onWaiting = onWaiting;
   }
 
@@ -79,7 +79,7 @@ final class Rankings {
     GetNamespaceResponse answer =
         isKnown
             ? connection.callWithin(
-                patience,
+                retryTimeout,
                 AdminServiceGrpc.newBlockingStub(connection.channel()),
                 admin -> admin.getNamespace(request),
                 onWaiting)
@@ -172,7 +172,7 @@ final class Rankings {
             .setRequireComplete(true)
             .build();
     ListRankingResponse page =
-        connection.callWithin(patience, stub, rpc -> rpc.listRanking(request), onWaiting);
+        connection.callWithin(retryTimeout, stub, rpc -> rpc.listRanking(request), onWaiting);
     return new Page(page.getLabel(), page.getRowsList(), page.getNextPageToken());
   }
 
@@ -187,7 +187,7 @@ final class Rankings {
             .build();
     QueryResponse page =
         connection.callWithin(
-            patience,
+            retryTimeout,
             QueryServiceGrpc.newBlockingStub(connection.channel()),
             rpc -> rpc.query(request),
             onWaiting);
@@ -214,7 +214,7 @@ final class Rankings {
             .setK(k)
             .setRequireComplete(true)
             .build();
-    return connection.callWithin(patience, stub, rpc -> rpc.getTopK(request), onWaiting);
+    return connection.callWithin(retryTimeout, stub, rpc -> rpc.getTopK(request), onWaiting);
   }
 
   private static WindowSelector selector(MetricWindow window) {

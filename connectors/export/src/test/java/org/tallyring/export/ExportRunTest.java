@@ -232,7 +232,7 @@ final class ExportRunTest {
       Files.writeString(folder.resolve(".part"), "{\"half\":");
       assertThatThrownBy(() -> target("").open(1, Calendar.UTC))
           .isInstanceOf(CliException.class)
-          .hasMessageContaining("written by another export");
+          .hasMessageContaining("locked by another export");
     }
     Files.delete(folder.resolve("manifest-jsonl.json"));
 
@@ -261,7 +261,7 @@ final class ExportRunTest {
                 DirectoryTarget.at(folder, new JsonLinesFormat(), "other", "")
                     .open(1, Calendar.UTC))
         .isInstanceOf(CliException.class)
-        .hasMessageContaining("has the namespace shop (expected: a folder for each namespace)");
+        .hasMessageContaining("holds an export of namespace shop; use a separate directory");
   }
 
   @Test

@@ -98,7 +98,7 @@ final class AccessLogReader implements RowReader {
     LogColumns.Field keyField = columns.key();
     String key = keyField == null ? orEmpty(entry.page()) : keyField.in(entry);
     if (key.isEmpty()) {
-      handler.rejected(line, (keyField == null ? "target" : keyField.name()) + ": none");
+      handler.rejected(line, (keyField == null ? "target" : keyField.name()) + ": missing");
       return;
     }
     if (keyField != null && watchesSites) {
@@ -134,13 +134,14 @@ final class AccessLogReader implements RowReader {
       handler.note(
           "--key "
               + keyField.name()
-              + " merges the pages of several sites, such as "
+              + " merges the pages of several hosts, such as "
               + page
               + " of "
               + other
               + " and "
               + site
-              + "; to keep them apart, omit --key, and add --drop-query to remove query strings");
+              + "; to keep them apart, omit --key, and add --drop-query to"
+              + " remove query strings");
     }
   }
 

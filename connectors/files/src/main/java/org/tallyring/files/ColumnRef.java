@@ -71,7 +71,7 @@ public record ColumnRef(String option, String text) {
       return found;
     }
     if (found == SEVERAL) {
-      throw CliException.usage(option, text, "a number, since two columns have this name");
+      throw CliException.usage(option, text, "a column number, because two columns have this name");
     }
     if (!isNumber()) {
       throw CliException.usage(option, text, "one of the columns " + list(names));
@@ -95,7 +95,7 @@ public record ColumnRef(String option, String text) {
         : option
             + " "
             + text
-            + " is the column with the heading "
+            + " selects the column named "
             + text
             + ", the "
             + ordinal(position + 1)
@@ -146,7 +146,7 @@ public record ColumnRef(String option, String text) {
   int positionWithoutNames() {
     if (numberOf(text) < 1) {
       throw CliException.usage(
-          option, text, "a number from 1, since the file has no column names (--no-header)");
+          option, text, "a column number starting at 1, because --no-header is given");
     }
     return numberOf(text) - 1;
   }

@@ -39,10 +39,10 @@ final class EventTimes {
     if (latest == Long.MIN_VALUE || latest > now - UNLIKELY_AGE.toMillis()) {
       return null;
     }
-    return "all events are of "
+    return "all event times are between "
         + Instant.ofEpochMilli(earliest)
-        + " to "
+        + " and "
         + Instant.ofEpochMilli(latest)
-        + "; if they happened at another time, --time-format has to say how it is written";
+        + "; if that is wrong, set --time-format";
   }
 }

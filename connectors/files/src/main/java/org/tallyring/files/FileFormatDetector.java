@@ -69,8 +69,7 @@ final class FileFormatDetector {
     }
     if (plan.format() == ReplayFormat.XLSX || plan.sheet() != null) {
       String option = plan.sheet() == null ? "--format xlsx" : "--sheet " + plan.sheet();
-      throw CliException.usage(
-          option + ": given (expected: an Excel workbook; " + file + " is none)");
+      throw CliException.usage(option + " needs an Excel workbook, and " + file + " is not one");
     }
     Path parquet = content.parquet();
     if (parquet != null) {
@@ -185,7 +184,7 @@ final class FileFormatDetector {
         throw CliException.usage(
             "--format", "not given", "items, since " + file + " has several ids on a line");
       }
-      found.add("several ids on a line, of which --format items counts each");
+      found.add("several ids on a line; --format items counts each");
     }
     if (plan.columns().key() == null && !lines.isEmpty() && lines.get(0).contains(" HTTP/")) {
       throw CliException.usage(
@@ -201,7 +200,7 @@ final class FileFormatDetector {
                 : DelimiterDetector.find(lines, plan.columns(), plan.header());
     if (given == null && delimiter != usual) {
       String name =
-          delimiter == '\t' ? "tabs" : delimiter == ' ' ? "blanks" : "\"" + delimiter + "\"";
+          delimiter == '\t' ? "tabs" : delimiter == ' ' ? "spaces" : "\"" + delimiter + "\"";
       found.add("fields separated by " + name);
     }
     // Programs write tabs between fields as they are, spreadsheets put quotes around some.
@@ -249,13 +248,14 @@ final class FileFormatDetector {
         "--encoding",
         "not given",
         zeros
-            ? "a text file, and "
+            ? "a text file, but "
                 + file
-                + " looks like binary data; if it is a text, its encoding, for example UTF-16LE"
+                + " looks like binary data; if it is text, give its encoding,"
+                + " for example UTF-16LE"
             : "the encoding of "
                 + file
-                + ", which is neither UTF-8 nor a Western one, for example windows-1251, GBK or"
-                + " Shift_JIS; or save it as UTF-8");
+                + ", which is neither UTF-8 nor windows-1252, for example windows-1251, GBK"
+                + " or Shift_JIS; or save it as UTF-8");
   }
 
   /** The lines at the start that are not empty. */

@@ -87,7 +87,7 @@ final class HeaderFinder {
       handler.note(
           "line "
               + line
-              + " is taken for the names of the columns ("
+              + " is read as the header ("
               + ColumnRef.list(names)
               + "); --no-header counts it");
     }

@@ -50,10 +50,10 @@ public final class InputFile {
         throw CliException.failed("cannot read " + name + ": it is a directory");
       }
       if (!Files.exists(path)) {
-        throw CliException.failed("cannot read " + name + ": there is no such file");
+        throw CliException.failed("cannot read " + name + ": no such file");
       }
       if (!Files.isReadable(path)) {
-        throw CliException.failed("cannot read " + name + ": it may not be read by this user");
+        throw CliException.failed("cannot read " + name + ": permission denied");
       }
       return new InputFile(name, path, stdin);
     } catch (InvalidPathException e) {

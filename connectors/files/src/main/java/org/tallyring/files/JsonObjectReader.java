@@ -95,7 +95,7 @@ final class JsonObjectReader {
   /** What is wrong with a text that is not JSON, for messages. */
   static String violation(JsonProcessingException malformed) {
     return isCutOff(malformed)
-        ? "cut off before the end of a text, an object or a list"
+        ? "truncated inside a string, an object or an array"
         : malformed.getOriginalMessage();
   }
 
@@ -148,7 +148,7 @@ final class JsonObjectReader {
     for (int i = 0; i < names.length; i++) {
       if (names[i] != null && row[i] == null) {
         if (i < USER) {
-          handler.rejected(line, names[i] + ": missing (expected: a text or a number)");
+          handler.rejected(line, names[i] + ": missing (expected: a string or a number)");
           return;
         }
         row[i] = "";
@@ -202,14 +202,17 @@ final class JsonObjectReader {
     }
     parser.skipChildren();
     return name
-        ? path + ": an object (expected: a text or a number; " + path + ".NAME is a field in it)"
+        ? path
+            + ": an object (expected: a string or a number; select one of its fields with "
+            + path
+            + ".NAME)"
         : null;
   }
 
   private @Nullable String readList(JsonParser parser, String path) throws IOException {
     if (!list.isEmpty() && !path.equals(list) && !path.startsWith(list + ".")) {
       parser.skipChildren();
-      return path + ": a list beside " + list + " (expected: columns of one list)";
+      return path + ": a second array next to " + list + " (expected: columns from one array only)";
     }
     list = path;
     lists++;
@@ -220,7 +223,7 @@ final class JsonObjectReader {
       int first = elements.size();
       if (parser.currentToken() == JsonToken.START_ARRAY) {
         parser.skipChildren();
-        inner = path + ": a list in a list (expected: texts, numbers or objects)";
+        inner = path + ": a nested array (expected: strings, numbers or objects)";
       } else {
         inner = readValue(parser, path);
       }
@@ -235,7 +238,7 @@ final class JsonObjectReader {
             path
                 + ": more than "
                 + MAX_ELEMENTS
-                + " elements (expected: fewer, or a file that is the list itself)";
+                + " elements (expected: fewer, or a file with the array at the top level)";
       }
       violation = violation == null ? inner : violation;
     }

@@ -125,7 +125,8 @@ final class LineSource implements Closeable {
       }
       String name = charset.name();
       handler.rejected(
-          number, "line: not " + name + " (expected: " + name + ", or what --encoding says)");
+          number,
+          "line: not " + name + " (expected: " + name + "; set another encoding with --encoding)");
     }
   }
 

@@ -110,7 +110,7 @@ record LogColumns(
   private static @Nullable Field declaredOnly(@Nullable ColumnRef column, List<String> declared) {
     if (column != null && declared.isEmpty()) {
       throw CliException.usage(
-          column.option() + ": given (expected: not with an access log, which has no such field)");
+          column.option() + " cannot be used with this access log, which has no such field");
     }
     return optional(column, declared);
   }

@@ -72,11 +72,11 @@ public final class MessageReader {
       String from, long position, byte @Nullable [] value, long timeMillis) {
     row = null;
     RowParser parser = parsers.computeIfAbsent(from, this::parser);
-    String violation = value == null ? "message: nothing (expected: a JSON object)" : read(value);
+    String violation = value == null ? "message: null (expected: a JSON object)" : read(value);
     if (violation == null && object.rows() > 1) {
       // The cluster remembers one place for each message, which cannot stand for a part of it.
       violation =
-          "message: " + object.rows() + " elements of a list (expected: one event a message)";
+          "message: an array of " + object.rows() + " elements (expected: one event per message)";
     }
     if (violation != null) {
       parser.rejected(position, violation);

@@ -72,17 +72,17 @@ final class MetricNames {
     }
     String violation = metrics.require(name);
     if (violation != null) {
-      return new Found(name, name.equals(text) ? violation : violation + ", made of " + text);
+      return new Found(name, name.equals(text) ? violation : violation + ", derived from " + text);
     }
     texts.put(name, text);
     if (goesOn) {
       notes.accept(
           text
-              + " counts as "
+              + " counts as the existing metric "
               + name
-              + ", which is there already; `tally metric create "
+              + "; run `tally metric create "
               + own
-              + "` gives it a metric that other names do not share");
+              + "` to give it a separate metric");
     }
     return new Found(name, null);
   }
@@ -90,11 +90,11 @@ final class MetricNames {
   private static String alike(String text, String first, String name) {
     return "metric: "
         + text
-        + " (expected: a name that is not taken for another one; "
+        + " collides with "
         + first
-        + " is counted as "
+        + ", which is counted as "
         + name
-        + ")";
+        + "; rename one of them";
   }
 
   /** Letter case makes no difference, nor does whether an accent is a character of its own. */

@@ -65,13 +65,14 @@ final class NamespaceMetrics implements Metrics {
           metric.getName(),
           missing.isEmpty()
               ? USABLE
-              : "metric: "
+              : "metric "
                   + metric.getName()
                   + " has no label "
                   + missing.get(0)
-                  + " (expected: one created with it, by `tally metric create NAME --labels "
+                  + "; add it with `tally metric add-label`, or create a metric with `tally"
+                  + " metric create NAME --labels "
                   + String.join(",", labels)
-                  + "`)");
+                  + "`");
       existing.add(metric.getName());
       scales.put(metric.getName(), metric.getScale());
       if (metric.hasDistinct()) {
@@ -128,10 +129,10 @@ final class NamespaceMetrics implements Metrics {
           + name
           + " (expected: one of "
           + String.join(", ", existing)
-          + "; --create makes others)";
+          + "; --create adds new metrics)";
     }
     if (created == MAX_METRICS) {
-      return "metric: " + name + " (expected: at most " + MAX_METRICS + " new ones)";
+      return "metric: " + name + " (expected: at most " + MAX_METRICS + " new metrics per import)";
     }
     scales.put(name, creator.create(name));
     created++;

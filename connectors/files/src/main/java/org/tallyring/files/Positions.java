@@ -37,8 +37,7 @@ record Positions(
   static Positions of(Columns columns, @Nullable List<String> names) {
     if (columns.key() == null) {
       String choice = names == null ? "" : ", one of " + ColumnRef.list(names);
-      throw CliException.usage(
-          "--key: missing (expected: the column that is counted" + choice + ")");
+      throw CliException.usage("--key: missing (expected: the column of the key" + choice + ")");
     }
     Map<String, Integer> labels = new TreeMap<>();
     columns.labels().forEach((label, column) -> labels.put(label, position(column, names)));

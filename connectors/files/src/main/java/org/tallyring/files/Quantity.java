@@ -79,7 +79,7 @@ final class Quantity {
       BigDecimal small = new BigDecimal(number.replace(',', '.')).stripTrailingZeros();
       return "delta: "
           + text
-          + " (expected: a number with one meaning; this is "
+          + " (expected: an unambiguous number; this can be "
           + number.replaceAll("[.,]", "")
           + " or "
           + small.toPlainString()

@@ -305,9 +305,9 @@ public final class Replay {
     String failure = unreadable == null ? null : unreadable.getMessage();
     if (outcome.failure() != null) {
       failure =
-          "given up, "
+          "the import stopped: "
               + outcome.unfinished()
-              + " rows may or may not count and the rest was not sent: "
+              + " rows are in doubt and the rest was not sent: "
               + outcome.failure();
     }
     return new Totals(
@@ -411,8 +411,7 @@ public final class Replay {
       return "nothing to count, the file is empty";
     }
     return plan.header() && form.format().isTable() && form.format() != ReplayFormat.PARQUET
-        ? "nothing to count, no row comes after the names of the columns; --no-header counts the"
-            + " first row too"
+        ? "nothing to count, no row follows the header; --no-header counts the first row too"
         : "nothing to count, there is no event";
   }
 
@@ -453,7 +452,7 @@ public final class Replay {
   private static CliException unreadable(InputFile file, long line, IOException e) {
     String what =
         e instanceof EOFException || e instanceof ZipException
-            ? "the packed data are damaged or cut off"
+            ? "the compressed data is damaged or truncated"
             : String.valueOf(e.getMessage());
     String where = line == 0 ? "" : " after line " + line;
     return CliException.failed("cannot read " + file.name() + where + ": " + what, e);

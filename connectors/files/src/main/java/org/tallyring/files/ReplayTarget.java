@@ -35,7 +35,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
  * Where a replay records.
  *
  * @param server an aggregator or a shard
- * @param patience how long to wait for it at each attempt
+ * @param timeouts how long to wait for it at each attempt
  * @param login as whom
  * @param namespace the namespace
  * @param source the log that the files are of: each goes on where it ended; null if they are none
@@ -46,7 +46,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
  */
 public record ReplayTarget(
     HostPort server,
-    Timeouts patience,
+    Timeouts timeouts,
     Login login,
     String namespace,
     @Nullable String source,
@@ -144,7 +144,7 @@ public record ReplayTarget(
   }
 
   ServerConnection connection() {
-    return ServerConnection.to(server, patience, login);
+    return ServerConnection.to(server, timeouts, login);
   }
 
   TallyringClient.Builder client() {
@@ -170,9 +170,9 @@ public record ReplayTarget(
     }
     if (!create) {
       throw CliException.failed(
-          "namespace: "
+          "namespace "
               + namespace
-              + " (expected: one that exists; `tally namespace create` or --create makes it)");
+              + " does not exist; create it with `tally namespace create`, or add --create");
     }
     // The namespace is made with the first metric that is seen, so that it gets no other.
     boolean[] made = {false};
@@ -237,6 +237,6 @@ public record ReplayTarget(
         rpc,
         failure ->
             notes.accept(
-                failure.getMessage() + " (repeating for " + DurationText.format(deadline) + ")"));
+                failure.getMessage() + " (retrying for " + DurationText.format(deadline) + ")"));
   }
 }

@@ -59,7 +59,7 @@ public record Row(
    */
   void requirePosition(String source) {
     if (end == 0) {
-      throw CliException.usage("--source", source, "only with files that have an event a line");
+      throw CliException.usage("--source", source, "files with one event per line");
     }
   }
 

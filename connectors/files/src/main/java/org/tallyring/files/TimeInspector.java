@@ -51,7 +51,7 @@ final class TimeInspector implements RowHandler {
   void requireReadable() {
     if (!anyRead && !unread.isEmpty()) {
       throw CliException.usage(
-          "--time-format", "not given", "how times are written, since " + unread);
+          "--time-format", "not given", "the format of the times, since " + unread);
     }
   }
 

@@ -84,14 +84,13 @@ final class TotalRow implements Predicate<Row> {
       sum -= last.delta();
       notes.accept(
           last.where()
-              + " has the sum of all rows above it and is left out; --exact-keys counts it");
+              + " has the sum of all rows above it and is skipped; --exact-keys counts it");
     }
     Row top = first;
     if (top != null && isSum(top)) {
       dropped++;
       notes.accept(
-          top.where()
-              + " has the sum of all rows below it and is left out; --exact-keys counts it");
+          top.where() + " has the sum of all rows below it and is skipped; --exact-keys counts it");
     } else if (top != null) {
       count(top);
     }

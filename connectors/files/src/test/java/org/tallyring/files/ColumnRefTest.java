@@ -41,13 +41,14 @@ final class ColumnRefTest {
     assertThat(column("userid").isIn(names)).isFalse();
     assertThatThrownBy(() -> column("userid").positionIn(names))
         .isInstanceOf(CliException.class)
-        .hasMessage("--key: userid (expected: a number, since two columns have this name)");
+        .hasMessage(
+            "--key: userid (expected: a column number, because two columns have this name)");
   }
 
   @Test
   void whoMayHaveMeantANumberIsTold() {
     assertThat(column("1").doubtIn(List.of("0", "1")))
-        .isEqualTo("--key 1 is the column with the heading 1, the second; --key '#1' is the first");
+        .isEqualTo("--key 1 selects the column named 1, the second; --key '#1' is the first");
     assertThat(column("1").doubtIn(List.of("1", "2"))).isNull();
     assertThat(column("2").doubtIn(List.of("a", "b"))).isNull();
   }

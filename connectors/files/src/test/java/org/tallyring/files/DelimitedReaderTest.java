@@ -165,12 +165,12 @@ final class DelimitedReaderTest {
     assertThatThrownBy(() -> ReadRows.of(csv(columns("3", null, null, null)), "key,time\n"))
         .hasMessage("--key: 3 (expected: 1-2, or a column's name)");
     assertThatThrownBy(() -> ReadRows.of(csv(columns("a", null, null, null)), "a,a\n"))
-        .hasMessage("--key: a (expected: a number, since two columns have this name)");
+        .hasMessage("--key: a (expected: a column number, because two columns have this name)");
     assertThatThrownBy(
             () ->
                 ReadRows.of(
                     new DelimitedReader(columns("key", null, null, null), ',', true, false), "k\n"))
-        .hasMessageContaining("a number from 1");
+        .hasMessageContaining("a column number starting at 1");
   }
 
   @Test

@@ -59,7 +59,7 @@ final class InputFileTest {
 
     assertThatThrownBy(() -> InputFile.of(directory.resolve("absent").toString(), none))
         .isInstanceOf(CliException.class)
-        .hasMessageContaining("there is no such file");
+        .hasMessageContaining("no such file");
     assertThatThrownBy(() -> InputFile.of(directory.toString(), none))
         .isInstanceOf(CliException.class)
         .hasMessageContaining("it is a directory");

@@ -78,7 +78,8 @@ final class LineSourceTest {
 
     assertThat(read(bytes.toByteArray())).containsExactly("1:good", "3:größe");
     assertThat(handler.rejected)
-        .containsExactly("2: line: not UTF-8 (expected: UTF-8, or what --encoding says)");
+        .containsExactly(
+            "2: line: not UTF-8 (expected: UTF-8; set another encoding with --encoding)");
   }
 
   @Test

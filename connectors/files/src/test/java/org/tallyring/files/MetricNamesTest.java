@@ -57,8 +57,7 @@ final class MetricNamesTest {
     assertThat(names.find("GET PAGE").violation()).isNull();
     assertThat(names.find("get_page").violation())
         .isEqualTo(
-            "metric: get_page (expected: a name that is not taken for another one; Get page is"
-                + " counted as get_page)");
+            "metric: get_page collides with Get page, which is counted as get_page; rename one of them");
   }
 
   @Test
@@ -68,8 +67,8 @@ final class MetricNamesTest {
     assertThat(names.find("Größe")).isEqualTo(new MetricNames.Found("gr__e", null));
     assertThat(notes)
         .containsExactly(
-            "Größe counts as gr__e, which is there already; `tally metric create gr_uf6_udf_e`"
-                + " gives it a metric that other names do not share");
+            "Größe counts as the existing metric gr__e; run `tally metric create gr_uf6_udf_e`"
+                + " to give it a separate metric");
     assertThat(names.find("react \uD83D\uDC4D").violation()).isNull();
     assertThat(names.find("react \uD83D\uDC4E").violation())
         .contains("react \uD83D\uDC4D", "react \uD83D\uDC4E", "react__");
@@ -86,6 +85,8 @@ final class MetricNamesTest {
 
   @Test
   void whatCannotBeANameIsRefusedByTheTextOfTheFile() {
-    assertThat(names().find("+1").violation()).startsWith("metric: _1 (").endsWith(", made of +1");
+    assertThat(names().find("+1").violation())
+        .startsWith("metric: _1 (")
+        .endsWith(", derived from +1");
   }
 }

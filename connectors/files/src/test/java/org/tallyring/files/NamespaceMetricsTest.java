@@ -42,7 +42,7 @@ final class NamespaceMetricsTest {
   @Test
   void whatIsMissingIsNamedIfItMayNotBeMade() {
     assertThat(new NamespaceMetrics(SHOP, List.of(), null).require("carts"))
-        .isEqualTo("metric: carts (expected: one of views, clicks; --create makes others)");
+        .isEqualTo("metric: carts (expected: one of views, clicks; --create adds new metrics)");
   }
 
   @Test

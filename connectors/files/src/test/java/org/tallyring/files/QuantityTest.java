@@ -71,8 +71,8 @@ final class QuantityTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "1,250 | delta: 1,250 (expected: a number with one meaning; this is 1250 or 1.25)",
-        "2.500 | delta: 2.500 (expected: a number with one meaning; this is 2500 or 2.5)",
+        "1,250 | delta: 1,250 (expected: an unambiguous number; this can be 1250 or 1.25)",
+        "2.500 | delta: 2.500 (expected: an unambiguous number; this can be 2500 or 2.5)",
         "''      | delta: empty (expected: an integer of 64 bits)",
         "1.5   | delta: 1.5 (expected: an integer of 64 bits; it needs a metric created with --scale 1)",
       })

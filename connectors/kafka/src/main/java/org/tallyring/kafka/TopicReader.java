@@ -196,7 +196,7 @@ public final class TopicReader implements AutoCloseable {
       }
       source.close();
       cursors.values().forEach(PartitionCursor::rewind);
-      retry("the cluster does not count: " + failure.getMessage());
+      retry("cannot record to the cluster: " + failure.getMessage());
     }
     noteProgress();
   }
@@ -443,7 +443,11 @@ public final class TopicReader implements AutoCloseable {
       try {
         settle();
       } catch (TallyringException failure) {
-        logger.info("{}: the next reader reads again ({})", settings.topic(), failure.getMessage());
+        logger.info(
+            "{}: cannot commit before the rebalance, so the next reader rereads from the"
+                + " last commit ({})",
+            settings.topic(),
+            failure.getMessage());
       } finally {
         onPartitionsLost(partitions);
       }

@@ -22,42 +22,45 @@ public final class ErrorAdvice {
         "cannot reach "
             + server
             + ": "
-            + (why instanceof ConnectException ? "nobody listens there" : oneLine(why.getMessage()))
-            + "; start a cluster with `tally standalone`, or say where it is with --server"
-            + " HOST:PORT",
+            + (why instanceof ConnectException ? "connection refused" : oneLine(why.getMessage()))
+            + "; start a cluster with `tally standalone`, or give its address with"
+            + " --server HOST:PORT",
         why);
   }
 
   /** The name stands for no address. */
   static CliException unknownHost(HostPort server) {
     return CliException.failed(
-        "cannot reach " + server + ": there is no host " + server.host() + "; check --server");
+        "cannot reach " + server + ": unknown host " + server.host() + "; check --server");
   }
 
   /** Somebody listens and closes the connection, or says something else than a gRPC server. */
   static CliException notTallyring(HostPort server, boolean encrypted, String distrust) {
-    String cannot = "cannot talk to " + server + ": ";
+    String cannot = "cannot connect to " + server + ": ";
     if (!distrust.isEmpty()) {
       return CliException.failed(
-          cannot + "its certificate is not trusted (" + distrust + "); --ca takes its authority");
+          cannot
+              + "its certificate is not trusted ("
+              + distrust
+              + "); pass its CA certificate with --ca");
     }
     return CliException.failed(
         cannot
-            + "something listens there that does not answer as Tallyring does; --server takes the"
-            + " address of an aggregator, "
+            + "the endpoint does not respond as a Tallyring server; check that --server is"
+            + " an aggregator, "
             + (encrypted
-                ? "and without --ca and https:// nothing is encrypted"
-                : "and --ca the authority of one that encrypts"));
+                ? "and omit --ca and https:// if it does not use TLS"
+                : "and add --ca if it uses TLS"));
   }
 
   /** It may be busy, stopped, or behind something that swallows packets. */
   static CliException noAnswer(HostPort server, Duration waited) {
     return CliException.failed(
-        "no answer from "
+        "no response from "
             + server
             + " within "
             + DurationText.format(waited)
-            + "; it may be busy: try again, or wait longer with --timeout");
+            + "; it may be overloaded: retry, or raise --timeout");
   }
 
   /** A call that failed. */
@@ -72,16 +75,15 @@ public final class ErrorAdvice {
       case INVALID_ARGUMENT -> CliException.usage(said);
       case DEADLINE_EXCEEDED ->
           CliException.failed(
-              "no answer from " + server + " in time; try again, or wait longer with --timeout",
-              failure);
+              "no response from " + server + " in time; retry, or raise --timeout", failure);
       case UNAVAILABLE ->
           CliException.failed(
-              server + " is not available (" + said + "); try again in a moment", failure);
+              server + " is not available (" + said + "); try again shortly", failure);
       case UNIMPLEMENTED ->
           CliException.failed(
               server
-                  + " does not offer this; --server takes the address of an aggregator, and only"
-                  + " aggregators rank",
+                  + " does not implement this call; check that --server is an aggregator,"
+                  + " not a shard",
               failure);
       default -> CliException.failed(status.getCode() + ": " + said, failure);
     };
@@ -99,20 +101,23 @@ public final class ErrorAdvice {
   private static String next(ErrorReason reason) {
     return switch (reason) {
       case ERROR_REASON_NAMESPACE_NOT_FOUND ->
-          "`tally namespace list` shows what is there, `tally namespace create` makes one";
+          "list namespaces with `tally namespace list`, or create one with `tally"
+              + " namespace create`";
       case ERROR_REASON_METRIC_NOT_FOUND ->
-          "`tally namespace describe` shows what is there, `tally metric create` makes one";
+          "list metrics with `tally namespace describe`, or create one with `tally"
+              + " metric create`";
       case ERROR_REASON_NAMESPACE_EXISTS ->
-          "`tally namespace describe` shows it, `tally metric create` gives it further metrics";
-      case ERROR_REASON_SNAPSHOT_NOT_FOUND -> "`tally snapshot list` shows what is there";
+          "show it with `tally namespace describe`, or add metrics with `tally metric create`";
+      case ERROR_REASON_SNAPSHOT_NOT_FOUND -> "list snapshots with `tally snapshot list`";
       case ERROR_REASON_SNAPSHOT_EXISTS ->
-          "`tally snapshot list` shows it; delete it first, or take another name";
-      case ERROR_REASON_BAD_SNAPSHOT -> "take another copy of it";
+          "see `tally snapshot list`; delete it first, or choose another name";
+      case ERROR_REASON_BAD_SNAPSHOT -> "use another copy of the snapshot";
       case ERROR_REASON_UNKNOWN_CALLER ->
-          "--token-file or TALLY_TOKEN gives one, `tally token create` makes one";
-      case ERROR_REASON_NOT_PERMITTED -> "`tally token create --role` makes a token that may";
-      case ERROR_REASON_COUNT_OVERFLOW -> "record a smaller --delta, or score by smaller weights";
-      case ERROR_REASON_INTERNAL -> "this is a defect: please report it with the server's log";
+          "pass a token with --token-file or TALLY_TOKEN; `tally token create` creates one";
+      case ERROR_REASON_NOT_PERMITTED ->
+          "create a token with the required role: `tally token create --role`";
+      case ERROR_REASON_COUNT_OVERFLOW -> "use a smaller --delta, or smaller weights in --score";
+      case ERROR_REASON_INTERNAL -> "this is a bug: please report it with the server's log";
       default -> "";
     };
   }

@@ -121,7 +121,7 @@ final class GrpcWebConnection implements AutoCloseable {
 
   private byte[] body(InputStream answer) throws IOException {
     if (!line(answer).startsWith("HTTP/1.1 200")) {
-      throw new IOException("no answer");
+      throw new IOException("the HTTP status is not 200");
     }
     int length = -1;
     boolean understood = false;
@@ -135,11 +135,11 @@ final class GrpcWebConnection implements AutoCloseable {
       }
     }
     if (!understood || length < 0 || length > maxAnswerBytes) {
-      throw new IOException("an answer of another kind");
+      throw new IOException("the response has an unexpected content type or length");
     }
     byte[] body = answer.readNBytes(length);
     if (body.length < length) {
-      throw new EOFException("half an answer");
+      throw new EOFException("the response is truncated");
     }
     return body;
   }
@@ -148,7 +148,7 @@ final class GrpcWebConnection implements AutoCloseable {
     StringBuilder line = new StringBuilder();
     for (int next = in.read(); next != '\n'; next = in.read()) {
       if (next < 0 || line.length() == MAX_HEADER_BYTES) {
-        throw new EOFException("no line");
+        throw new EOFException("a response header is truncated or too long");
       }
       if (next != '\r') {
         line.append((char) next);
@@ -170,11 +170,11 @@ final class GrpcWebConnection implements AutoCloseable {
 
   private static byte[] part(ByteBuffer left, byte kind) throws IOException {
     if (left.remaining() < PREFIX_BYTES || left.get() != kind) {
-      throw new IOException("something else");
+      throw new IOException("the response lacks the expected gRPC-Web frame");
     }
     int length = left.getInt();
     if (length < 0 || length > left.remaining()) {
-      throw new IOException("a part of " + length + " bytes");
+      throw new IOException("a gRPC-Web frame has the invalid length " + length);
     }
     byte[] part = new byte[length];
     left.get(part);

@@ -79,7 +79,7 @@ final class GrpcWebInterceptor implements ClientInterceptor, AutoCloseable {
       if (question == null
           || !method.isSafe()
           || method.getType() != MethodDescriptor.MethodType.UNARY) {
-        throw new IOException(method.getFullMethodName() + " is no question");
+        throw new IOException(method.getFullMethodName() + " is not a safe unary call");
       }
       try (InputStream message = method.streamRequest(question)) {
         return method.parseResponse(

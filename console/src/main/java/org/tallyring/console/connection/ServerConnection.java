@@ -57,48 +57,46 @@ public final class ServerConnection implements AutoCloseable {
   /** 10,000 keys of the greatest length, and their counts. */
   private static final int MAX_INBOUND_BYTES = 16 << 20;
 
-  /**
-   * Which part of the patience with a connection is for the quick way, before a channel is made.
-   */
-  private static final int QUICK_PART = 10;
+  /** gRPC-Web gets this fraction of the connect timeout before a channel is tried. */
+  private static final int GRPC_WEB_TIMEOUT_DIVISOR = 10;
 
   private final HostPort server;
-  private final Timeouts patience;
+  private final Timeouts timeouts;
   private final Login login;
   private final LazyChannel channel;
 
-  /** Null as soon as a call did not go that way. */
-  private @Nullable GrpcWebInterceptor quickWay;
+  /** Null once a call has fallen back to the channel. */
+  private @Nullable GrpcWebInterceptor grpcWeb;
 
   private ServerConnection(
       HostPort server,
-      Timeouts patience,
+      Timeouts timeouts,
       Login login,
       LazyChannel channel,
-      GrpcWebInterceptor quickWay) {
+      GrpcWebInterceptor grpcWeb) {
     this.server = server;
-    this.patience = patience;
+    this.timeouts = timeouts;
     this.login = login;
     this.channel = channel;
-    this.quickWay = quickWay;
+    this.grpcWeb = grpcWeb;
   }
 
   /**
-   * A connection that is made at the first call, and given up as {@code patience} says.
+   * A connection that is made at the first call, and given up as {@code timeouts} says.
    *
    * @throws CliException if a file of the login cannot be used
    */
-  public static ServerConnection to(HostPort server, Timeouts patience, Login login) {
+  public static ServerConnection to(HostPort server, Timeouts timeouts, Login login) {
     Credentials credentials = login.credentials();
     return new ServerConnection(
         server,
-        patience,
+        timeouts,
         login,
         new LazyChannel(server.toString(), () -> channel(server, credentials)),
         new GrpcWebInterceptor(
             new GrpcWebConnection(
                 server,
-                patience.connection().dividedBy(QUICK_PART),
+                timeouts.connection().dividedBy(GRPC_WEB_TIMEOUT_DIVISOR),
                 credentials,
                 MAX_INBOUND_BYTES)));
   }
@@ -123,19 +121,19 @@ public final class ServerConnection implements AutoCloseable {
    * @throws CliException if nobody answers within seconds, or the answer is an error
    */
   public <S extends AbstractBlockingStub<S>, T> T call(S stub, Function<S, T> rpc) {
-    if (quickWay != null) {
+    if (grpcWeb != null) {
       try {
-        return rpc.apply(stub.withInterceptors(quickWay));
+        return rpc.apply(stub.withInterceptors(grpcWeb));
       } catch (StatusRuntimeException notThisWay) {
-        quickWay.close();
-        quickWay = null;
+        grpcWeb.close();
+        grpcWeb = null;
       }
     }
-    awaitConnected(patience.connection());
+    awaitConnected(timeouts.connection());
     long giveUpAt = System.nanoTime() + PASSING_LIMIT.toNanos();
     while (true) {
       try {
-        return rpc.apply(withDeadline(stub, patience.answer()));
+        return rpc.apply(withDeadline(stub, timeouts.answer()));
       } catch (StatusRuntimeException e) {
         if (Errors.retryDelayOf(e).isEmpty() || System.nanoTime() - giveUpAt >= 0) {
           throw ErrorAdvice.of(server, e);
@@ -165,8 +163,8 @@ public final class ServerConnection implements AutoCloseable {
       Duration left = Duration.ofNanos(giveUpAt - System.nanoTime());
       CliException failure;
       try {
-        awaitConnected(shorter(longer(left, LAST_ATTEMPT), patience.connection()));
-        return rpc.apply(withDeadline(stub, shorter(left, patience.answer())));
+        awaitConnected(shorter(longer(left, LAST_ATTEMPT), timeouts.connection()));
+        return rpc.apply(withDeadline(stub, shorter(left, timeouts.answer())));
       } catch (StatusRuntimeException e) {
         failure = ErrorAdvice.of(server, e);
         if (!ErrorAdvice.mayPass(e)) {
@@ -203,7 +201,7 @@ public final class ServerConnection implements AutoCloseable {
     while (true) {
       CliException failure;
       try {
-        awaitConnected(patience.connection());
+        awaitConnected(timeouts.connection());
         Iterator<T> answers = rpc.get();
         while (answers.hasNext()) {
           take.accept(answers.next());
@@ -236,7 +234,7 @@ public final class ServerConnection implements AutoCloseable {
    * @throws CliException if nobody answers within seconds, or the answer is an error
    */
   public <T> void read(Supplier<Iterator<T>> rpc, Consumer<T> take) {
-    awaitConnected(patience.connection());
+    awaitConnected(timeouts.connection());
     try {
       rpc.get().forEachRemaining(take);
     } catch (StatusRuntimeException e) {
@@ -250,7 +248,7 @@ public final class ServerConnection implements AutoCloseable {
    * @throws CliException if nobody answers within seconds
    */
   public <Q, R> Exchange<Q, R> exchange(Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
-    awaitConnected(patience.connection());
+    awaitConnected(timeouts.connection());
     return new Exchange<>(server, rpc);
   }
 
@@ -339,8 +337,8 @@ public final class ServerConnection implements AutoCloseable {
 
   @Override
   public void close() {
-    if (quickWay != null) {
-      quickWay.close();
+    if (grpcWeb != null) {
+      grpcWeb.close();
     }
     channel.close();
   }

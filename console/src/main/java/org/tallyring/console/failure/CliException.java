@@ -1,8 +1,8 @@
 package org.tallyring.console.failure;
 
 /**
- * Ends a verb. Its message is the one line that the user reads after {@code tally: }: what is wrong
- * and what to do next.
+ * Ends a command. Its message is the one line that the user reads after {@code tally: }: what is
+ * wrong and what to do next.
  */
 public final class CliException extends RuntimeException {
 
@@ -20,7 +20,7 @@ public final class CliException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** The verb could not do what it was rightly asked to do. */
+  /** A valid command failed. */
   public static CliException failed(String message) {
     return new CliException(ExitCode.FAILED, message);
   }

@@ -20,7 +20,7 @@ import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.GetNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** Which calls need no channel. How servers that know channels alone are asked, all verbs test. */
+/** Tests which calls need no channel. The command tests cover the fallback to a channel. */
 final class ServerConnectionTest {
 
   private static final byte[] STATUS = "grpc-status: 0\r\n".getBytes(ISO_8859_1);

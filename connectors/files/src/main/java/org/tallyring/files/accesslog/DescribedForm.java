@@ -79,13 +79,13 @@ public final class DescribedForm implements LogForm {
     return CliException.usage(
         OPTION,
         format,
-        "the line of the server's configuration, with %r or $request in it, or the name of a usual"
-            + " one such as combined");
+        "a log format from the server's configuration that contains %r or $request, or"
+            + " a standard name such as combined");
   }
 
   @Override
   public String name() {
-    return "access log in the form of " + OPTION;
+    return "access log in the format of " + OPTION;
   }
 
   @Override
@@ -94,7 +94,7 @@ public final class DescribedForm implements LogForm {
     try {
       parser.parse(found, line);
     } catch (DissectionFailure e) {
-      return "line: not in this form (expected: " + format + ")";
+      return "line: does not match --log-format (expected: " + format + ")";
     } catch (InvalidDissectorException | MissingDissectorsException e) {
       throw new IllegalStateException(e);
     }

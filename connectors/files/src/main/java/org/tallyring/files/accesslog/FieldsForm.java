@@ -76,7 +76,11 @@ public final class FieldsForm implements LogForm {
     }
     List<String> values = words(line);
     if (values.size() != fields.size()) {
-      return "fields: " + values.size() + " (expected: " + fields.size() + ", as #Fields says)";
+      return "fields: "
+          + values.size()
+          + " (expected: "
+          + fields.size()
+          + ", as declared in #Fields)";
     }
     entry.setDeclared(fields, values);
     String date = "";

@@ -15,7 +15,7 @@ public final class Content implements Closeable {
   public static final int HEAD_BYTES = 1 << 16;
 
   /** Whoever writes line by line has not got more ready; a program that copies a file has. */
-  private static final long PATIENCE_MILLIS = 100;
+  private static final long WAIT_MILLIS = 100;
 
   private static final long POLL_MILLIS = 5;
 
@@ -101,7 +101,7 @@ public final class Content implements Closeable {
   }
 
   private boolean isPausing() throws IOException {
-    long end = System.nanoTime() + PATIENCE_MILLIS * 1_000_000;
+    long end = System.nanoTime() + WAIT_MILLIS * 1_000_000;
     while (in.available() == 0) {
       if (System.nanoTime() > end) {
         return true;

@@ -60,7 +60,7 @@ public final class Decompression {
       }
       innerPath = null;
     }
-    throw new IOException("it is packed more than " + MAX_LAYERS + " times");
+    throw new IOException("it is compressed more than " + MAX_LAYERS + " times");
   }
 
   private static InputStream unpacked(FileKind kind, Peekable in) throws IOException {

@@ -11,13 +11,13 @@ enum FileKind {
   ZSTD(0, "(\u00B5/\u00FD", null),
   ZIP(0, "PK\u0003\u0004", null),
   EMPTY_ZIP(0, "PK\u0005\u0006", "an empty zip archive"),
-  TAR(257, "ustar", "a tar archive; unpack it and give its files"),
-  SEVEN_ZIP(0, "7z\u00BC\u00AF'\u001C", "a 7z archive; unpack it and give its files"),
-  RAR(0, "Rar!\u001A\u0007", "a rar archive; unpack it and give its files"),
+  TAR(257, "ustar", "a tar archive; extract it and import its files"),
+  SEVEN_ZIP(0, "7z\u00BC\u00AF'\u001C", "a 7z archive; extract it and import its files"),
+  RAR(0, "Rar!\u001A\u0007", "a rar archive; extract it and import its files"),
   OLD_WORKBOOK(
       0,
       "\u00D0\u00CF\u0011\u00E0",
-      "an Excel workbook of the old form, or one with a password; save it as .xlsx without a"
+      "a legacy or password-protected Excel workbook; save it as .xlsx without a"
           + " password, or as CSV"),
   PARQUET(0, "PAR1", null),
   AVRO(0, "Obj\u0001", "an Avro file; write it as CSV or JSON lines"),

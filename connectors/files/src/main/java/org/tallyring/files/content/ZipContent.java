@@ -45,7 +45,7 @@ final class ZipContent extends FilterInputStream {
       }
       List<ZipArchiveEntry> files =
           Collections.list(zip.getEntries()).stream().filter(ZipContent::isFile).toList();
-      refuseOthers(zip, files);
+      rejectUnsupported(zip, files);
       return new ZipContent(zip.getInputStream(files.get(0)), zip, false, copied ? archive : null);
     } catch (IOException e) {
       zip.close();
@@ -53,7 +53,8 @@ final class ZipContent extends FilterInputStream {
     }
   }
 
-  private static void refuseOthers(ZipFile zip, List<ZipArchiveEntry> files) throws IOException {
+  private static void rejectUnsupported(ZipFile zip, List<ZipArchiveEntry> files)
+      throws IOException {
     if (zip.getEntry("xl/workbook.bin") != null) {
       throw new IOException("it is a binary Excel workbook; save it as .xlsx or CSV");
     }
@@ -76,10 +77,10 @@ final class ZipContent extends FilterInputStream {
               + (files.isEmpty()
                   ? ""
                   : " (" + names + (files.size() > NAMES_SHOWN ? ", ..." : "") + ")")
-              + "; unpack it and give those to read");
+              + "; extract it and import the files you need");
     }
     if (!zip.canReadEntryData(files.get(0))) {
-      throw new IOException("it is a zip archive with a password; unpack it first");
+      throw new IOException("it is a password-protected zip archive; extract it first");
     }
   }
 

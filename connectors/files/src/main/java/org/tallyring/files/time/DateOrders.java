@@ -78,8 +78,8 @@ public final class DateOrders {
         where
             + ": "
             + text.strip()
-            + " (expected: day and month in the order of the dates before it; --time-format dmy or"
-            + " mdy says which order counts)");
+            + " (expected: day and month in the same order as in earlier rows; choose the"
+            + " order with --time-format dmy or mdy)");
   }
 
   /** Whether a text is a time, perhaps one with several meanings. */

@@ -91,11 +91,11 @@ final class PatternSpelling {
     boolean hasSecond = containsAny("s");
     for (int i = 0; i < fields.size(); i++) {
       if (isAny(i, "Y") && !hasWeek) {
-        write(i, 'y', "YYYY is the year that a week belongs to");
+        write(i, 'y', "YYYY is the week-based year");
       } else if (isAny(i, "D") && hasMonth && fields.get(i).length() <= 2) {
         write(i, 'd', "DD is the day of the year");
       } else if (isAny(i, "hK") && !hasHalfOfDay) {
-        write(i, 'H', at(i) + " is an hour of 12 and needs an a for AM or PM");
+        write(i, 'H', at(i) + " is a 12-hour clock and needs an a for AM or PM");
       } else if (isAny(i, "S") && isAny(i - 1, "m") && !hasSecond && fields.get(i).length() <= 2) {
         write(i, 's', "SS is a fraction of a second");
       }

@@ -31,8 +31,8 @@ public final class TimeFormat {
           + " such as 'yyyy-MM-dd HH:mm:ss'";
 
   private static final String ANY_RULE =
-      "a date, perhaps with a time of day, such as 2026-11-24 05:10; --time-format says how others"
-          + " are written";
+      "a date with an optional time, such as 2026-11-24 05:10; set other formats with"
+          + " --time-format";
 
   private static final DateTimeFormatter ISO =
       new DateTimeFormatterBuilder()
@@ -226,7 +226,7 @@ public final class TimeFormat {
     private static final long serialVersionUID = 1L;
 
     AmbiguousDateException() {
-      super("--time-format dmy, mdy or ymd, which says what comes first: day, month or year");
+      super("--time-format dmy, mdy or ymd, to give the order of day, month and year");
     }
   }
 }

@@ -14,7 +14,7 @@ import org.tallyring.console.failure.CliException;
 final class TimePattern {
 
   private static final String QUOTES_RULE =
-      "quotes around what stands for itself, as in yyyy-MM-dd'T'HH:mm:ss";
+      "quotes around literal text, as in yyyy-MM-dd'T'HH:mm:ss";
 
   private TimePattern() {}
 

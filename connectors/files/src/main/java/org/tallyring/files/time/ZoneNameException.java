@@ -12,9 +12,9 @@ final class ZoneNameException extends DateTimeException {
 
   ZoneNameException(String name, ZoneId local) {
     super(
-        "--time-zone with the region whose time was called "
+        "--time-zone with the region that used "
             + name
-            + " then, such as Europe/Berlin for CET");
+            + " at that time, such as Europe/Berlin for CET");
     regionGiven = !local.equals(ZoneOffset.UTC);
   }
 

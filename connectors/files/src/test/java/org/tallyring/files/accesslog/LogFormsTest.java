@@ -118,7 +118,7 @@ final class LogFormsTest {
         .isInstanceOf(CliException.class)
         .hasMessageStartingWith("--log-format: %h %t (expected: ");
     assertThat(new DescribedForm("%h \"%r\"").read("x", entry))
-        .startsWith("line: not in this form");
+        .startsWith("line: does not match --log-format");
   }
 
   private String told(LogField... fields) {

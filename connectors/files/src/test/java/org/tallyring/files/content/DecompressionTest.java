@@ -41,7 +41,7 @@ final class DecompressionTest {
     assertThatThrownBy(() -> unpack(zip("a.csv", TEXT, "b.csv", TEXT)))
         .isInstanceOf(IOException.class)
         .hasMessage(
-            "it is a zip archive of 2 files (a.csv, b.csv); unpack it and give those to read");
+            "it is a zip archive of 2 files (a.csv, b.csv); extract it and import the files you need");
   }
 
   @ParameterizedTest
@@ -64,7 +64,7 @@ final class DecompressionTest {
     System.arraycopy("ustar".getBytes(StandardCharsets.US_ASCII), 0, tar, 257, 5);
     byte[] packed = pack("gz", tar);
 
-    assertThatThrownBy(() -> unpack(packed)).hasMessageContaining("a tar archive; unpack it");
+    assertThatThrownBy(() -> unpack(packed)).hasMessageContaining("a tar archive; extract it");
   }
 
   @Test

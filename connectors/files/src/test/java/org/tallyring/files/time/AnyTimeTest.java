@@ -149,7 +149,7 @@ final class AnyTimeTest {
     assertThatThrownBy(() -> TimeFormat.any(zone, null).millis(text))
         .isInstanceOf(DateTimeException.class)
         .hasMessage(
-            "time: %s (expected: --time-zone with the region whose time was called %s then, such as"
+            "time: %s (expected: --time-zone with the region that used %s at that time, such as"
                 + " Europe/Berlin for CET)",
             text, name);
   }
