@@ -1,0 +1,323 @@
+package org.tallyring.cli;
+
+import static java.util.stream.Collectors.joining;
+
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.regex.MatchResult;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+import org.tallyring.cli.option.Confirmation;
+import org.tallyring.cli.option.MetricOption;
+import org.tallyring.cli.option.NamespaceOption;
+import org.tallyring.cli.option.OutputOption;
+import org.tallyring.cli.option.ServerOption;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.ArgSpec;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.PositionalParamSpec;
+
+/** Renders picocli's model of {@code tally} as the Markdown page docs/reference/cli.md. */
+final class CliReference {
+
+  static final String UPDATE_PROPERTY = "tally.docs.update";
+  static final String UPDATE_COMMAND =
+      "mvn test -pl cli -am -Dtest=CliReferenceTest -Dsurefire.failIfNoSpecifiedTests=false -D"
+          + UPDATE_PROPERTY
+          + "=true";
+
+  /** An option of {@code top} is listed once if this many commands have it with the same help. */
+  private static final int MIN_SHARING_COMMANDS = 3;
+
+  /** Code spans, option names, environment variables, doc paths and Markdown's own characters. */
+  private static final Pattern MARKUP =
+      Pattern.compile(
+          "(`[^`]+`)|((?<![\\w-])--[a-z][a-z0-9-]*|\\bTALLY_[A-Z_]+)|docs/([a-z/-]+\\.md)"
+              + "|[\\\\*<~\\[]|(?<!\\w)_|_(?!\\w)");
+
+  private static final String INTRODUCTION =
+      """
+      # CLI reference
+
+      <!-- Generated from the commands' help. Do not edit; regenerate with:
+      %s
+      -->
+
+      `tally` runs the servers and is their command-line client. It is `bin/tally` in the archive and
+      `deploy/bin/tally` in the sources.
+
+      - `tally help COMMAND` and `tally COMMAND --help` print the same text as this page.
+      - Results go to standard output. Notes, progress and errors go to standard error.
+      - A duration is an integer with a unit: `1500ms`, `90s`, `30m`, `24h` or `7d`.
+      - An argument `@FILE` is replaced by the arguments in that file, if it exists. Write `@@` for a
+        literal `@` at the start of an argument.
+
+      See also the [exit codes](#exit-codes) and [environment variables](#environment-variables).
+      """;
+
+  private static final String APPENDIX =
+      """
+
+      ## Exit codes
+
+      | Code | Meaning |
+      |--:|---|
+      | 0 | Success. A server also exits with 0 after a clean stop on Ctrl-C or SIGTERM. |
+      | 1 | The command failed. |
+      | 2 | Usage error: an invalid command, option, value or setting. |
+      | 3 | The command finished, but rejected some of its input. |
+
+      ## Environment variables
+
+      An option takes precedence over its variable.
+
+      | Variable | Meaning |
+      |---|---|
+      | `TALLY_SERVER` | The default of `--server`. |
+      | `TALLY_CA` | The default of `--ca`. |
+      | `TALLY_TOKEN_FILE` | The default of `--token-file`. |
+      | `TALLY_TOKEN` | The bearer token, if no token file is given. |
+      | `TALLY_CERT` | The default of `--cert`. |
+      | `TALLY_CERT_KEY` | The default of `--cert-key`. |
+      | `TALLY_AUTH_CALLERS` | The default of `--file` in `tally token`. |
+      | `TALLY_` and a setting | A [server setting](configuration.md): `TALLY_SHARD_PORT` is `shard.port`. |
+      | `PGUSER`, `PGPASSWORD`, `PGSSLMODE`, … | The libpq variables, for `tally export --format postgres`. |
+      | `JAVA_HOME` | The Java installation, 17 or later. Default: the `java` in `PATH`. |
+      | `TALLY_HEAP` | The maximum heap size, such as `512m` or `4g`. The other JVM flags stay. |
+      | `TALLY_JAVA_OPTS` | JVM flags that replace the launcher's heap, GC and JIT flags. |
+      | `TALLY_CONTAINER` | Set in the image: a server's heap is a share of the container's memory limit. |
+      """;
+
+  /** A parameter or an option, as a table row. Commands share an option if its rows are equal. */
+  private record Row(String name, String usage, String description) {}
+
+  /** Options that are described once. */
+  private record Group(String name, List<Row> rows) {}
+
+  private final List<CommandSpec> topLevel;
+  private final List<Group> groups = new ArrayList<>();
+  private final StringBuilder page = new StringBuilder();
+
+  private CliReference(CommandSpec tally) {
+    topLevel = subcommands(tally);
+    addGroup("connection", optionsOf(new ServerOption()));
+    addGroup(
+        "common",
+        optionsOf(
+            new NamespaceOption(), new MetricOption(), new OutputOption(), new Confirmation()));
+    addGroup(
+        "query",
+        options(command(tally, "top")).stream()
+            .filter(
+                row ->
+                    topLevel.stream().filter(each -> options(each).contains(row)).count()
+                        >= MIN_SHARING_COMMANDS)
+            .toList());
+    addGroup("server", options(command(tally, "shard-server")));
+  }
+
+  /** The whole page. */
+  static String of(CommandSpec tally) {
+    return new CliReference(tally).render();
+  }
+
+  private void addGroup(String name, List<Row> rows) {
+    groups.add(new Group(name, rows.stream().filter(row -> !isShared(row)).toList()));
+  }
+
+  private boolean isShared(Row row) {
+    return groups.stream().anyMatch(group -> group.rows().contains(row));
+  }
+
+  private String render() {
+    page.append(INTRODUCTION.formatted(UPDATE_COMMAND));
+    block("## Commands");
+    index(topLevel);
+    block("## Shared options");
+    block("Each command below names the shared options that it accepts.");
+    for (Group group : groups) {
+      String name = group.name();
+      block(
+          "### " + name.substring(0, 1).toUpperCase(Locale.ROOT) + name.substring(1) + " options");
+      table(group.rows());
+    }
+    topLevel.forEach(command -> section(command, "##"));
+    return page.append(APPENDIX).toString();
+  }
+
+  private void section(CommandSpec command, String level) {
+    List<Row> options = options(command);
+    block(level + " " + command.qualifiedName());
+    block(markdown(String.join(" ", command.usageMessage().description())));
+    block("```text\n" + synopsis(command) + "\n```");
+    table(
+        Stream.concat(
+                command.positionalParameters().stream().map(CliReference::row),
+                options.stream().filter(row -> !isShared(row)))
+            .toList());
+    sharedOptions(options);
+    index(subcommands(command));
+    footer(List.of(command.usageMessage().footer()));
+    subcommands(command).forEach(subcommand -> section(subcommand, level + "#"));
+  }
+
+  private void sharedOptions(List<Row> options) {
+    List<String> lines = new ArrayList<>();
+    for (Group group : groups) {
+      List<Row> accepted = group.rows().stream().filter(options::contains).toList();
+      String link = "[" + group.name() + " options](#" + group.name() + "-options)";
+      if (accepted.equals(group.rows())) {
+        lines.add("all " + link);
+      } else if (!accepted.isEmpty()) {
+        lines.add(
+            "the "
+                + link
+                + " "
+                + accepted.stream().map(row -> "`" + row.name() + "`").collect(joining(", ")));
+      }
+    }
+    if (!lines.isEmpty()) {
+      block("Accepts " + String.join("; ", lines) + ".");
+    }
+  }
+
+  /** In a footer, examples are indented and notes are not. */
+  private void footer(List<String> lines) {
+    lines.stream()
+        .filter(line -> !line.isEmpty() && !line.startsWith(" ") && !line.equals("Examples:"))
+        .forEach(note -> block(markdown(note)));
+    String examples =
+        lines.stream()
+            .filter(line -> line.startsWith(" "))
+            .map(String::strip)
+            .collect(joining("\n"));
+    if (!examples.isEmpty()) {
+      block("```sh\n" + examples + "\n```");
+    }
+  }
+
+  private void index(List<CommandSpec> commands) {
+    table(
+        "Command",
+        commands.stream()
+            .map(
+                command ->
+                    List.of(
+                        "[`%s`](#%s)".formatted(command.name(), command.qualifiedName("-")),
+                        markdown(command.usageMessage().description()[0])))
+            .toList());
+  }
+
+  private void table(List<Row> rows) {
+    table(
+        "Argument",
+        rows.stream().map(row -> List.of("`" + row.usage() + "`", row.description())).toList());
+  }
+
+  private void table(String header, List<List<String>> rows) {
+    if (rows.isEmpty()) {
+      return;
+    }
+    block("| " + header + " | Description |\n|---|---|");
+    for (List<String> cells : rows) {
+      page.append(
+          cells.stream()
+              .map(cell -> cell.replace("|", "\\|"))
+              .collect(joining(" | ", "| ", " |\n")));
+    }
+  }
+
+  private void block(String text) {
+    page.append('\n').append(text).append('\n');
+  }
+
+  private static String synopsis(CommandSpec command) {
+    List<String> words = new ArrayList<>(List.of(command.qualifiedName()));
+    command.options().stream()
+        .filter(CliReference::isRequired)
+        .forEach(option -> words.add(option.longestName() + " " + option.paramLabel()));
+    if (!options(command).isEmpty()) {
+      words.add("[OPTIONS]");
+    }
+    for (PositionalParamSpec parameter : command.positionalParameters()) {
+      String usage = row(parameter).usage();
+      words.add(parameter.arity().min() == 0 ? "[" + usage + "]" : usage);
+    }
+    if (!command.subcommands().isEmpty()) {
+      words.add(command.usageMessage().synopsisSubcommandLabel().replace("[COMMAND]", "COMMAND"));
+    }
+    return String.join(" ", words);
+  }
+
+  /** picocli also marks the members of an optional exclusive group as required. */
+  private static boolean isRequired(OptionSpec option) {
+    return option.required() && option.group() == null;
+  }
+
+  private static CommandSpec command(CommandSpec parent, String name) {
+    return Objects.requireNonNull(parent.subcommands().get(name)).getCommandSpec();
+  }
+
+  private static List<CommandSpec> subcommands(CommandSpec command) {
+    return command.subcommands().values().stream().map(CommandLine::getCommandSpec).toList();
+  }
+
+  private static List<Row> optionsOf(Object... mixins) {
+    return Arrays.stream(mixins)
+        .flatMap(mixin -> options(new CommandLine(mixin).getCommandSpec()).stream())
+        .toList();
+  }
+
+  private static List<Row> options(CommandSpec command) {
+    return command.options().stream()
+        .filter(option -> !option.usageHelp() && !option.hidden())
+        .map(CliReference::row)
+        .toList();
+  }
+
+  private static Row row(PositionalParamSpec parameter) {
+    String label = parameter.paramLabel();
+    return new Row(label, parameter.isMultiValue() ? label + "..." : label, description(parameter));
+  }
+
+  private static Row row(OptionSpec option) {
+    String names = String.join(", ", option.names());
+    String usage = option.negatable() ? names.replace("--", "--[no-]") : names;
+    if (option.arity().max() > 0) {
+      usage +=
+          option.arity().min() == 0 ? " [" + option.paramLabel() + "]" : " " + option.paramLabel();
+    }
+    return new Row(
+        option.shortestName(),
+        usage,
+        description(option) + (isRequired(option) ? " Required." : ""));
+  }
+
+  /** Help lines that end a sentence are kept apart; the others were only wrapped. */
+  private static String description(ArgSpec argument) {
+    return markdown(String.join("\n", argument.description()))
+        .replace(".\n", ".<br>")
+        .replace('\n', ' ');
+  }
+
+  private static String markdown(String help) {
+    return MARKUP.matcher(help).replaceAll(match -> Matcher.quoteReplacement(markup(match)));
+  }
+
+  private static String markup(MatchResult match) {
+    if (match.group(1) != null) {
+      return match.group();
+    }
+    if (match.group(2) != null) {
+      return "`" + match.group() + "`";
+    }
+    return match.group(3) == null
+        ? "\\" + match.group()
+        : "[" + match.group() + "](../" + match.group(3) + ")";
+  }
+}
