@@ -6,9 +6,9 @@ import java.util.concurrent.CompletableFuture;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What the client reads, without waiting for it. The futures complete exceptionally with a {@link
- * TallyringException}; callbacks run on a thread of the client, one at a time. Arguments that are
- * not valid are refused at once. Thread-safe.
+ * Non-blocking variants of the client's reads. A failed future completes with a {@link
+ * TallyringException}. Callbacks run one at a time on a client thread. An invalid argument throws
+ * immediately. Thread-safe.
  */
 public final class AsyncReads {
 

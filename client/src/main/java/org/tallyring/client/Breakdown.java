@@ -4,33 +4,33 @@ import java.util.List;
 import org.tallyring.proto.v1.GetBreakdownResponse;
 
 /**
- * How counts spread over the values of a label. The rows and the others add up to the total,
- * always.
+ * Counts grouped by the values of a label. Except for a {@code distinct} metric, the rows and
+ * {@code others} add up to the total.
  *
- * @param label how good the answer is
- * @param rows the values with the highest counts, best first
- * @param others what the total has besides
- * @param total all of it
- * @param unknown what was counted without its values, because there were too many different ones:
- *     among the others, or with conditions on labels not in the total at all
+ * @param label the response metadata: freshness, completeness and error bound
+ * @param rows the values with the highest counts, in descending order
+ * @param others the part of the total that is not in {@code rows}
+ * @param total the total count
+ * @param unknown the count that was recorded without label values, because a label had too many. It
+ *     is included in {@code others}; with a label filter it is excluded from the total
  */
 public record Breakdown(Label label, List<Row> rows, long others, long total, long unknown) {
 
-  /** Keeps a copy of the list. */
+  /** Copies the list. */
   public Breakdown {
     rows = List.copyOf(rows);
   }
 
-  /** One of which all values are known. */
+  /** Creates a breakdown with an {@code unknown} of 0. */
   public Breakdown(Label label, List<Row> rows, long others, long total) {
     this(label, rows, others, total, 0);
   }
 
   /**
-   * The count of one value.
+   * The count of one label value.
    *
    * @param value the value; "none" for increments without one
-   * @param count their count
+   * @param count the count
    */
   public record Row(String value, long count) {}
 

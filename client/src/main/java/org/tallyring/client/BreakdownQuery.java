@@ -6,8 +6,8 @@ import org.tallyring.proto.v1.GetBreakdownRequest;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * Which counts of labels are asked for: of all keys or of one, all of them or only those that have
- * certain values. Immutable: each method gives another query.
+ * A query that groups counts by a label, for all keys or for one, optionally filtered by label
+ * values. Immutable: each method returns a new query.
  *
  * <pre>{@code
  * BreakdownQuery.of("views", WindowSelection.last(Duration.ofHours(24)))
@@ -16,7 +16,7 @@ import org.tallyring.topology.name.NameRules;
  *     .rows(20)
  * }</pre>
  *
- * <p>Without {@link #by} the answer has no rows, only their total.
+ * <p>Without {@link #by}, the result has only a total.
  */
 public final class BreakdownQuery {
 
@@ -28,7 +28,7 @@ public final class BreakdownQuery {
     this.request = request;
   }
 
-  /** All counts of a metric together. */
+  /** Selects all counts of a metric. */
   public static BreakdownQuery of(String metric, WindowSelection window) {
     Refusals.checkMetric(metric);
     return new BreakdownQuery(
@@ -39,28 +39,31 @@ public final class BreakdownQuery {
             .build());
   }
 
-  /** Only those of one key. */
+  /** Counts only this key. */
   public BreakdownQuery key(String key) {
     return new BreakdownQuery(request.toBuilder().setKey(Refusals.key(key)).build());
   }
 
-  /** How they spread over the values of a label of the metric, such as "country". */
+  /** Groups by a label of the metric, such as "country". */
   public BreakdownQuery by(String label) {
     Refusals.refuse(ErrorReason.ERROR_REASON_BAD_LABEL, NameRules.violation("by", label));
     return new BreakdownQuery(request.toBuilder().setBy(label).build());
   }
 
-  /** How many values at most, 1 to {@value TallyringClient#MAX_K}; the others are added up. */
+  /**
+   * Sets the maximum number of rows, 1 to {@value TallyringClient#MAX_K}. The default is 10. The
+   * remaining values are summed in {@link Breakdown#others}.
+   */
   public BreakdownQuery rows(int rows) {
     Refusals.checkK(rows);
     return new BreakdownQuery(request.toBuilder().setK(rows).build());
   }
 
   /**
-   * Conditions on the increments that are counted, which must all hold: a label of the metric,
-   * {@code =} and a value, {@code country=DE}. All behind the first {@code =} is the value.
+   * Adds label filters such as {@code country=DE}, which must all hold. Everything after the first
+   * {@code =} is the value.
    *
-   * @throws TallyringException with BAD_PARAMETER if one is none
+   * @throws TallyringException with BAD_PARAMETER if a filter is malformed
    */
   public BreakdownQuery where(String... conditions) {
     GetBreakdownRequest.Builder changed = request.toBuilder();

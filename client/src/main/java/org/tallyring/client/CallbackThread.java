@@ -36,7 +36,8 @@ final class CallbackThread implements Executor, AutoCloseable {
   void refuse(String call) {
     if (Thread.currentThread() == present) {
       throw new IllegalStateException(
-          call + ": called by a callback, for which it waits (expected: a call by another thread)");
+          call
+              + " cannot be called from a client callback, because it would deadlock; call it from another thread");
     }
   }
 

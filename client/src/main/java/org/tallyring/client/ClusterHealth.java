@@ -4,25 +4,25 @@ import org.tallyring.proto.v1.GetTopologyResponse;
 import org.tallyring.proto.v1.RangeOwnership;
 
 /**
- * How the cluster is, as {@link TallyringClient#health()} found it.
+ * The result of {@link TallyringClient#health()}.
  *
- * @param state how it is, in a word
- * @param rangesServed for how many of its ranges the cluster takes increments and answers reads
- * @param rangesTotal into how many ranges its keys are divided; 0 if nobody told
- * @param reason why it is in this state, for people
+ * @param state the overall status
+ * @param rangesServed the number of ranges that accept writes and serve reads
+ * @param rangesTotal the number of ranges in the cluster; 0 if no server responded
+ * @param reason a human-readable explanation of the status
  */
 public record ClusterHealth(State state, int rangesServed, int rangesTotal, String reason) {
 
-  /** What the figures mean for a service. */
+  /** The overall status of a cluster. */
   public enum State {
-    /** Everything can be recorded and read. */
+    /** All ranges accept writes and serve reads. */
     UP,
     /**
-     * A part has to wait, as for seconds after the loss of a shard. What is recorded meanwhile is
-     * kept and sent when it can be, so a service has no reason to take no more requests.
+     * Some operations are delayed, for example during a failover. The client buffers increments and
+     * retries them, so the application can keep accepting requests.
      */
     DEGRADED,
-    /** Nothing can be recorded or read: no server answers, or none serves a range. */
+    /** Writes and reads are unavailable: no server responds, or no range is served. */
     DOWN
   }
 
@@ -48,14 +48,14 @@ public record ClusterHealth(State state, int rangesServed, int rangesTotal, Stri
           State.DEGRADED,
           writable,
           total,
-          figures + ", but " + (served - writable) + " of them take no writes");
+          figures + ", but " + (served - writable) + " of them accept no writes");
     }
     if (response.getTopology().getOutOfTouch()) {
       return new ClusterHealth(
           State.DEGRADED,
           served,
           total,
-          figures + ", as far as a shard knows that has lost the coordination service");
+          figures + ", according to a shard that is disconnected from ZooKeeper");
     }
     return new ClusterHealth(served < total ? State.DEGRADED : State.UP, served, total, figures);
   }

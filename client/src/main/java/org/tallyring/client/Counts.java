@@ -7,15 +7,15 @@ import org.tallyring.proto.v1.GetCountsResponse;
 import org.tallyring.proto.v1.KeyCount;
 
 /**
- * The counts of some keys in one window.
+ * The counts of keys in one window.
  *
- * @param label how good the answer is
- * @param byKey the counts in the order asked for, 0 for a key never seen; keys of ranges that are
- *     not included are left out
+ * @param label the response metadata: freshness, completeness and error bound
+ * @param byKey the counts in request order, 0 for an unknown key; keys of missing ranges are
+ *     omitted
  */
 public record Counts(Label label, Map<String, Long> byKey) {
 
-  /** Keeps a copy of the map, in its order. */
+  /** Copies the map, preserving its order. */
   public Counts {
     byKey = Collections.unmodifiableMap(new LinkedHashMap<>(byKey));
   }

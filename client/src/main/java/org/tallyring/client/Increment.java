@@ -14,10 +14,10 @@ import org.tallyring.client.recording.Labels;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * One thing that happened to one key. Immutable.
+ * One increment of one key's count. Immutable.
  *
- * <p>What it holds is checked when it is recorded, not before; only a text that has no UTF-8 (half
- * a surrogate pair) is refused at once, as it could not be held unchanged.
+ * <p>It is validated when it is recorded. Only a string with an unpaired surrogate is rejected
+ * immediately, because UTF-8 cannot encode it.
  */
 public final class Increment {
 
@@ -41,17 +41,17 @@ public final class Increment {
     labels = builder.labels;
   }
 
-  /** One more of {@code metric} for {@code key}, now. */
+  /** Creates an increment of 1 without an event time. */
   public static Increment of(String metric, String key) {
     return builder(metric, key).build();
   }
 
-  /** Begins an increment by 1 without an event time. */
+  /** Returns a builder with a delta of 1 and no event time. */
   public static Builder builder(String metric, String key) {
     return new Builder(metric, utf8(key));
   }
 
-  /** Begins an increment by 1 without an event time. The key is in UTF-8 and is copied. */
+  /** Returns a builder with a delta of 1 and no event time. The key is UTF-8 and is copied. */
   public static Builder builder(String metric, byte[] key) {
     return new Builder(metric, key.clone());
   }
@@ -61,7 +61,7 @@ public final class Increment {
     return metric;
   }
 
-  /** The key as text. */
+  /** The key as a string. */
   public String key() {
     return new String(key, StandardCharsets.UTF_8);
   }
@@ -71,20 +71,20 @@ public final class Increment {
     return key.clone();
   }
 
-  /** How much to add. */
+  /** The amount to add. */
   public long delta() {
     return delta;
   }
 
   /**
-   * When it happened, in milliseconds since 1970-01-01T00:00:00Z; empty for the clock of the shard
-   * that accepts it.
+   * The event time in milliseconds since 1970-01-01T00:00:00Z. If it is empty, the shard that
+   * accepts the increment uses its own clock.
    */
   public OptionalLong eventTimeMillis() {
     return timed ? OptionalLong.of(eventTimeMillis) : OptionalLong.empty();
   }
 
-  /** Who did it, as text; empty for nobody. */
+  /** The user; an empty string for none. */
   public String user() {
     return new String(user, StandardCharsets.UTF_8);
   }
@@ -99,7 +99,7 @@ public final class Increment {
     return eventId == null ? null : eventId.clone();
   }
 
-  /** What it can be broken down by: values by the names of labels. */
+  /** The label values, by label name. */
   public Map<String, String> labels() {
     return labels.toMap();
   }
@@ -193,7 +193,8 @@ public final class Increment {
       int codePoint = text.codePointAt(i);
       if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
         throw TallyringException.definite(
-            reason, name + ": half a surrogate pair at " + i + " (expected: text that has UTF-8)");
+            reason,
+            name + ": unpaired surrogate at index " + i + " (expected: a valid Unicode string)");
       }
     }
   }
@@ -215,25 +216,25 @@ public final class Increment {
       this.key = key;
     }
 
-    /** How much to add; negative for a correction, not 0. */
+    /** Sets the amount to add: negative for a correction, and never 0. The default is 1. */
     public Builder delta(long delta) {
       this.delta = delta;
       return this;
     }
 
-    /** Who did it; a metric that counts distinct users needs it. Empty for nobody. */
+    /** Sets the user, which a {@code distinct} metric requires. An empty string means none. */
     public Builder user(String user) {
       this.user = utf8(ErrorReason.ERROR_REASON_BAD_USER, "user", user);
       return this;
     }
 
-    /** Who did it, in UTF-8; copied. Empty for nobody. */
+    /** Sets the user from UTF-8 bytes, which are copied. An empty array means none. */
     public Builder user(byte[] user) {
       this.user = user.clone();
       return this;
     }
 
-    /** When it happened, rounded down to milliseconds. */
+    /** Sets the event time, rounded down to milliseconds. */
     public Builder eventTime(Instant time) {
       long millis;
       try {
@@ -245,7 +246,7 @@ public final class Increment {
       return eventTimeMillis(millis);
     }
 
-    /** When it happened, in milliseconds since 1970-01-01T00:00:00Z. */
+    /** Sets the event time in milliseconds since 1970-01-01T00:00:00Z. */
     public Builder eventTimeMillis(long millis) {
       timed = true;
       eventTimeMillis = millis;
@@ -253,8 +254,8 @@ public final class Increment {
     }
 
     /**
-     * Says which event this is: within the namespace's horizon it counts once for its key, whoever
-     * records it and however often. 1 to 16 bytes, which are copied.
+     * Sets an id for deduplication: 1 to 16 bytes, which are copied. Within the namespace's event
+     * id horizon, increments with the same key and id count once, even from different clients.
      */
     public Builder eventId(byte[] id) {
       eventId = id.clone();
@@ -272,15 +273,15 @@ public final class Increment {
     }
 
     /**
-     * What it can be broken down by: the value of a label that the metric declares, such as {@code
-     * "country", "DE"}. At most 1,024 bytes of UTF-8; empty for none.
+     * Sets the value of a label that the metric declares, such as {@code "country", "DE"}. The
+     * value has at most 1,024 bytes of UTF-8; an empty string means none.
      */
     public Builder label(String name, String value) {
       labels = labels.with(name, value);
       return this;
     }
 
-    /** The increment. */
+    /** Builds the increment. */
     public Increment build() {
       return new Increment(this, key);
     }

@@ -4,14 +4,14 @@ import java.util.List;
 import org.tallyring.proto.v1.GetRankResponse;
 
 /**
- * Where a key stands among all keys.
+ * The rank of a key among all keys.
  *
- * @param label how good the answer is
- * @param rank 1 for the first; 0 when its count is 0, since such keys are not ranked
- * @param total how many keys are ranked
+ * @param label the response metadata: freshness, completeness and error bound
+ * @param rank the rank, starting at 1; 0 if the count is 0, because such keys are not ranked
+ * @param total the number of ranked keys
  * @param count the key's count
- * @param above the rows right above, best first
- * @param below the rows right below, best first
+ * @param above the rows immediately above the key, in rank order
+ * @param below the rows immediately below the key, in rank order
  */
 public record KeyRank(
     Label label,
@@ -21,7 +21,7 @@ public record KeyRank(
     List<RankingPage.Row> above,
     List<RankingPage.Row> below) {
 
-  /** Keeps copies of the lists. */
+  /** Copies the lists. */
   public KeyRank {
     above = List.copyOf(above);
     below = List.copyOf(below);

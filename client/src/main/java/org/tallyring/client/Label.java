@@ -14,30 +14,32 @@ import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * How good an answer is.
+ * Response metadata: the time, freshness, completeness and error bound of a result. It is unrelated
+ * to the labels of increments.
  *
- * @param level the kind of window answered; for a span the kind of bucket it was put together of,
- *     for a series its step. {@link WindowLevel#MINUTE} for the metric's finest buckets
- * @param bucketLength how long the metric's finest buckets are where the answer is put together of
- *     them and they are no minutes; else null
- * @param isSpan whether it is a sliding span, not a window or a series. A week is a span of days,
- *     and a quarter or year a span of months
- * @param start its start, inclusive; null for all time
- * @param end its end, exclusive; null for all time
- * @param asOf everything acknowledged before this moment is in the answer, for the ranges included
- * @param isFinal whether the window has ended and its lateness is over
- * @param revision how many batches corrected the window after that
+ * @param level the kind of window; for a span, the kind of bucket that it was computed from; for a
+ *     series, its step. {@link WindowLevel#MINUTE} stands for the metric's base resolution
+ * @param bucketLength the base resolution, if the result uses it and it is not a minute; otherwise
+ *     null
+ * @param isSpan whether the result is a span, not a window or a series. A week is a span of days,
+ *     and a quarter or year is a span of months
+ * @param start the start, inclusive; null for all time
+ * @param end the end, exclusive; null for all time
+ * @param asOf the result includes every increment that the included ranges acknowledged before this
+ *     time
+ * @param isFinal whether the window has ended and its lateness has passed
+ * @param revision the number of batches that corrected the window after it became final
  * @param exact whether the counts are exact
- * @param maxError the largest possible difference to the true counts; 0 when exact
- * @param standardError the relative standard error of large counts; 0 unless the metric counts
- *     approximately
- * @param since counts of earlier event times are missing, after a change of the metric's strategy;
- *     null when none are
- * @param rangesTotal how many ranges the answer should rest on
- * @param rangesIncluded how many it does rest on
- * @param isWider whether it is a span that is longer than the one asked for, which lies in it; only
- *     after {@link WindowSelection#around}
- * @param timeZone the name of the time zone whose clock cuts the namespace's windows; null for UTC
+ * @param maxError an upper bound on the absolute error of a count; 0 if the counts are exact
+ * @param standardError the relative standard error of large counts; 0 unless the metric is
+ *     approximate
+ * @param since counts with earlier event times are missing because of a strategy swap; null if none
+ *     are missing
+ * @param rangesTotal the number of ranges that a complete result covers
+ * @param rangesIncluded the number of ranges that this result covers
+ * @param isWider whether the span is wider than the requested one; only with {@link
+ *     WindowSelection#around}
+ * @param timeZone the name of the namespace's time zone; null for UTC
  * @param scale the metric's digits after the decimal point; its counts and {@code maxError} are in
  *     minor units, which {@link #decimal} converts
  */
@@ -60,7 +62,7 @@ public record Label(
     @Nullable String timeZone,
     int scale) {
 
-  /** The metadata of a result of a metric without a scale. */
+  /** Creates the metadata of a metric without a scale. */
   public Label(
       WindowLevel level,
       @Nullable Duration bucketLength,
@@ -98,7 +100,7 @@ public record Label(
         0);
   }
 
-  /** The label of an answer about a namespace without a time zone. */
+  /** Creates the metadata of a namespace without a time zone. */
   public Label(
       WindowLevel level,
       @Nullable Duration bucketLength,
@@ -134,7 +136,7 @@ public record Label(
         null);
   }
 
-  /** The label of an answer to exactly what was asked for. */
+  /** Creates the metadata of a result that is not wider than requested. */
   public Label(
       WindowLevel level,
       @Nullable Duration bucketLength,
@@ -168,7 +170,7 @@ public record Label(
         false);
   }
 
-  /** Whether no range is missing. */
+  /** Whether the result covers all ranges. */
   public boolean isComplete() {
     return rangesIncluded == rangesTotal;
   }

@@ -23,7 +23,7 @@ public final class MetricOptions {
     return DEFAULTS;
   }
 
-  /** Sets the labels that counts can be broken down by, at most four. */
+  /** Sets the labels to filter and group by, at most 4. */
   public MetricOptions labels(String... labels) {
     return new MetricOptions(
         definition.toBuilder().clearLabels().addAllLabels(List.of(labels)).build());

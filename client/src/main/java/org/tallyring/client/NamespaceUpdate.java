@@ -8,7 +8,7 @@ import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Settings for {@link Namespaces#update}. Those that are not given stay as they are. Immutable:
+ * Settings for {@link Namespaces#update}. Settings that are not given remain unchanged. Immutable:
  * each method returns a new update.
  */
 public final class NamespaceUpdate {
@@ -25,12 +25,15 @@ public final class NamespaceUpdate {
     return new NamespaceUpdate(UpdateNamespaceRequest.newBuilder().setNamespace(namespace));
   }
 
-  /** Sets how long a window waits for late events. */
+  /** Sets how long a window waits for late increments before it becomes final: 0 to 24 hours. */
   public NamespaceUpdate lateness(Duration lateness) {
     return new NamespaceUpdate(request.toBuilder().setLatenessMillis(lateness.toMillis()));
   }
 
-  /** Sets how long minutes, hours or days are retained. A shorter time drops older ones at once. */
+  /**
+   * Sets how long minutes, hours or days are retained: 1 hour to 100 years. A shorter retention
+   * drops older buckets immediately.
+   */
   public NamespaceUpdate retention(WindowLevel level, Duration retention) {
     Retention.Builder levels = request.getRetention().toBuilder();
     switch (level) {
@@ -45,7 +48,7 @@ public final class NamespaceUpdate {
     return new NamespaceUpdate(request.toBuilder().setRetention(levels));
   }
 
-  /** Sets how long event ids are deduplicated. */
+  /** Sets the deduplication window of event ids: 1 minute to 30 days. */
   public NamespaceUpdate eventIdHorizon(Duration horizon) {
     return new NamespaceUpdate(request.toBuilder().setEventIdHorizonMillis(horizon.toMillis()));
   }

@@ -19,7 +19,10 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.topology.name.NameRules;
 
-/** The namespaces of the cluster, whichever the client records for. Thread-safe. */
+/**
+ * Manages the namespaces and metrics of the cluster, including namespaces other than the client's.
+ * Thread-safe.
+ */
 public final class Namespaces {
 
   private final Reader reader;
@@ -29,40 +32,40 @@ public final class Namespaces {
   }
 
   /**
-   * Creates a namespace whose metrics count exactly. It can be recorded to when this returns. If it
-   * exists with these metrics, and maybe others, nothing changes. {@link #createMetric} gives it
-   * further ones.
+   * Creates a namespace with exact metrics. It accepts increments when this method returns. The
+   * call is idempotent: it has no effect if the namespace exists and has at least these metrics.
+   * Use {@link #createMetric} to add metrics.
    *
-   * @param metrics at least one
-   * @throws TallyringException if a name is not valid (BAD_NAME), there is no metric (BAD_SIZE),
-   *     the name has another definition (NAMESPACE_EXISTS), or there is no answer before the
-   *     deadline
+   * @param metrics the metric names, at least one
+   * @throws TallyringException if a name is invalid (BAD_NAME), there is no metric (BAD_SIZE), the
+   *     namespace exists with a different definition (NAMESPACE_EXISTS), or no response arrives
+   *     before the deadline
    */
   public void create(String name, List<String> metrics) {
     create(name, metrics, TimeZone.getDefaultInstance());
   }
 
   /**
-   * As {@link #create(String, List)}, with hours, days and months that begin where those of a time
-   * zone do, for example {@code Asia/Kolkata}.
+   * As {@link #create(String, List)}, with hours, days and months in a time zone, for example
+   * {@code Asia/Kolkata}.
    *
-   * @throws TallyringException also if the cluster does not know the zone (BAD_PARAMETER) or the
-   *     namespace has another one (NAMESPACE_EXISTS)
+   * @throws TallyringException also if the cluster does not know the zone (BAD_PARAMETER), or the
+   *     namespace exists with another one (NAMESPACE_EXISTS)
    */
   public void create(String name, List<String> metrics, ZoneId timeZone) {
     create(name, metrics, TimeZone.newBuilder().setName(timeZone.getId()).build());
   }
 
   /**
-   * Gives a namespace another metric, which counts exactly. It can be recorded to when this
-   * returns. If the metric exists with the same labels, nothing changes, so a program can ask for
-   * what it needs whenever it starts.
+   * Adds an exact metric to a namespace. It accepts increments when this method returns. The call
+   * has no effect if the metric exists with the same labels, so an application can make it at every
+   * start.
    *
-   * @param labels what its counts can be broken down by, such as "country"; at most four. An
-   *     existing metric may have more, after these
-   * @throws TallyringException if a name is not valid (BAD_NAME, BAD_LABEL), there is no such
-   *     namespace (NAMESPACE_NOT_FOUND), the metric counts in another way or has other labels
-   *     (NAMESPACE_EXISTS), or there is no answer before the deadline
+   * @param labels the labels to filter and group by, such as "country"; at most 4. An existing
+   *     metric may have more labels after these
+   * @throws TallyringException if a name is invalid (BAD_NAME, BAD_LABEL), the namespace does not
+   *     exist (NAMESPACE_NOT_FOUND), the metric exists with another strategy or other labels
+   *     (NAMESPACE_EXISTS), or no response arrives before the deadline
    */
   public void createMetric(String namespace, String metric, String... labels) {
     createMetric(namespace, metric, MetricOptions.defaults().labels(labels));
@@ -99,7 +102,7 @@ public final class Namespaces {
     call("update_namespace", AdminServiceStub::updateNamespace, update.toProto());
   }
 
-  /** Adds a label to a metric, unless it has it. Earlier increments have the value "none". */
+  /** Adds a label to a metric, unless it exists. Earlier increments have the value "none". */
   public void addLabel(String namespace, String metric, String label) {
     call(
         "add_label",
@@ -129,7 +132,7 @@ public final class Namespaces {
   /**
    * Deletes 1 to 100 keys from all metrics, windows, labels and totals.
    *
-   * @return the number of those that existed
+   * @return the number of keys that existed
    */
   public long deleteKeys(String namespace, String... keys) {
     return deleteKeys(

@@ -61,7 +61,7 @@ public final class Query {
     return with(QueryRequest.newBuilder().addAllFunnel(checked(metrics)));
   }
 
-  /** Reads this time. */
+  /** Selects the time to read. */
   public Query window(WindowSelection window) {
     return with(request.toBuilder().setWindow(window.toSelector()));
   }
@@ -171,7 +171,10 @@ public final class Query {
     return with(request.toBuilder().clearCompare().setComparePrevious(true));
   }
 
-  /** Returns this many keys per group, or else label values: 1 to 1,000. The default is 10. */
+  /**
+   * Sets the number of keys per group, or else of label values: 1 to 1,000. The default is 10, or
+   * 1,000 label values with {@link #keys(String...)}.
+   */
   public Query k(int k) {
     Refusals.checkK(k);
     return with(request.toBuilder().setK(k));

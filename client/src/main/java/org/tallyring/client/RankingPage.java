@@ -5,16 +5,16 @@ import org.tallyring.proto.v1.ListRankingResponse;
 import org.tallyring.proto.v1.RankedRow;
 
 /**
- * A part of the ranking of all keys.
+ * One page of the ranking of all keys.
  *
- * @param label how good the answer is; the same ranges on every page
- * @param rows best first
- * @param total how many keys are ranked
- * @param nextPageToken asks for the next page; empty after the last row
+ * @param label the response metadata; every page covers the same ranges
+ * @param rows the rows, in rank order
+ * @param total the number of ranked keys
+ * @param nextPageToken the token of the next page; an empty string after the last page
  */
 public record RankingPage(Label label, List<Row> rows, long total, String nextPageToken) {
 
-  /** Keeps a copy of the list. */
+  /** Copies the list. */
   public RankingPage {
     rows = List.copyOf(rows);
   }
@@ -22,7 +22,7 @@ public record RankingPage(Label label, List<Row> rows, long total, String nextPa
   /**
    * One row.
    *
-   * @param rank 1 for the first
+   * @param rank the rank, starting at 1
    * @param key the key
    * @param count its count
    */

@@ -4,10 +4,11 @@ import java.util.function.Consumer;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * The rankings of the client's namespace. One of the servers that the client was given must be an
- * aggregator. All methods throw a {@link TallyringException} if the arguments are not valid, no
- * server is an aggregator, or there is no answer before the deadline. Rankings have what was
- * recorded about a quarter of a second after counts do. Thread-safe.
+ * Reads the rankings of the client's namespace. At least one of the client's servers must be an
+ * aggregator. Rankings of open windows lag counts by about 250 ms. Thread-safe.
+ *
+ * <p>Every method throws a {@link TallyringException} if an argument is invalid, no server is an
+ * aggregator, or no response arrives before the deadline.
  */
 public final class Rankings {
 
@@ -19,75 +20,80 @@ public final class Rankings {
     questions = new RankingQuestions(reader.namespace());
   }
 
-  /** The best keys. */
+  /** Returns the top keys. */
   public TopK top(TopKQuery query) {
     return reader.ask(questions.top(query));
   }
 
   /**
-   * The best keys now, and again whenever they have changed, until the watch is closed. It goes on
-   * through restarts of servers.
+   * Delivers the top keys now and whenever they change, until the watch is closed. The watch
+   * reconnects after server restarts.
    *
-   * @param listener called on a thread of the client, one call at a time; if it is slow it gets the
-   *     newest ranking, not each
-   * @throws TallyringException with BAD_PARAMETER if the query compares with an earlier time
+   * @param listener called on a client thread, one call at a time; a slow listener gets only the
+   *     latest ranking
+   * @throws TallyringException with BAD_PARAMETER if the query uses {@link TopKQuery#compare}
    */
   public TopKWatch watch(TopKQuery query, Consumer<TopK> listener) {
     Refusals.refuse(
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
         query.isCompared()
-            ? "compare: given (expected: only for a ranking that is asked for once)"
+            ? "compare cannot be used with Rankings.watch; use TallyringClient.watch"
             : null);
     return new TopKWatch(
         reader.watch(new RankingQuestions(reader.namespace()).watch(query), listener));
   }
 
   /**
-   * Where a key stands among all keys.
+   * Returns the rank of a key among all keys.
    *
-   * @param neighbors how many rows to show above it and below it, each 0 to 100
+   * @param neighbors the number of rows to return on each side of the key, 0 to 100
    */
   public KeyRank rank(String metric, String key, WindowSelection window, int neighbors) {
     return reader.ask(questions.rank(metric, key, window, neighbors));
   }
 
   /**
-   * A page of the ranking of all keys, as it was at the first page.
+   * Returns a page of the ranking of all keys, as of the first page.
    *
-   * @param size how many rows, 1 to {@value TallyringClient#MAX_K}
-   * @param pageToken the {@link RankingPage#nextPageToken} of the page before, good for a minute;
-   *     empty for the first page
-   * @throws TallyringException also with CURSOR_EXPIRED, after which to begin again
+   * @param size the number of rows, 1 to {@value TallyringClient#MAX_K}
+   * @param pageToken the {@link RankingPage#nextPageToken} of the previous page, which is valid for
+   *     1 minute; an empty string for the first page
+   * @throws TallyringException also with CURSOR_EXPIRED; restart from the first page
    */
   public RankingPage page(String metric, WindowSelection window, int size, String pageToken) {
     return reader.ask(questions.page(metric, window, size, pageToken));
   }
 
   /**
-   * How the counts of all keys spread over the values of a label of the metric.
+   * Groups the counts of all keys by a label of the metric.
    *
    * @param by the label, such as "country"
-   * @param rows how many values at most, 1 to {@value TallyringClient#MAX_K}; the others are added
-   *     up
+   * @param rows the maximum number of rows, 1 to {@value TallyringClient#MAX_K}; the remaining
+   *     values are summed in {@link Breakdown#others}
    */
   public Breakdown breakdown(String metric, String by, WindowSelection window, int rows) {
     return breakdown(BreakdownQuery.of(metric, window).rows(rows).by(by));
   }
 
-  /** How the count of one key spreads over the values of a label of the metric. */
+  /**
+   * Groups the count of one key by a label of the metric, in at most {@value TallyringClient#MAX_K}
+   * rows.
+   */
   public Breakdown breakdownOf(String metric, String key, String by, WindowSelection window) {
     return breakdown(BreakdownQuery.of(metric, window).by(by).rows(TallyringClient.MAX_K).key(key));
   }
 
-  /** Counts of labels, also of those increments alone that have certain values. */
+  /** Groups counts by a label, with optional label filters. */
   public Breakdown breakdown(BreakdownQuery query) {
     return reader.ask(questions.breakdown(query));
   }
 
   /**
-   * The keys that grow most in this hour, against the 24 hours before it.
+   * Returns the keys that grow fastest in the current hour. The baseline is the same hour and
+   * weekday in each of the previous four weeks that is retained and has counts. If none does, it is
+   * the previous 24 hours.
    *
-   * @param k how many, 1 to {@value TallyringClient#MAX_K}
+   * @param k the number of keys, 1 to {@value TallyringClient#MAX_K}
    */
   public Trending trending(String metric, int k) {
     return reader.ask(questions.trending(metric, k));

@@ -83,7 +83,7 @@ final class ReadCall<A> {
     result.completeExceptionally(
         TallyringException.definite(
             ErrorReason.ERROR_REASON_NOT_READY,
-            "the client was closed before there was an answer"));
+            "the client was closed before the response arrived"));
   }
 
   private void next() {
@@ -127,7 +127,7 @@ final class ReadCall<A> {
         result.completeExceptionally(
             TallyringException.definite(
                 ErrorReason.ERROR_REASON_BAD_PARAMETER,
-                "servers: " + addresses + " (expected: an aggregator among them)",
+                "servers: " + addresses + " (expected: at least one aggregator)",
                 failure));
         return;
       }
@@ -141,9 +141,9 @@ final class ReadCall<A> {
       result.completeExceptionally(
           TallyringException.definite(
               ErrorReason.ERROR_REASON_DEADLINE,
-              "no answer before the deadline; "
+              "no response before the deadline; last error from "
                   + address
-                  + " said: "
+                  + ": "
                   + ShardChannels.textOf(failure),
               failure));
       return;

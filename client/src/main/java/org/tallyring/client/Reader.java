@@ -189,7 +189,7 @@ final class Reader implements AutoCloseable {
     // closing.
     if (closed) {
       ends.remove(end);
-      throw new IllegalStateException("client: closed (expected: open)");
+      throw new IllegalStateException("the client is closed");
     }
   }
 

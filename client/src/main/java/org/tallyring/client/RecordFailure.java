@@ -1,9 +1,10 @@
 package org.tallyring.client;
 
 /**
- * An increment that was recorded without asking for its result, and failed.
+ * The failure of a fire-and-forget increment.
  *
  * @param increment the increment
- * @param cause why; {@link TallyringException#isInDoubt()} says whether it may count all the same
+ * @param cause the error; if {@link TallyringException#isInDoubt()}, the increment may still have
+ *     counted
  */
 public record RecordFailure(Increment increment, TallyringException cause) {}

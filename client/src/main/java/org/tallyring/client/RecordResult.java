@@ -1,13 +1,15 @@
 package org.tallyring.client;
 
-/** What became of a recorded increment. Either way it is durable and counts exactly once. */
+/**
+ * The outcome of an acknowledged increment. In both cases it is durable and counts exactly once.
+ */
 public enum RecordResult {
-  /** This client recorded it, by whichever send of it. */
+  /** This client's increment was counted, on the first attempt or on a retry. */
   APPLIED,
   /**
-   * Another increment with its event id counts in its place. Where the answer to the first send of
-   * an increment with an event id is lost, nobody can say any more whether it was the first to
-   * count; it is then called a duplicate, too.
+   * An increment with the same event id was already counted. This is also the result if the
+   * response to the first attempt of an increment with an event id was lost, because the client
+   * then cannot tell which increment counted first.
    */
   DUPLICATE
 }

@@ -1,12 +1,11 @@
 package org.tallyring.client;
 
 /**
- * How the increments of a client have ended so far.
+ * The cumulative outcomes of a client's increments.
  *
- * @param applied recorded by this client, see {@link RecordResult#APPLIED}
- * @param duplicate not recorded again, since their event ids had counted, see {@link
- *     RecordResult#DUPLICATE}
- * @param failed definitely not recorded
- * @param inDoubt given up without a definite answer; each may count once or not at all
+ * @param applied increments that were counted; see {@link RecordResult#APPLIED}
+ * @param duplicate increments that were deduplicated; see {@link RecordResult#DUPLICATE}
+ * @param failed increments that definitely did not count
+ * @param inDoubt increments that ended without a definite outcome; each counts once or not at all
  */
 public record RecordTotals(long applied, long duplicate, long failed, long inDoubt) {}

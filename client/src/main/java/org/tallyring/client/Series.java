@@ -8,13 +8,13 @@ import org.tallyring.proto.v1.GetSeriesResponse;
 /**
  * The counts of a key in consecutive buckets.
  *
- * @param label how good the answer is; its start is later than asked for where buckets are not kept
- *     for so long
- * @param points one for each bucket, also where nothing was counted, in the order of time
+ * @param label the response metadata; its start is later than requested if older buckets have
+ *     expired
+ * @param points one point per bucket, including empty buckets, in time order
  */
 public record Series(Label label, List<Point> points) {
 
-  /** Keeps a copy of the list. */
+  /** Copies the list. */
   public Series {
     points = List.copyOf(points);
   }
@@ -22,8 +22,8 @@ public record Series(Label label, List<Point> points) {
   /**
    * One bucket.
    *
-   * @param start its start
-   * @param count the key's count in it
+   * @param start the bucket's start
+   * @param count the key's count in the bucket
    */
   public record Point(Instant start, long count) {}
 

@@ -22,22 +22,23 @@ import org.tallyring.proto.v1.SourcePosition;
 import org.tallyring.topology.name.KeyRules;
 
 /**
- * Records what is read from a log that can be read again: each increment counts once, whether the
- * log is read twice, by two at once, again after a crash, or on after a snapshot was restored. The
- * cluster remembers for ever up to which position of each part it has counted.
+ * Records increments from a replayable log exactly once. The cluster permanently stores the highest
+ * counted position of each part. So no increment counts twice if the log is reread, read by two
+ * processes at once, or resumed after a crash or a snapshot restore.
  *
  * <pre>{@code
  * try (SourceRecorder orders = client.source("orders")) {
  *   for (Record record : partition.readFrom(orders.countedUpTo("0", "purchases") + 1)) {
  *     orders.record("0", record.offset(), Increment.of("purchases", record.product()));
  *   }
- *   orders.flush(); // everything counts when this returns
+ *   orders.flush(); // all increments are counted when this returns
  * }
  * }</pre>
  *
- * <p>For that to be true, the increments of a part are recorded in the order of their positions and
- * none is left out. Who begins somewhere behind {@link #countedUpTo} says that what lies between
- * counts, or shall not. Parts may be recorded by different threads, each by one.
+ * <p>Record the increments of a part in position order, and skip none. If a reader starts after
+ * {@link #countedUpTo}, the records in between are skipped; sending them later may return a
+ * duplicate without counting them. Different threads may record different parts, but each part
+ * needs a single thread.
  */
 public final class SourceRecorder implements AutoCloseable {
 
@@ -136,26 +137,24 @@ public final class SourceRecorder implements AutoCloseable {
     return new SourceSection(identity, ranges, counted);
   }
 
-  /** The parts of which anything was counted when the cluster was asked last. */
+  /** The parts that had a position when the cluster was last queried. */
   public Set<String> parts() {
     return Set.copyOf(parts.keySet());
   }
 
   /**
-   * Asks the cluster up to where a part is counted, whatever its keys. What lies behind may be
-   * counted for some keys and is then not counted again. To be asked when somebody else may have
-   * recorded the part meanwhile.
+   * Queries the position up to which all ranges have counted a part. Later records may already be
+   * counted for some keys; they are deduplicated. Call it again if another process may have
+   * recorded the part.
    *
-   * <p>The cluster remembers a position for each range of keys, and cannot tell a range for which
-   * there was nothing in the part from one whose increments have not come yet. So a part with fewer
-   * keys than the cluster has ranges can stay at -1 for ever, and is read from its beginning each
-   * time: that counts nothing twice, but takes its time. Whoever wants to spare it remembers a
-   * place of his own once {@link #flush} has returned, together with {@link #countsId}, and goes on
-   * there while that is the same.
+   * <p>The cluster stores one position per range. It cannot distinguish a range with no keys in the
+   * part from a range whose increments have not arrived. A part with few distinct keys can
+   * therefore stay at -1 and be reread from the start each time, which is correct but slow. To
+   * avoid that, store your own checkpoint with {@link #countsId} after {@link #flush} returns, and
+   * resume from it while that id is unchanged.
    *
-   * @return the position, behind which to read on; -1 if nothing is counted, or some range of keys
-   *     has never had any of the part
-   * @throws TallyringException if there is no answer before the deadline
+   * @return the position after which to resume; -1 if any range has counted nothing from the part
+   * @throws TallyringException if no response arrives before the deadline
    */
   public long countedUpTo(String part) {
     learn(ask(reader, source));
@@ -188,7 +187,7 @@ public final class SourceRecorder implements AutoCloseable {
     return known != null && known.isShared(metric, position);
   }
 
-  /** What to tell a user when {@link #isCoveredBySharedPosition} is true. */
+  /** The warning to show when {@link #isCoveredBySharedPosition} is true. */
   public static String sharedPositionsWarning(String metric) {
     return "records that were read before the upgrade to per-metric positions are duplicates for '"
         + metric
@@ -196,20 +195,20 @@ public final class SourceRecorder implements AutoCloseable {
   }
 
   /**
-   * Says which counts the source is counted into. It is another number after a snapshot was
-   * restored into the namespace, or it was deleted and made anew: then what was read before may not
-   * count any more, and the source has to be read again from where its counting began. A recorder
-   * that was opened before refuses to go on ({@link ErrorReason#ERROR_REASON_SNAPSHOT_CONFLICT}).
+   * Identifies the current generation of the namespace's counts. It changes when a snapshot is
+   * restored into the namespace, or the namespace is deleted and recreated. Earlier records may
+   * then be missing, so reread the source from where counting started. A recorder that was opened
+   * before the change fails with {@link ErrorReason#ERROR_REASON_SNAPSHOT_CONFLICT}.
    */
   public long countsId() {
     return countsId;
   }
 
   /**
-   * Asks the cluster whether the counts have been replaced since this was opened, so that the
-   * source has to be read again.
+   * Queries whether the counts were replaced since this recorder was opened, in which case the
+   * source must be reread.
    *
-   * @throws TallyringException if there is no answer before the deadline
+   * @throws TallyringException if no response arrives before the deadline
    */
   public boolean isReplaced() {
     long present = ask(reader, source).getNamespaceUid();
@@ -218,14 +217,15 @@ public final class SourceRecorder implements AutoCloseable {
   }
 
   /**
-   * Records an increment without asking for the result. Waits while there is no room.
+   * Records an increment, fire-and-forget. Blocks while {@code maxBytesInFlight} are
+   * unacknowledged.
    *
-   * @param part the part that it was read from, 1-2,048 bytes of UTF-8 without control characters
-   * @param position where it was read there, not below 0; higher than that of the one before
-   * @throws TallyringException if the increment is not valid, and is left out; or because an
-   *     earlier one could not be sent in time: then nothing goes on here, and whoever reads the
-   *     source again with another recorder loses and doubles nothing
-   * @throws IllegalStateException if this or the client is closed
+   * @param part the part that it was read from: 1-2,048 bytes of UTF-8 without control characters
+   * @param position its position in the part: at least 0, and higher than the previous one
+   * @throws TallyringException if the increment is invalid, in which case it is skipped; or if an
+   *     earlier increment missed its deadline, which stops this recorder. Reread the source with a
+   *     new recorder; nothing is lost or double-counted
+   * @throws IllegalStateException if this recorder or the client is closed
    */
   public void record(String part, long position, Increment increment) {
     record(part, position, increment, increment.delta());
@@ -241,7 +241,8 @@ public final class SourceRecorder implements AutoCloseable {
     Labels labels = check.apply(increment);
     if (position < 0) {
       Refusals.refuse(
-          ErrorReason.ERROR_REASON_BAD_PARAMETER, "position: " + position + " (expected: from 0)");
+          ErrorReason.ERROR_REASON_BAD_PARAMETER,
+          "position: " + position + " (expected: at least 0)");
     }
     SourceSection section = parts.get(part);
     if (section == null) {
@@ -261,11 +262,11 @@ public final class SourceRecorder implements AutoCloseable {
   }
 
   /**
-   * Waits until everything recorded so far counts or was refused for a reason of its own, of which
-   * the client's {@code onFailure} was told.
+   * Blocks until every increment recorded so far is counted or rejected. Rejections are reported to
+   * the client's {@code onFailure} listener.
    *
-   * @throws TallyringException as {@link #record}, if something could not be sent in time
-   * @throws IllegalStateException if a callback calls it, which would wait for itself
+   * @throws TallyringException if an increment missed its deadline, as in {@link #record}
+   * @throws IllegalStateException if called from a client callback, which would deadlock
    */
   public void flush() {
     callbacks.refuse("flush");
@@ -281,20 +282,24 @@ public final class SourceRecorder implements AutoCloseable {
             });
   }
 
-  /** Why nothing goes on here; empty while it does. */
+  /** The error that stopped this recorder; empty while it is running. */
   public Optional<TallyringException> failure() {
     return Optional.ofNullable(recorder.broken());
   }
 
-  /** How the increments have ended so far; those that counted before are duplicates. */
+  /**
+   * The cumulative outcomes of this recorder's increments. Those that were already counted are
+   * duplicates.
+   */
   public RecordTotals totals() {
     return recorder.totals();
   }
 
   /**
-   * Waits for what was recorded, or for its deadline, and takes no more.
+   * Stops accepting increments, and blocks until those in flight are acknowledged or reach their
+   * deadline.
    *
-   * @throws IllegalStateException if a callback calls it, which would wait for itself
+   * @throws IllegalStateException if called from a client callback, which would deadlock
    */
   @Override
   public void close() {

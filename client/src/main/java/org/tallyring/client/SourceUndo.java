@@ -16,10 +16,10 @@ import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 
 /**
- * Takes back what was counted from a source, exactly once. The caller reads the source twice: it
- * passes every increment to {@link #check}, calls {@link #verify}, passes them all to {@link
- * #takeBack}, and calls {@link #finish}. After an interruption it starts again. It needs the role
- * admin. Not thread-safe.
+ * Undoes the increments that were counted from a source, exactly once. The caller reads the source
+ * twice: it passes every increment to {@link #check}, calls {@link #verify}, passes them all to
+ * {@link #takeBack}, and calls {@link #finish}. After an interruption, start again from the
+ * beginning. Requires the admin role. Not thread-safe.
  */
 public final class SourceUndo implements AutoCloseable {
 
@@ -35,13 +35,13 @@ public final class SourceUndo implements AutoCloseable {
     this.recorder = recorder;
   }
 
-  /** The parts of which anything is counted. */
+  /** The parts that have counted increments. */
   public Set<String> parts() {
     return recorder.parts();
   }
 
   /**
-   * Notes an increment as it was recorded.
+   * Registers an increment, given as it was recorded, for {@link #verify}.
    *
    * @throws TallyringException if it has no event time (CANNOT_UNDO)
    */
@@ -58,9 +58,10 @@ public final class SourceUndo implements AutoCloseable {
   }
 
   /**
-   * Compares the increments with those that were counted. It changes nothing.
+   * Compares the checked increments with those that were counted. Changes nothing in the cluster.
    *
-   * @return their number, including those that an interrupted undo has taken back
+   * @return the number of counted increments, including those that an interrupted undo has
+   *     subtracted
    * @throws TallyringException if they differ, or a metric cannot subtract (CANNOT_UNDO)
    */
   public long verify() {
@@ -92,7 +93,7 @@ public final class SourceUndo implements AutoCloseable {
     return counted.stream().mapToLong(CountedRows::getRows).sum();
   }
 
-  /** Takes back an increment, given as it was recorded, unless it is not counted. */
+  /** Subtracts an increment, given as it was recorded, if it is counted. */
   public void takeBack(String part, long position, Increment increment) {
     if (!verified || !parts.containsKey(part)) {
       throw new IllegalStateException("part " + part + " was not checked and verified");
@@ -101,9 +102,9 @@ public final class SourceUndo implements AutoCloseable {
   }
 
   /**
-   * Waits for the increments, and resets their positions so that the source can be counted again.
+   * Waits for the subtractions, and resets their positions so that the source can be counted again.
    *
-   * @return the number of increments that this call took back
+   * @return the number of increments that this undo subtracted
    * @throws TallyringException if some remain counted (CANNOT_UNDO), or after the deadline
    */
   public long finish() {

@@ -31,19 +31,19 @@ import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * A connection to a cluster: records increments of one namespace exactly once, and reads counts and
- * rankings.
+ * A connection to a cluster. It records increments in one namespace exactly once, with batching and
+ * retries, and reads counts and rankings. Thread-safe.
  *
- * <p>Make one per process and namespace and keep it: it holds connections, two threads, and the
- * sessions that make repeats count once. It may be made before the cluster is up, and outlives
- * restarts of any or all of its servers. Thread-safe.
+ * <p>Create one client per process and namespace, and reuse it. It owns connections, two threads,
+ * and the producer sessions that make retries idempotent. It can be created before the cluster is
+ * up, and reconnects after server restarts.
  */
 public final class TallyringClient implements AutoCloseable {
 
-  /** The most keys that one {@link #count(String, List, WindowSelection)} can ask for. */
+  /** The maximum number of keys in one {@link #count(String, List, WindowSelection)} call. */
   public static final int MAX_KEYS = 10_000;
 
-  /** The most rows that a ranking can have. */
+  /** The maximum number of rows in a top-k result or a page. */
   public static final int MAX_K = Limits.RANKED_KEYS;
 
   /** Less than those wait who ask a service how it is. */
@@ -91,17 +91,19 @@ public final class TallyringClient implements AutoCloseable {
     feed.start();
   }
 
-  /** Begins a client. */
+  /** Returns a new builder. */
   public static Builder builder() {
     return new Builder();
   }
 
   /**
-   * Adds 1 to a metric of a key, now, without asking for the result. Waits while {@code
-   * maxBytesInFlight} are on their way; a failure after that goes to {@code onFailure}.
+   * Adds 1 to a key's count, fire-and-forget. The increment waits a few milliseconds so that
+   * batches fill. The call blocks while {@code maxBytesInFlight} are unacknowledged (backpressure).
+   * A failure after it returns is reported to {@code onFailure}.
    *
-   * @throws TallyringException if the increment is not valid (BAD_KEY, BAD_NAME), or there was no
-   *     room (OVERLOADED) or no cluster (NOT_READY) before the deadline; it was not recorded
+   * @throws TallyringException if the increment is invalid (BAD_KEY, BAD_NAME), or if the deadline
+   *     passes while the buffer is full (OVERLOADED) or the cluster is unreachable (NOT_READY); the
+   *     increment was not recorded
    * @throws IllegalStateException if the client is closed
    */
   public void record(String metric, String key) {
@@ -116,10 +118,10 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * Records an increment without asking for the result, as {@link #record(String, String)}.
+   * Records an increment, fire-and-forget, like {@link #record(String, String)}.
    *
-   * @throws TallyringException as there, and if the delta is 0 (BAD_DELTA) or the event time is
-   *     outside of the years 1 to 9999 (BAD_EVENT_TIME), or the event id has not 1 to 16 bytes
+   * @throws TallyringException as in that method, and if the delta is 0 (BAD_DELTA), the event time
+   *     is outside the years 1 to 9999 (BAD_EVENT_TIME), or the event id is not 1 to 16 bytes
    *     (BAD_EVENT_ID)
    * @throws IllegalStateException if the client is closed
    */
@@ -141,11 +143,13 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * Records an increment. Waits while {@code maxBytesInFlight} are on their way.
+   * Records an increment and returns its outcome as a future. The increment is sent immediately if
+   * no batch is in flight to its shard, and otherwise with the next batch. The call blocks while
+   * {@code maxBytesInFlight} are unacknowledged (backpressure).
    *
-   * @return completes when the increment is durable and applied, or exceptionally with a {@link
-   *     TallyringException}; callbacks run on a thread of the client, one at a time
-   * @throws TallyringException as {@link #record(Increment)}
+   * @return a future that completes when the increment is durable and applied, or fails with a
+   *     {@link TallyringException}; its callbacks run one at a time on a client thread
+   * @throws TallyringException as in {@link #record(Increment)}
    * @throws IllegalStateException if the client is closed
    */
   public CompletableFuture<RecordResult> recordAsync(Increment increment) {
@@ -166,28 +170,29 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * Waits until everything recorded so far has a definite answer or has failed, which is at the end
-   * of its deadline at the latest.
+   * Blocks until every increment recorded so far is acknowledged or has failed, at the latest until
+   * its deadline.
    *
-   * @throws IllegalStateException if a callback calls it, which would wait for itself
+   * @throws IllegalStateException if called from a client callback, which would deadlock
    */
   public void flush() {
     callbacks.refuse("flush");
     recorder.flush();
   }
 
-  /** How the increments have ended so far. */
+  /** The cumulative outcomes of this client's increments. */
   public RecordTotals totals() {
     return recorder.totals();
   }
 
-  /** The bytes of increments that wait for their answers. */
+  /** The size of the unacknowledged increments, in bytes. */
   public long bytesInFlight() {
     return recorder.bytesInFlight();
   }
 
   /**
-   * How the cluster is, by one small call. Answers within a second, also when nobody listens.
+   * Checks the cluster's health with one small call. Returns within 1 second, even if no server is
+   * reachable.
    *
    * @throws IllegalStateException if the client is closed
    */
@@ -196,11 +201,10 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * How the cluster is.
+   * Checks the cluster's health.
    *
-   * @param limit how long a server may take to answer; after that the state is {@link
-   *     ClusterHealth.State#DOWN}
-   * @throws TallyringException if the limit is not positive
+   * @param limit the timeout, after which the state is {@link ClusterHealth.State#DOWN}
+   * @throws TallyringException if the timeout is not positive
    * @throws IllegalStateException if the client is closed
    */
   public ClusterHealth health(Duration limit) {
@@ -219,9 +223,9 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * The count of a key over all time. It includes everything acknowledged before the call.
+   * Returns the all-time count of a key. It includes every increment acknowledged before the call.
    *
-   * @throws TallyringException if the arguments are not valid, or there is no answer before the
+   * @throws TallyringException if an argument is invalid, or no response arrives before the
    *     deadline
    */
   public long count(String metric, String key) {
@@ -232,11 +236,11 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * The counts of keys in a window or span. Keys of ranges that have no owner at the moment are
-   * left out, as the label says.
+   * Returns the counts of keys in a window or span. Keys whose range has no owner are omitted; see
+   * {@link Label#isComplete}.
    *
-   * @param keys 1 to {@value #MAX_KEYS}
-   * @throws TallyringException if the arguments are not valid, or there is no answer before the
+   * @param keys 1 to {@value #MAX_KEYS} keys
+   * @throws TallyringException if an argument is invalid, or no response arrives before the
    *     deadline
    */
   public Counts count(String metric, List<String> keys, WindowSelection window) {
@@ -244,39 +248,38 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * The counts of a key in the consecutive buckets of a period.
+   * Returns the counts of a key in consecutive buckets.
    *
-   * @param step the kind of bucket: a minute, which the metric's finest buckets must divide, hour,
-   *     day or month
+   * @param step minute, hour, day or month; a minute requires a base resolution that divides it
    * @param start the start of the first bucket, or a time in it
-   * @param end the end, exclusive, of the last bucket, or a time in it; at most 10,000 buckets
-   * @throws TallyringException if the arguments are not valid, the buckets are not kept any more,
-   *     or there is no answer before the deadline
+   * @param end the exclusive end of the last bucket, or a time in it; at most 10,000 buckets
+   * @throws TallyringException if an argument is invalid, the buckets have expired, or no response
+   *     arrives before the deadline
    */
   public Series series(String metric, String key, WindowLevel step, Instant start, Instant end) {
     return reader.ask(questions.series(metric, key, step, start, end));
   }
 
   /**
-   * The counts of a key in the consecutive finest buckets that the metric keeps, see {@link
-   * Label#bucketLength}.
+   * Returns the counts of a key at the metric's base resolution; see {@link Label#bucketLength}.
    *
    * @param start the start of the first bucket, or a time in it
-   * @param end the end, exclusive, of the last bucket, or a time in it; at most 10,000 buckets
-   * @throws TallyringException as the other series
+   * @param end the exclusive end of the last bucket, or a time in it; at most 10,000 buckets
+   * @throws TallyringException if an argument is invalid, the buckets have expired, or no response
+   *     arrives before the deadline
    */
   public Series series(String metric, String key, Instant start, Instant end) {
     return reader.ask(questions.series(metric, key, start, end));
   }
 
   /**
-   * The keys with the highest counts. One of the servers this client was given must be an
-   * aggregator. What was recorded is in rankings a moment after it is in counts, about a quarter of
-   * a second; {@link Label#asOf} says as of when they are.
+   * Returns the keys with the highest counts. At least one of the client's servers must be an
+   * aggregator. Rankings of open windows lag counts by about 250 ms; {@link Label#asOf} gives their
+   * age.
    *
-   * @param k how many, 1 to {@value #MAX_K}
-   * @throws TallyringException if the arguments are not valid, no server is an aggregator, or there
-   *     is no answer before the deadline
+   * @param k the number of keys, 1 to {@value #MAX_K}
+   * @throws TallyringException if an argument is invalid, no server is an aggregator, or no
+   *     response arrives before the deadline
    */
   public TopK topK(String metric, WindowSelection window, int k) {
     return rankings().top(TopKQuery.of(metric, window).k(k));
@@ -297,46 +300,45 @@ public final class TallyringClient implements AutoCloseable {
         reader.watch(new QueryCalls(reader.namespace(), query).watch(), listener));
   }
 
-  /** All questions about rankings: scores and conditions, ranks, pages, trending, watches. */
+  /** Returns the API for rankings: scores, conditions, ranks, pages, trending and watches. */
   public Rankings rankings() {
     return new Rankings(reader);
   }
 
-  /** Reads without waiting. */
+  /** Returns the API for non-blocking reads. */
   public AsyncReads async() {
     return new AsyncReads(reader);
   }
 
-  /** Creates namespaces and metrics. */
+  /** Returns the API for managing namespaces and metrics. */
   public Namespaces namespaces() {
     return new Namespaces(reader);
   }
 
   /**
-   * Records what is read from a log that can be read again, such as a Kafka topic or a file: each
-   * increment counts once, however often and by how many it is read.
+   * Opens a recorder for a replayable log, such as a Kafka topic or a file. Each increment counts
+   * once, even if the log is reread or has several readers.
    *
-   * @param source a name for the log, 1-2,048 bytes of UTF-8 without control characters; who reads
-   *     it again must give the same
-   * @throws TallyringException if the name is not valid, or there is no answer before the deadline
+   * @param source the log's name, 1-2,048 bytes of UTF-8 without control characters; every reader
+   *     must use the same name
+   * @throws TallyringException if the name is invalid, or no response arrives before the deadline
    */
   public SourceRecorder source(String source) {
     return source(source, false);
   }
 
   /**
-   * As {@link #source(String)}, for a log that assigns the event times, as Kafka does. A producer's
-   * retry of an event has another time there, so the time is not compared when an event id repeats.
+   * As {@link #source(String)}, for a log that assigns event times, as Kafka does. A producer's
+   * retry has a different time in such a log, so deduplication by event id does not compare times.
    */
   public SourceRecorder sourceWithAssignedTimes(String source) {
     return source(source, true);
   }
 
   /**
-   * Starts to take back what was counted from a {@linkplain #source(String) source}.
+   * Starts to undo the increments that were counted from a {@linkplain #source(String) source}.
    *
-   * @throws TallyringException if the name is not valid, or there is no response before the
-   *     deadline
+   * @throws TallyringException if the name is invalid, or no response arrives before the deadline
    */
   public SourceUndo undo(String source) {
     return new SourceUndo(source, reader, source(source));
@@ -354,10 +356,10 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   /**
-   * Takes no more increments, waits until those recorded have their answers or their deadlines end,
-   * and releases everything. Increments that are still unanswered then have failed.
+   * Stops accepting increments, blocks until those in flight are acknowledged or reach their
+   * deadline, and releases all resources. Increments that are still unacknowledged then fail.
    *
-   * @throws IllegalStateException if a callback calls it, which would wait for itself
+   * @throws IllegalStateException if called from a client callback, which would deadlock
    */
   @Override
   public void close() {
@@ -426,7 +428,7 @@ public final class TallyringClient implements AutoCloseable {
     return increment.isTimed() ? increment.sharedTime() : Recorder.UNTIMED;
   }
 
-  /** Sets up a {@link TallyringClient}. Not thread-safe. */
+  /** Builds a {@link TallyringClient}. Not thread-safe. */
   public static final class Builder {
 
     private static final long SMALLEST_MAX_BYTES = 64 << 10;
@@ -445,8 +447,9 @@ public final class TallyringClient implements AutoCloseable {
     private Builder() {}
 
     /**
-     * Where to learn the topology: shards, aggregators or both, {@code host:port}. A few that are
-     * seldom down together are enough; only {@link #topK} needs an aggregator among them.
+     * Sets the bootstrap servers as {@code host:port}: shards, aggregators or both. The client
+     * discovers the other shards, so list only enough that one is likely to be up. Rankings and
+     * queries need an aggregator in this list.
      */
     public Builder servers(String... addresses) {
       return servers(List.of(addresses));
@@ -461,7 +464,7 @@ public final class TallyringClient implements AutoCloseable {
       return this;
     }
 
-    /** The namespace; {@code default} unless set. */
+    /** Sets the namespace. The default is {@code default}. */
     public Builder namespace(String namespace) {
       Refusals.refuse(
           ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("namespace", namespace));
@@ -470,8 +473,8 @@ public final class TallyringClient implements AutoCloseable {
     }
 
     /**
-     * How long an increment or a read may wait for its answer, and a caller for room; 2 minutes
-     * unless set. It is kept to a tenth, or a second if that is less.
+     * Sets the timeout, including retries, of each increment and read, and of blocking on a full
+     * buffer. The default is 2 minutes. It is accurate to 10% or 1 second, whichever is less.
      */
     public Builder deadline(Duration deadline) {
       requirePositive("deadline", deadline);
@@ -479,7 +482,10 @@ public final class TallyringClient implements AutoCloseable {
       return this;
     }
 
-    /** How many bytes of increments may wait for their answers; 32 MiB unless set. */
+    /**
+     * Sets the size of the buffer for unacknowledged increments: at least 64 KiB. The default is 32
+     * MiB. Recording blocks while the buffer is full (backpressure).
+     */
     public Builder maxBytesInFlight(long bytes) {
       if (bytes < SMALLEST_MAX_BYTES) {
         Refusals.refuse(
@@ -491,24 +497,24 @@ public final class TallyringClient implements AutoCloseable {
     }
 
     /**
-     * Told of each increment recorded without a future that failed. Called on a thread of the
-     * client, one call at a time. Unless set, a warning is logged for each batch with failures.
+     * Sets the listener for failed fire-and-forget increments. It is called on a client thread, one
+     * call at a time. By default the client logs a warning for each batch with failures.
      */
     public Builder onFailure(Consumer<RecordFailure> listener) {
       onFailure = listener;
       return this;
     }
 
-    /** Encrypts connections, and trusts servers whose certificates the JDK's authorities signed. */
+    /** Uses TLS, and verifies servers against the JDK's trust store. */
     public Builder tls() {
       encrypted = true;
       return this;
     }
 
     /**
-     * Encrypts connections, and trusts servers by the authorities in a file.
+     * Uses TLS, and verifies servers against the CA certificates in a file.
      *
-     * @param authorities their certificates, in PEM
+     * @param authorities the CA certificates, in PEM
      */
     public Builder tls(Path authorities) {
       this.authorities = authorities;
@@ -516,9 +522,9 @@ public final class TallyringClient implements AutoCloseable {
     }
 
     /**
-     * Shows a certificate to servers, by which they may know the caller.
+     * Uses mutual TLS, and authenticates with a client certificate.
      *
-     * @param certificate in PEM, with those between it and its authority
+     * @param certificate the certificate followed by any intermediate certificates, in PEM
      * @param key its private key, in PKCS #8
      */
     public Builder certificate(Path certificate, Path key) {
@@ -528,9 +534,9 @@ public final class TallyringClient implements AutoCloseable {
     }
 
     /**
-     * Shows a token to servers, by which they know the caller.
+     * Authenticates with a bearer token.
      *
-     * @throws TallyringException if it has blanks or other signs that a token cannot have
+     * @throws TallyringException if the token contains whitespace or other invalid characters
      */
     public Builder token(String token) {
       this.token = usable(() -> ShownToken.of(token));
@@ -538,7 +544,7 @@ public final class TallyringClient implements AutoCloseable {
     }
 
     /**
-     * Shows the token in a file, and follows the file: a new token is used within seconds.
+     * Authenticates with the bearer token in a file. The file is reloaded every 5 seconds.
      *
      * @throws TallyringException if the file cannot be read
      */
@@ -548,9 +554,9 @@ public final class TallyringClient implements AutoCloseable {
     }
 
     /**
-     * The client. It connects in the background.
+     * Builds the client, which connects in the background.
      *
-     * @throws TallyringException if no servers are set, or a file cannot be used
+     * @throws TallyringException if no servers are set, or a file is unreadable or invalid
      */
     public TallyringClient build() {
       requireServers();

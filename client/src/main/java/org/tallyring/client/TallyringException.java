@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Why something was not recorded or not answered. Branch on {@link #reason()} and the two
- * questions, never on the message.
+ * A failed write or read. Handle it by {@link #reason()}, {@link #isRetryable()} and {@link
+ * #isInDoubt()}, never by its message.
  */
 public final class TallyringException extends RuntimeException {
 
@@ -35,17 +35,17 @@ public final class TallyringException extends RuntimeException {
     this.inDoubt = inDoubt;
   }
 
-  /** A definite failure: nothing was recorded. */
+  /** Creates a definite failure: nothing was recorded. */
   public static TallyringException definite(ErrorReason reason, String message) {
     return new TallyringException(reason, false, message, null);
   }
 
-  /** A definite failure with what led to it. */
+  /** Creates a definite failure with a cause. */
   public static TallyringException definite(ErrorReason reason, String message, Throwable cause) {
     return new TallyringException(reason, false, message, cause);
   }
 
-  /** A failure after which nobody on this side can say whether the increment counts. */
+  /** Creates a failure after which the increment may or may not have counted. */
   public static TallyringException inDoubt(String message) {
     return new TallyringException(ErrorReason.ERROR_REASON_IN_DOUBT, true, message, null);
   }
@@ -56,16 +56,16 @@ public final class TallyringException extends RuntimeException {
   }
 
   /**
-   * Whether doing the same again may succeed without any other change. False when {@linkplain
-   * #isInDoubt() in doubt}: repeating an increment that may count could make it count twice.
+   * Whether a retry of the same operation may succeed. False if the outcome is {@linkplain
+   * #isInDoubt() in doubt}, because a retry could then double-count.
    */
   public boolean isRetryable() {
     return !inDoubt && PASSING.contains(reason);
   }
 
   /**
-   * Whether the increment may count all the same. The client goes on asking the cluster until it is
-   * closed, but nobody is told of the outcome any more.
+   * Whether the increment may have counted despite the failure. The client keeps retrying it until
+   * the client is closed, but does not report the outcome.
    */
   public boolean isInDoubt() {
     return inDoubt;

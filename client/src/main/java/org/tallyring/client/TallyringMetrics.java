@@ -15,18 +15,18 @@ import java.util.function.ToDoubleFunction;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * The meters of a client, for Micrometer:
+ * Exposes a client's metrics through Micrometer:
  *
  * <pre>{@code
  * new TallyringMetrics(client).bindTo(registry);
  * }</pre>
  *
- * <p>Needs {@code io.micrometer:micrometer-core}, which the client itself does not bring. It is a
- * binder and no option of the client's builder, so that the client names no class of Micrometer and
- * is of use without it, and because frameworks bind each {@link MeterBinder} that they find.
+ * <p>Requires {@code io.micrometer:micrometer-core}, which the client does not pull in. This is a
+ * {@link MeterBinder} and not a builder option, so that the client works without Micrometer and
+ * frameworks can bind it automatically.
  *
- * <p>All meters begin with {@code tallyring.client.} and have the tag {@code namespace}. Counters
- * begin with the client, whenever it is bound.
+ * <p>All meters have the prefix {@code tallyring.client.} and the tag {@code namespace}. Counters
+ * include everything since the client was created, regardless of when they are bound.
  */
 public final class TallyringMetrics implements MeterBinder {
 
@@ -36,15 +36,16 @@ public final class TallyringMetrics implements MeterBinder {
   private final TallyringClient client;
   private final Tags tags;
 
-  /** The meters of this client. */
+  /** Creates the meters of a client. */
   public TallyringMetrics(TallyringClient client) {
     this(client, List.of());
   }
 
   /**
-   * The meters of this client.
+   * Creates the meters of a client.
    *
-   * @param tags what all of them have besides the namespace; for several clients of one namespace
+   * @param tags additional tags for all meters, for example to distinguish several clients of one
+   *     namespace
    */
   public TallyringMetrics(TallyringClient client, Iterable<Tag> tags) {
     this.client = client;
@@ -62,22 +63,22 @@ public final class TallyringMetrics implements MeterBinder {
     count(
         registry,
         "recorded.increments",
-        "Increments that the client took",
+        "Increments accepted by the client",
         each -> each.recorder().recorded());
     count(
         registry,
         "applied.increments",
-        "Increments that were acknowledged, and that this client recorded",
+        "Increments acknowledged as applied",
         each -> each.totals().applied());
     count(
         registry,
         "duplicate.increments",
-        "Increments that were acknowledged, and whose event ids had counted before",
+        "Increments acknowledged as duplicates",
         each -> each.totals().duplicate());
     count(
         registry,
         "in.doubt.increments",
-        "Increments without a definite answer; each may count once or not at all",
+        "Increments without a definite outcome; each counts once or not at all",
         each -> each.totals().inDoubt());
     client
         .recorder()
@@ -90,29 +91,26 @@ public final class TallyringMetrics implements MeterBinder {
     gauge(
         registry,
         "waiting.increments",
-        "Increments that were taken and have no answer yet",
+        "Increments accepted but not yet acknowledged",
         each -> each.recorder().waiting());
   }
 
   private void bindTraffic(MeterRegistry registry) {
     Gauge.builder(PREFIX + "in.flight", client, TallyringClient::bytesInFlight)
-        .description("What the increments without an answer take of maxBytesInFlight")
+        .description("Size of the unacknowledged increments, limited by maxBytesInFlight")
         .baseUnit(BaseUnits.BYTES)
         .tags(tags)
         .register(registry);
-    gauge(
-        registry,
-        "streams",
-        "Shards that the client is connected to for recording",
-        each -> each.recorder().streams());
+    gauge(registry, "streams", "Open record streams to shards", each -> each.recorder().streams());
     count(
         registry,
         "repeated.batches",
-        "Batches sent again, after a lost connection or while their range was moving",
+        "Batches retried after a lost connection or during a range move",
         each -> each.recorder().repeatedBatches());
     Timer durations =
         Timer.builder(PREFIX + "record.duration")
-            .description("For each batch, the time from its first increment to its acknowledgement")
+            .description(
+                "Write latency of each batch, from its first increment to its acknowledgement")
             .tags(tags)
             .register(registry);
     client.recorder().onDuration(nanos -> durations.record(nanos, TimeUnit.NANOSECONDS));
@@ -124,7 +122,7 @@ public final class TallyringMetrics implements MeterBinder {
         .onEnd(
             (call, answered, nanos) ->
                 Timer.builder(PREFIX + "read.duration")
-                    .description("The time from a question to its answer, with all attempts")
+                    .description("Read latency, including retries")
                     .tags(tags.and("call", call, "outcome", answered ? "answered" : "failed"))
                     .register(registry)
                     .record(nanos, TimeUnit.NANOSECONDS));

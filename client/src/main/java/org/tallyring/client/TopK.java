@@ -17,58 +17,58 @@ import org.tallyring.proto.v1.WatchTopKResponse;
 /**
  * The keys with the highest counts of a metric in one window.
  *
- * @param label how good the answer is
- * @param items best first; fewer than asked for when there are fewer keys
- * @param totalCount what the counts of all keys add up to, ranked or not; empty where the metric
- *     counts in a way that knows no sum, and if it would not fit in 64 bits
- * @param compared the time of {@link TopKQuery#compare}; null if none was asked for, or if it is
- *     not kept any more
+ * @param label the response metadata: freshness, completeness and error bound
+ * @param items the top keys, in rank order; fewer than requested if there are fewer keys
+ * @param totalCount the sum of the counts of all keys, ranked or not; empty if the metric's
+ *     strategy has no sum, or if it does not fit in 64 bits
+ * @param compared the period of {@link TopKQuery#compare}; null without a comparison, or if that
+ *     period has expired
  */
 public record TopK(
     Label label, List<Item> items, OptionalLong totalCount, @Nullable Compared compared) {
 
-  /** Keeps a copy of the list. */
+  /** Copies the list. */
   public TopK {
     items = List.copyOf(items);
   }
 
-  /** A ranking that is compared with none. */
+  /** Creates a ranking without a comparison. */
   public TopK(Label label, List<Item> items, OptionalLong totalCount) {
     this(label, items, totalCount, null);
   }
 
-  /** A ranking without a total. */
+  /** Creates a ranking without a total. */
   public TopK(Label label, List<Item> items) {
     this(label, items, OptionalLong.empty());
   }
 
   /**
-   * The time that a ranking is compared with.
+   * The earlier period that a ranking is compared with.
    *
-   * @param label which time it was, and how good its counts are
-   * @param totalCount as that of the ranking
+   * @param label the period's response metadata
+   * @param totalCount the period's total; see {@link TopK#totalCount}
    */
   public record Compared(Label label, OptionalLong totalCount) {}
 
   /**
-   * How a key stood in that time.
+   * The rank and count of a key in the compared period.
    *
-   * @param rank 1 for the first, 0 if it was not ranked
-   * @param count its count; 0 where the ranking is by score
-   * @param score its score, exactly; 0 where the ranking is by count
+   * @param rank the rank, starting at 1; 0 if the key was not ranked
+   * @param count its count; 0 if the ranking is by score
+   * @param score its exact score; 0 if the ranking is by count
    */
   public record Standing(long rank, long count, BigDecimal score) {}
 
   /**
-   * A row of a ranking. Equal counts are ranked by the keys' bytes, ascending.
+   * A row of a ranking. Equal counts are ordered by the keys' bytes, ascending.
    *
-   * @param rank 1 for the first
+   * @param rank the rank, starting at 1
    * @param key the key
    * @param count its count in the window
-   * @param included its counts of the metrics that were to be included, by metric
-   * @param score its score, exactly; 0 where the ranking is by count
-   * @param compared how it stood in the time that the ranking is compared with; null if there is
-   *     none, or if the key was not among the first 1,000 then
+   * @param included its counts of the {@linkplain TopKQuery#include included metrics}, by metric
+   * @param score its exact score; 0 if the ranking is by count
+   * @param compared its rank and count in the compared period; null without a comparison, or if
+   *     that period has expired
    */
   public record Item(
       int rank,
@@ -78,17 +78,17 @@ public record TopK(
       BigDecimal score,
       @Nullable Standing compared) {
 
-    /** Keeps a copy of the map. */
+    /** Copies the map. */
     public Item {
       included = Map.copyOf(included);
     }
 
-    /** A row that is compared with none. */
+    /** Creates a row without a comparison. */
     public Item(int rank, String key, long count, Map<String, Long> included, BigDecimal score) {
       this(rank, key, count, included, score, null);
     }
 
-    /** A row of a ranking by count. */
+    /** Creates a row of a ranking by count. */
     public Item(int rank, String key, long count) {
       this(rank, key, count, Map.of(), BigDecimal.ZERO);
     }

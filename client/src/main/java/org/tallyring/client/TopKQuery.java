@@ -7,7 +7,7 @@ import org.tallyring.proto.v1.GetTopKRequest;
 import org.tallyring.proto.v1.ScoreTerm;
 
 /**
- * Which ranking is asked for. Immutable: each method gives another query.
+ * A top-k query. Immutable: each method returns a new query.
  *
  * <pre>{@code
  * TopKQuery.of("clicks", WindowSelection.last(Duration.ofHours(24)))
@@ -27,7 +27,7 @@ public final class TopKQuery {
     this.request = request;
   }
 
-  /** The ten keys with the highest counts of a metric. */
+  /** Selects the 10 keys with the highest counts of a metric. */
   public static TopKQuery of(String metric, WindowSelection window) {
     Refusals.checkMetric(metric);
     return new TopKQuery(
@@ -38,13 +38,15 @@ public final class TopKQuery {
             .build());
   }
 
-  /** How many keys, 1 to {@value TallyringClient#MAX_K}. */
+  /** Sets the number of keys, 1 to {@value TallyringClient#MAX_K}. */
   public TopKQuery k(int k) {
     Refusals.checkK(k);
     return new TopKQuery(request.toBuilder().setK(k).build());
   }
 
-  /** Other metrics, at most 8 in all, whose counts of the same key and time come with each row. */
+  /**
+   * Adds the counts of other metrics, for the same key and time, to each row. At most 8 in total.
+   */
   public TopKQuery include(String... metrics) {
     for (String metric : metrics) {
       Refusals.checkMetric(metric);
@@ -53,12 +55,13 @@ public final class TopKQuery {
   }
 
   /**
-   * Conditions that a key must meet to be ranked, at most 8 in all: a metric, one of {@code >= <= >
-   * < =}, and a number. Or conditions on increments to be counted: a label of the metric, {@code =}
-   * and a value, {@code country=DE}. All behind the first {@code =} is the value. For a metric with
-   * a scale, the integer of a condition is in minor units.
+   * Adds filters, which must all hold; at most 16 in total.
    *
-   * @throws TallyringException with BAD_PARAMETER if one is none
+   * <p>A count condition selects keys. It is a metric, one of {@code >= <= > < =}, and an integer,
+   * in minor units if the metric has a scale. A label filter such as {@code country=DE} selects
+   * increments; everything after the first {@code =} is the value.
+   *
+   * @throws TallyringException with BAD_PARAMETER if a filter is malformed
    */
   public TopKQuery where(String... conditions) {
     GetTopKRequest.Builder changed = request.toBuilder();
@@ -74,7 +77,7 @@ public final class TopKQuery {
   }
 
   /**
-   * Shows beside each key how it stood in an earlier time. Not for {@link Rankings#watch}.
+   * Adds each key's rank and count in an earlier period. Not supported by {@link Rankings#watch}.
    *
    * @see TopK#compared
    */
@@ -83,9 +86,10 @@ public final class TopKQuery {
   }
 
   /**
-   * Ranks by a sum of weighted counts: at most 8 terms like {@code 0.1*views}, joined by {@code +}.
+   * Ranks by a weighted sum of counts: at most 8 terms such as {@code 0.1*views}, joined by {@code
+   * +}.
    *
-   * @throws TallyringException with BAD_PARAMETER if it is none
+   * @throws TallyringException with BAD_PARAMETER if the sum is malformed
    */
   public TopKQuery score(String sum) {
     List<ScoreTerm> terms = Refusals.read(CriterionText::score, sum);

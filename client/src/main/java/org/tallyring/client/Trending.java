@@ -6,27 +6,28 @@ import org.tallyring.proto.criterion.CriterionText;
 import org.tallyring.proto.v1.GetTrendingResponse;
 
 /**
- * The keys that grow most: the current hour against the same key's own hours before it.
+ * The fastest-growing keys of the current hour, each compared with its own baseline; see {@link
+ * Rankings#trending}.
  *
- * @param label how good the answer is; its window is the current hour
- * @param items best first
- * @param baselineHours how many whole hours a key is compared with
+ * @param label the response metadata; its window is the current hour
+ * @param items the keys, by descending score
+ * @param baselineHours the number of whole hours in the baseline
  */
 public record Trending(Label label, List<Item> items, int baselineHours) {
 
-  /** Keeps a copy of the list. */
+  /** Copies the list. */
   public Trending {
     items = List.copyOf(items);
   }
 
   /**
-   * A key that grows.
+   * A growing key.
    *
-   * @param rank 1 for the first
+   * @param rank the rank, starting at 1
    * @param key the key
    * @param count its count in the current hour so far
-   * @param baselineCount its count in the hours before
-   * @param score how unlikely this is at an unchanged rate, in standard deviations
+   * @param baselineCount its count over the baseline
+   * @param score the z-score: its growth over the baseline rate, in standard deviations
    */
   public record Item(int rank, String key, long count, long baselineCount, BigDecimal score) {}
 

@@ -20,14 +20,15 @@ import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What time is meant: a tumbling window, by its kind and which one of that kind, or a sliding span,
- * by its length and where it ends, or a date range. Immutable.
+ * The time that a query reads: a tumbling window, a sliding span or a date range. Immutable.
  *
- * <p>A span is answered from whole buckets, the metric's finest as long as they are kept: minutes
- * unless it has others, milliseconds for a sliding window. The label of the answer says from where
- * to where. Later only spans that begin and end with an hour, a day or a month of the UTC calendar
- * can be had; a question about another one fails with WINDOW_NOT_RETAINED, unless it is {@link
- * #around}. There is only one window of all time, so there which one does not matter.
+ * <p>A span is computed from whole buckets, at the metric's base resolution while that is retained.
+ * The base resolution is 1 minute by default, and 1 ms for a sliding window. The result's {@link
+ * Label} reports the interval used. An older span must start and end on a retained hour, day or
+ * month boundary in the namespace's time zone. Otherwise the query fails with WINDOW_NOT_RETAINED,
+ * unless it uses {@link #around}.
+ *
+ * <p>With {@link WindowLevel#ALL}, every factory method selects all time.
  */
 public final class WindowSelection {
 
@@ -53,12 +54,12 @@ public final class WindowSelection {
     this.selector = selector;
   }
 
-  /** Everything ever counted. */
+  /** All time. */
   public static WindowSelection allTime() {
     return current(WindowLevel.ALL);
   }
 
-  /** The window that contains the present moment; it is still filling. */
+  /** The window that is in progress. */
   public static WindowSelection current(WindowLevel level) {
     return new WindowSelection(of(level).setCurrent(true).build());
   }
@@ -128,36 +129,35 @@ public final class WindowSelection {
   }
 
   /**
-   * The sliding span of this length that ends now.
+   * The sliding span of this length that ends now. A query fails with BAD_WINDOW if the span is
+   * shorter than the metric's base resolution.
    *
-   * @throws TallyringException with BAD_WINDOW if it is shorter than a millisecond or longer than
-   *     400 days; a question fails with it if it is shorter than the metric's finest bucket
+   * @throws TallyringException with BAD_WINDOW if the length is below 1 ms or above 400 days
    */
   public static WindowSelection last(Duration length) {
     return new WindowSelection(span(length).setCurrent(true).build());
   }
 
   /**
-   * The sliding span of this length that ends at {@code end}.
+   * The sliding span of this length that ends at {@code end}. A query fails with BAD_WINDOW if the
+   * span is shorter than the metric's base resolution.
    *
-   * @throws TallyringException with BAD_WINDOW if it is shorter than a millisecond or longer than
-   *     400 days; a question fails with it if it is shorter than the metric's finest bucket
+   * @throws TallyringException with BAD_WINDOW if the length is below 1 ms or above 400 days
    */
   public static WindowSelection lastUntil(Duration length, Instant end) {
     return new WindowSelection(span(length).setTime(timestamp(end)).build());
   }
 
   /**
-   * The same span, but where no buckets with its edges are kept any more the smallest one of whole
-   * buckets in which all of it lies. {@link Label#isWider} says whether that holds more.
+   * Allows the span or date range to be widened to the smallest enclosing whole buckets, if no
+   * retained buckets have its boundaries. {@link Label#isWider} reports whether it was widened.
    *
-   * @throws TallyringException with BAD_WINDOW if this is a window
+   * @throws TallyringException with BAD_WINDOW if this is a tumbling window
    */
   public WindowSelection around() {
     if (!selector.hasLast() && !selector.hasStartTime()) {
       throw TallyringException.definite(
-          ErrorReason.ERROR_REASON_BAD_WINDOW,
-          "align: around (expected: only for a span or a date range)");
+          ErrorReason.ERROR_REASON_BAD_WINDOW, "align: around requires a span or a date range");
     }
     return new WindowSelection(selector.toBuilder().setAlign(Align.ALIGN_AROUND).build());
   }

@@ -15,7 +15,7 @@
  *   // Fire and forget: a failure goes to onFailure, and is never dropped silently.
  *   client.record("clicks", "product-42");
  *
- *   // With a result, an amount and a time of its own; and with an id of the event, by which it
+ *   // With a future, a delta, an event time and an event id. The id deduplicates it, so it
  *   // counts once even if another process records it too.
  *   CompletableFuture<RecordResult> purchase =
  *       client.recordAsync(
@@ -26,8 +26,8 @@
  *               .build());
  *   purchase.join();
  *
- *   // After a flush everything recorded is durable and in the counts, or has failed. Rankings have it
- *   // a moment later.
+ *   // After a flush, every increment is durable and counted, or has failed. Rankings follow
+ *   // about 250 ms later.
  *   client.flush();
  *   long clicks = client.count("clicks", "product-42");
  *   TopK top = client.topK("clicks", WindowSelection.current(WindowLevel.HOUR), 10);
@@ -38,12 +38,12 @@
  *
  * <ul>
  *   <li>An increment whose future completes, or that is flushed without a failure, is durable and
- *       counts exactly once, whatever servers, connections and ranges went through meanwhile.
- *   <li>Increments of a key with one event id count once within the namespace's horizon, whatever
- *       clients record them.
+ *       counts exactly once, across retries, failovers and hand-offs.
+ *   <li>Increments of a key with one event id count once within the namespace's horizon, even if
+ *       different clients record them.
  *   <li>The increments of a key that one thread records are applied in that order.
- *   <li>A failure is definite, nothing was recorded, unless {@link
- *       org.tallyring.client.TallyringException#isInDoubt()} says otherwise.
+ *   <li>A failure is definite (nothing was recorded), unless {@link
+ *       org.tallyring.client.TallyringException#isInDoubt()} is true.
  *   <li>Memory is bounded: recording blocks while {@code maxBytesInFlight} are unacknowledged
  *       (backpressure).
  * </ul>
@@ -53,8 +53,7 @@
  * <ul>
  *   <li>{@link org.tallyring.client}: the public API.
  *   <li>{@link org.tallyring.client.recording}: batches, sessions and retry.
- *   <li>{@link org.tallyring.client.topology}: who owns which range; the aggregator uses it as
- *       well.
+ *   <li>{@link org.tallyring.client.topology}: range ownership; the aggregator uses it as well.
  *   <li>{@link org.tallyring.client.channel}: connections; the aggregator uses it as well.
  *   <li>{@link org.tallyring.client.loop}: the event loop and its clock.
  * </ul>

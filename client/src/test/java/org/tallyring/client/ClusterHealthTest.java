@@ -21,6 +21,6 @@ final class ClusterHealthTest {
                 ClusterHealth.State.DEGRADED,
                 0,
                 1,
-                "1 of 1 ranges are served, but 1 of them take no writes"));
+                "1 of 1 ranges are served, but 1 of them accept no writes"));
   }
 }

@@ -54,7 +54,7 @@ final class HealthCheckTest {
 
       assertThat(health.state()).isEqualTo(State.DEGRADED);
       assertThat(health.rangesServed()).isEqualTo(4);
-      assertThat(health.reason()).contains("lost the coordination service");
+      assertThat(health.reason()).contains("disconnected from ZooKeeper");
     }
   }
 

@@ -126,7 +126,7 @@ final class TallyringClientTest {
           .isEqualTo(new TopK.Standing(2, 0, BigDecimal.ONE));
       assertThat(client.rankings().top(query).compared()).isNull();
       assertThatThrownBy(() -> client.rankings().watch(beside, ranking -> {}))
-          .hasMessageContaining("compare: given");
+          .hasMessageContaining("compare cannot be used with Rankings.watch");
     }
   }
 
@@ -353,7 +353,7 @@ final class TallyringClientTest {
       assertThat(refusals)
           .hasSize(4)
           .allMatch(refusal -> refusal.contains("IllegalState"))
-          .allMatch(refusal -> refusal.contains("called by a callback"));
+          .allMatch(refusal -> refusal.contains("cannot be called from a client callback"));
       client.record("clicks", "a");
       client.flush();
       assertThat(client.count("clicks", "a")).isEqualTo(1);

@@ -65,7 +65,7 @@ final class WindowSelectionTest {
         .isEqualTo(day.around().around())
         .satisfies(span -> assertThat(span.toSelector().getAlign()).isEqualTo(Align.ALIGN_AROUND));
     assertThatThrownBy(() -> WindowSelection.sealed(WindowLevel.DAY).around())
-        .hasMessage("align: around (expected: only for a span or a date range)")
+        .hasMessage("align: around requires a span or a date range")
         .isInstanceOfSatisfying(
             TallyringException.class,
             refused -> assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));

@@ -107,7 +107,7 @@ public final class ShardChannels implements AutoCloseable {
    */
   public synchronized ManagedChannel channel(String address) {
     if (closed) {
-      throw new IllegalStateException("channels: closed (expected: open)");
+      throw new IllegalStateException("the connections to the shards are closed");
     }
     ManagedChannel channel = channels.get(address);
     if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {

@@ -95,7 +95,7 @@ public final class NetworkLoop implements EventLoop {
     try {
       task.run();
     } catch (RuntimeException | Error defect) {
-      logger.error("A task of {} failed; this is a defect, please report it.", name, defect);
+      logger.error("A task of {} failed; this is a bug, please report it.", name, defect);
     }
   }
 }

@@ -144,7 +144,7 @@ public final class TopologyFeed implements AutoCloseable {
           Subscription present = subscription;
           if (present != null
               && loop.nanoTime() - present.begunAt >= SHORTEST_SUBSCRIPTION.toNanos()) {
-            present.abandon("the picture seems to be out of date");
+            present.abandon("the topology appears to be stale");
           }
         });
   }
@@ -268,15 +268,15 @@ public final class TopologyFeed implements AutoCloseable {
         accept(ClusterTopology.of(message.getTopology()));
       } catch (IllegalArgumentException unusable) {
         logger.error(
-            "The topology from {} is of no use: {}. If the servers are right, upgrade this client"
+            "The topology from {} is incompatible: {}. Upgrade this client"
                 + " or correct its list of servers.",
             address,
             unusable.getMessage());
-        abandon("the topology is of no use");
+        abandon("the topology is incompatible");
         return;
       }
       if (!reachable) {
-        logger.info("Following the topology again, from {}.", address);
+        logger.info("Topology updates have resumed, from {}.", address);
       }
       heard = true;
       reachable = true;
@@ -285,7 +285,7 @@ public final class TopologyFeed implements AutoCloseable {
 
     private void abandonIfSilent() {
       if (!ended && !heard) {
-        abandon("no picture within " + FIRST_PICTURE_LIMIT.toSeconds() + " s");
+        abandon("no topology within " + FIRST_PICTURE_LIMIT.toSeconds() + " s");
       }
     }
 
@@ -307,7 +307,7 @@ public final class TopologyFeed implements AutoCloseable {
       }
       if (!heard) {
         trouble =
-            address + " said: " + (failure == null ? "nothing" : ShardChannels.textOf(failure));
+            address + ": " + (failure == null ? "no response" : ShardChannels.textOf(failure));
       }
       if (heard) {
         silentSince = loop.nanoTime();
@@ -316,8 +316,8 @@ public final class TopologyFeed implements AutoCloseable {
           && loop.nanoTime() - silentSince >= PATIENCE.toNanos()) {
         reachable = false;
         logger.warn(
-            "No topology from {}: {}. Trying other servers until one answers; check that the"
-                + " cluster is up and that the list of servers is right.",
+            "No topology from {}: {}. Trying other servers until one responds; check that the"
+                + " cluster is up and that the list of servers is correct.",
             address,
             ShardChannels.textOf(failure));
       }

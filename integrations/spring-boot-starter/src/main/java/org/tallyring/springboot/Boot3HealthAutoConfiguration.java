@@ -13,7 +13,7 @@ import org.springframework.context.annotation.Bean;
 import org.tallyring.client.ClusterHealth;
 import org.tallyring.client.TallyringClient;
 
-/** The cluster's part in the health of an application of Spring Boot 3. */
+/** Registers a health indicator for the cluster in Spring Boot 3. */
 @AutoConfiguration(after = TallyringAutoConfiguration.class)
 @ConditionalOnClass({HealthIndicator.class, ConditionalOnEnabledHealthIndicator.class})
 @ConditionalOnSingleCandidate(TallyringClient.class)

@@ -10,21 +10,21 @@ import org.tallyring.client.RecordFailure;
 import org.tallyring.client.TallyringClient;
 
 /**
- * The client of an application that has not defined one itself.
+ * Registers a {@link TallyringClient} bean, unless the application defines one.
  *
- * <p>Spring closes it after all beans that use it, and web servers have finished their requests by
- * then, so what they recorded last is flushed. Without a cluster that takes as long as {@code
- * tallyring.deadline}.
+ * <p>Spring closes the client after the web server has stopped and after all beans that use it, so
+ * their last increments are flushed. If the cluster is unreachable, this delays shutdown by up to
+ * {@code tallyring.deadline}.
  */
 @AutoConfiguration
 @EnableConfigurationProperties(TallyringProperties.class)
 public final class TallyringAutoConfiguration {
 
   /**
-   * The client.
+   * Creates the client.
    *
-   * @param onFailure told of each increment recorded without a future that failed, if the
-   *     application has such a bean
+   * @param onFailure the application's listener for failed fire-and-forget increments, if it has
+   *     such a bean
    */
   @Bean
   @ConditionalOnMissingBean

@@ -9,12 +9,12 @@ import org.springframework.context.annotation.Bean;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringMetrics;
 
-/** The meters of the application's clients. Spring Boot binds them to its registries. */
+/** Registers the Micrometer meters of the application's clients. */
 @AutoConfiguration(after = TallyringAutoConfiguration.class)
 @ConditionalOnClass(MeterBinder.class)
 public final class TallyringMetricsAutoConfiguration {
 
-  /** Those of all clients: an application with several namespaces has several. */
+  /** Binds every client; an application has one per namespace. */
   @Bean
   @ConditionalOnMissingBean(TallyringMetrics.class)
   MeterBinder tallyringMetrics(ObjectProvider<TallyringClient> clients) {

@@ -13,21 +13,20 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 
 /**
- * What the application's configuration says about its client. Editors show the descriptions.
+ * The {@code tallyring.*} configuration properties. IDEs show these descriptions.
  *
- * @param servers Where to find the cluster, as host:port: aggregators, shards or both. A few that
- *     are seldom down together are enough; rankings need an aggregator among them.
- * @param namespace The namespace to record to and to read from.
- * @param deadline How long an increment or a read may wait for its answer.
- * @param maxBytesInFlight How much memory increments may take that wait for their answers. When it
- *     is used up, recording waits.
- * @param tls Whether connections are encrypted. With one of the files below they are in any case.
- * @param ca The authority that signed the servers' certificates, in PEM. Default: those that the
- *     JDK knows.
- * @param certificate The certificate to show to servers, in PEM.
- * @param key The key of that certificate, in PKCS #8.
- * @param token The token by which servers know the application.
- * @param tokenFile The file that has the token, which is followed when it changes.
+ * @param servers Bootstrap servers, as host:port: aggregators, shards or both. The client discovers
+ *     the other shards. Rankings and queries need an aggregator in this list.
+ * @param namespace Namespace to write to and read from.
+ * @param deadline Timeout of each increment and read, including retries.
+ * @param maxBytesInFlight Size of the buffer for unacknowledged increments. Recording blocks while
+ *     it is full.
+ * @param tls Whether to use TLS. Setting a CA or a client certificate also enables it.
+ * @param ca CA certificates that verify the servers, in PEM. Default: the JDK's trust store.
+ * @param certificate Client certificate for mutual TLS, in PEM.
+ * @param key Private key of the client certificate, in PKCS #8.
+ * @param token Bearer token with which the application authenticates.
+ * @param tokenFile File that contains the bearer token. It is reloaded when it changes.
  */
 @ConfigurationProperties("tallyring")
 record TallyringProperties(

@@ -109,8 +109,8 @@ final class StarterTest {
         "servers=shop      | tallyring.servers: shop (expected: host:port)",
         "deadline=-1s      | tallyring.deadline: PT-1S (expected: positive)",
         "max-bytes-in-flight=1B |" + " tallyring.max-bytes-in-flight: 1 (expected: at least 65536)",
-        "ca=/none          | tallyring.ca: /none (expected: a file that can be read)",
-        "token-file=/none  | tallyring.token: in /none (expected: a file that can be read)"
+        "ca=/none          | tallyring.ca: /none (expected: a readable file)",
+        "token-file=/none  | tallyring.token: in /none (expected: a readable file)"
       })
   void aBadPropertyIsRefusedAtTheStart(String property, String message) {
     application

@@ -42,7 +42,7 @@ final class ClusterLibraries {
     Path jar = Workspace.ofThisJvm().newFolder("lib").resolve(JAR);
     try (InputStream content = ClusterLibraries.class.getResourceAsStream(JAR)) {
       if (content == null) {
-        throw new LinkageError("the jar of tallyring-test is not whole");
+        throw new LinkageError("the tallyring-test jar is incomplete; download it again");
       }
       Files.copy(content, jar);
       return jar.toUri().toURL();

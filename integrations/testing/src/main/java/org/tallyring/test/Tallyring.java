@@ -9,19 +9,18 @@ import java.lang.annotation.Target;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * Gives a JUnit test class a Tallyring cluster. Its tests, constructor and {@code @Before…} and
- * {@code @After…} methods can have parameters of these types:
+ * Starts a Tallyring cluster for a JUnit test class. Test methods, constructors and
+ * {@code @Before…} and {@code @After…} methods can declare parameters of these types:
  *
  * <ul>
  *   <li>{@link org.tallyring.client.TallyringClient}, which is closed after the test;
- *   <li>{@link TallyringServer}, for a tested program that makes its own client;
- *   <li>{@link TallyringCluster}, to stop the cluster and start it again, if the class does not
- *       share it.
+ *   <li>{@link TallyringServer}, for code under test that creates its own client;
+ *   <li>{@link TallyringCluster}, to stop and restart the cluster; it requires {@code shared =
+ *       false}.
  * </ul>
  *
- * <p>Each test has a namespace of its own and sees no counts of others. If {@code @BeforeAll} or a
- * constructor that all tests share asks for a parameter, all tests of the class have the namespace
- * that it was given: what was recorded once is there for all of them.
+ * <p>Each test gets its own namespace. If a {@code @BeforeAll} method or a per-class constructor
+ * declares such a parameter, all tests of the class share that namespace and its counts.
  */
 @Documented
 @Inherited
@@ -30,14 +29,14 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(TallyringExtension.class)
 public @interface Tallyring {
 
-  /** The metrics that the tests' namespaces have. */
+  /** The metrics to create in each test's namespace. */
   String[] metrics() default "clicks";
 
   /**
-   * Whether the class shares its cluster with all others of the JVM. That is what most want: a
-   * namespace keeps tests as well apart, and takes less to make. It runs until the JVM ends. A
-   * class that asks about the cluster as a whole, or harms it, says {@code false} and has one of
-   * its own, which ends with the class.
+   * Whether the class shares one cluster with the other test classes in the JVM. The shared cluster
+   * runs until the JVM exits; namespaces isolate the tests and are faster to create. Set it to
+   * {@code false} if the class inspects or stops the whole cluster. It then gets its own cluster,
+   * which stops after the class.
    */
   boolean shared() default true;
 }

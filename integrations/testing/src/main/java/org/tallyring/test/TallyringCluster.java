@@ -1,17 +1,13 @@
 package org.tallyring.test;
 
 /**
- * The cluster of a test class that has one of its own, for tests of what a program does while it is
- * away.
+ * Controls the dedicated cluster of a test class, for testing how an application handles an outage.
  */
 public interface TallyringCluster {
 
-  /**
-   * Stops it: nobody listens at its address any more. What it has counted is there when it is
-   * started again.
-   */
+  /** Stops the cluster and closes its port. Its counts are retained for a restart. */
   void stop();
 
-  /** Starts it again at the same address; returns when it can be recorded to and read from. */
+  /** Restarts the cluster at the same address. Returns when it accepts writes and serves reads. */
   void startAgain();
 }

@@ -42,7 +42,7 @@ final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
     if (type == TallyringCluster.class) {
       if (settings(context).shared()) {
         throw new ParameterResolutionException(
-            "TallyringCluster: shared with other classes (expected: @Tallyring(shared = false))");
+            "a TallyringCluster parameter requires @Tallyring(shared = false)");
       }
       return cluster(context);
     }
@@ -76,6 +76,6 @@ final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
       }
     }
     throw new IllegalStateException(
-        context.getRequiredTestClass().getName() + ": not annotated (expected: @Tallyring)");
+        context.getRequiredTestClass().getName() + " is not annotated with @Tallyring");
   }
 }

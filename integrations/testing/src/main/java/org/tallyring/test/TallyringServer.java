@@ -1,9 +1,10 @@
 package org.tallyring.test;
 
 /**
- * Where a test's cluster answers, for a tested program that makes its own client.
+ * The address of a test's cluster, for code under test that creates its own client.
  *
- * @param address {@code host:port}, for gRPC and for REST; what a client's {@code servers} takes
- * @param namespace the test's own
+ * @param address the gRPC and REST address as {@code host:port}, for the client builder's {@code
+ *     servers}
+ * @param namespace the test's namespace
  */
 public record TallyringServer(String address, String namespace) {}

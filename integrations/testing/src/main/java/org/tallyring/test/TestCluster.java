@@ -62,7 +62,7 @@ final class TestCluster implements TallyringCluster, CloseableResource, AutoClos
               .getConstructor();
       return (IntFunction<AutoCloseable>) constructor.newInstance();
     } catch (ReflectiveOperationException e) {
-      throw new LinkageError("the jar of tallyring-test is not whole", e);
+      throw new LinkageError("the tallyring-test jar is incomplete; download it again", e);
     }
   }
 
@@ -76,7 +76,7 @@ final class TestCluster implements TallyringCluster, CloseableResource, AutoClos
       }
     }
     throw new IllegalStateException(
-        "ports: none free between %d and %d (expected: two in a row)"
+        "cannot find two consecutive free ports between %d and %d"
             .formatted(LOWEST_PORT, HIGHEST_PORT));
   }
 
@@ -105,7 +105,7 @@ final class TestCluster implements TallyringCluster, CloseableResource, AutoClos
     try {
       ending.close();
     } catch (Exception e) {
-      throw new IllegalStateException("cluster on port " + port + ": not stopped", e);
+      throw new IllegalStateException("cannot stop the cluster on port " + port, e);
     }
   }
 

@@ -55,7 +55,7 @@ final class Workspace {
       }
       delete(folder);
     } catch (Exception e) {
-      System.err.println(folder + ": not deleted: " + e);
+      System.err.println("cannot delete " + folder + ": " + e);
     }
   }
 

@@ -86,9 +86,7 @@ final class OwnClusterIT {
         .assertEventsMatchExactly(
             event(
                 finishedWithFailure(
-                    message(
-                        "TallyringCluster: shared with other classes"
-                            + " (expected: @Tallyring(shared = false))"))));
+                    message("a TallyringCluster parameter requires @Tallyring(shared = false)"))));
   }
 
   @Test

@@ -5,26 +5,25 @@ import java.time.ZoneOffset;
 import java.time.temporal.ChronoUnit;
 
 /**
- * The kinds of bucket, finest first, with their borders in UTC. All but the finest are windows that
- * users ask for; the finest are what spans and series are put together of.
+ * The kinds of bucket, finest first. All but {@link #MINUTE} are also tumbling windows.
  *
- * <p>Times are milliseconds since 1970-01-01T00:00:00Z and windows are half-open, {@code [start,
- * end)}. The borders live here, once, for the same reason as the key hash: two parties that cut
- * time differently would disagree about counts in silence.
+ * <p>Times are milliseconds since 1970-01-01T00:00:00Z, and windows are half-open, {@code [start,
+ * end)}. The methods here compute boundaries in UTC. Clients and servers share them, because
+ * different boundaries would silently produce different counts.
  */
 public enum WindowLevel {
   /**
-   * The finest: a minute of the UTC clock, which is what the methods here take it for. A metric may
-   * have finest buckets of another length, see {@link BucketWidth}.
+   * The base resolution, which the methods here treat as a UTC minute. A metric may use another
+   * length; see {@link BucketWidth}.
    */
   MINUTE,
-  /** An hour of the UTC clock. */
+  /** A clock hour. */
   HOUR,
-  /** A UTC day. */
+  /** A calendar day. */
   DAY,
-  /** A UTC calendar month. */
+  /** A calendar month. */
   MONTH,
-  /** Everything ever counted: starts at 0 by convention and never ends. */
+  /** All time. By convention it starts at 0 and never ends. */
   ALL;
 
   private static final long MINUTE_MILLIS = 60_000L;
@@ -65,13 +64,13 @@ public enum WindowLevel {
     };
   }
 
-  /** The first edge between two windows at {@code timeMillis} or after it. */
+  /** The first window boundary at or after {@code timeMillis}. */
   public long endAtOrAfter(long timeMillis) {
     long start = start(timeMillis);
     return start == timeMillis ? timeMillis : end(start);
   }
 
-  /** Whether users ask for it as a tumbling window. */
+  /** Whether it can be queried as a tumbling window. */
   public boolean isWindow() {
     return this != MINUTE;
   }

@@ -69,7 +69,7 @@ final class ClusterPort implements AutoCloseable {
         threads.execute(() -> serve(caller));
       } catch (IOException | RuntimeException e) {
         if (!listener.isClosed()) {
-          log.error("A connection was not taken", e);
+          log.error("Cannot accept a connection", e);
         }
       }
     }
@@ -112,7 +112,7 @@ final class ClusterPort implements AutoCloseable {
     try {
       socket.close();
     } catch (IOException e) {
-      log.debug("A connection was not closed", e);
+      log.debug("Cannot close a connection", e);
     }
   }
 
@@ -122,7 +122,7 @@ final class ClusterPort implements AutoCloseable {
     try {
       listener.close();
     } catch (IOException e) {
-      log.error("The port was not closed", e);
+      log.error("Cannot close the port", e);
     }
     open.forEach(ClusterPort::close);
     threads.shutdownNow();

@@ -122,14 +122,15 @@ final class MemoryCluster implements AutoCloseable {
     try {
       answering.complete().get();
     } catch (InterruptedException | ExecutionException e) {
-      throw new IllegalStateException("port " + port + ": closed before there was an answer", e);
+      throw new IllegalStateException(
+          "port " + port + " was closed before the cluster responded", e);
     }
     return answering.port();
   }
 
   private synchronized AggregatorServer rest() {
     if (restStopped) {
-      throw new IllegalStateException("port " + port + ": closed");
+      throw new IllegalStateException("port " + port + " is closed");
     }
     if (rest == null) {
       rest = AggregatorServer.start(aggregatorConfig(), StateMemory.ofProcess()::warning);
