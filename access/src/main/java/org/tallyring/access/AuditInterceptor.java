@@ -90,7 +90,7 @@ public final class AuditInterceptor implements ServerInterceptor {
 
       @Override
       public void onCancel() {
-        entry.end(Status.CANCELLED.withDescription("the caller hung up"));
+        entry.end(Status.CANCELLED.withDescription("the caller cancelled the call"));
         super.onCancel();
       }
     };

@@ -44,7 +44,7 @@ public final class AuthInterceptor implements ServerInterceptor {
         throw Errors.of(
             Status.Code.PERMISSION_DENIED,
             ErrorReason.ERROR_REASON_NOT_PERMITTED,
-            "call: " + method + " (expected: one that callers may make)");
+            "call: " + method + " (expected: a method that this server allows)");
       }
       if (need.where() == RequiredPermission.Where.NOWHERE) {
         return next.startCall(call, headers);

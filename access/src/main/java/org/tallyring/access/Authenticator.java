@@ -126,14 +126,14 @@ public final class Authenticator {
       if (!now.equals(callers)) {
         callers = now;
         changes++;
-        log.info("callers: read again, {} are known", now.size() - always.size());
+        log.info("Reloaded the callers file, which has {} callers", now.size() - always.size());
       }
       told = "";
     } catch (IllegalArgumentException e) {
       String problem = String.valueOf(e.getMessage());
       if (!problem.equals(told)) {
         told = problem;
-        log.warn("{}; who was known before stays known", problem);
+        log.warn("{}; the previously loaded callers remain valid", problem);
       }
     }
   }
@@ -167,8 +167,8 @@ public final class Authenticator {
             () ->
                 unknown(
                     authorization == null
-                        ? "token: none (expected: Authorization: Bearer and a token)"
-                        : "token: not known (expected: one that is valid and has not ended)"));
+                        ? "authentication failed: no token; send the header Authorization: Bearer TOKEN"
+                        : "authentication failed: the token is invalid or has expired"));
   }
 
   /**
@@ -243,7 +243,7 @@ public final class Authenticator {
         }
       }
     } catch (InvalidNameException | CertificateParsingException e) {
-      log.debug("A certificate has names that cannot be read", e);
+      log.debug("Cannot read the subject alternative names of a client certificate", e);
     }
     return names;
   }

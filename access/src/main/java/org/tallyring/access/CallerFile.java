@@ -24,7 +24,7 @@ public final class CallerFile {
   private static final int TOKEN_BYTES = 32;
 
   private static final String HEADING =
-      "# Who may do what: name, roles, what is shown, the first day on which it is not taken.";
+      "# Callers: name, roles, credential, optional expiry date (the first day on which it is rejected).";
 
   private final Path path;
 
@@ -50,7 +50,8 @@ public final class CallerFile {
       try {
         CallerLine caller = CallerLine.parse(line);
         if (!names.add(caller.name())) {
-          throw new IllegalArgumentException("name: " + caller.name() + " (expected: once)");
+          throw new IllegalArgumentException(
+              "name: " + caller.name() + " (expected: unique in the file)");
         }
         callers.add(caller);
       } catch (IllegalArgumentException e) {
@@ -68,8 +69,7 @@ public final class CallerFile {
     try {
       return Files.readAllLines(path);
     } catch (IOException e) {
-      throw new IllegalArgumentException(
-          "callers: " + path + " (expected: a file that can be read)", e);
+      throw new IllegalArgumentException("callers: " + path + " (expected: a readable file)", e);
     }
   }
 
@@ -101,7 +101,7 @@ public final class CallerFile {
     if (Files.exists(path)) {
       if (read().stream().anyMatch(each -> each.name().equals(added.name()))) {
         throw new IllegalArgumentException(
-            "name: " + added.name() + " (expected: one that is not in " + path + ")");
+            "name: " + added.name() + " (expected: a name that is not already in " + path + ")");
       }
       lines.addAll(lines());
     } else {
@@ -118,7 +118,7 @@ public final class CallerFile {
    */
   public void remove(String name) {
     if (read().stream().noneMatch(each -> each.name().equals(name))) {
-      throw new IllegalArgumentException("name: " + name + " (expected: one in " + path + ")");
+      throw new IllegalArgumentException("name: " + name + " (expected: a caller in " + path + ")");
     }
     write(
         lines().stream()
@@ -144,8 +144,7 @@ public final class CallerFile {
       }
       move(written);
     } catch (IOException e) {
-      throw new IllegalArgumentException(
-          "callers: " + path + " (expected: a file that can be written)", e);
+      throw new IllegalArgumentException("callers: " + path + " (expected: a writable file)", e);
     }
   }
 

@@ -65,14 +65,14 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
       throw new IllegalArgumentException(
           "fields: "
               + fields.length
-              + " (expected: name, roles, what is shown, perhaps a last day)");
+              + " (expected: name, roles, credential and an optional expiry date)");
     }
     String shown = fields[2];
     boolean isHash =
         shown.startsWith(HASH) && HASH_VALUE.matcher(shown.substring(HASH.length())).matches();
     if (!isHash && !(shown.startsWith(CERTIFICATE) && shown.length() > CERTIFICATE.length())) {
       throw new IllegalArgumentException(
-          "shown: "
+          "credential: "
               + shown
               + " (expected: sha256: and 64 hexadecimal digits, or certificate:NAME)");
     }
@@ -87,7 +87,8 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
     try {
       return LocalDate.parse(text);
     } catch (DateTimeParseException e) {
-      throw new IllegalArgumentException("end: " + text + " (expected: a day, 2027-01-31)", e);
+      throw new IllegalArgumentException(
+          "end: " + text + " (expected: a date such as 2027-01-31)", e);
     }
   }
 

@@ -38,7 +38,9 @@ public final class InFlightCalls {
       throw Errors.retryable(
           Status.Code.RESOURCE_EXHAUSTED,
           ErrorReason.ERROR_REASON_OVERLOADED,
-          "calls: " + most + " under way (expected: fewer; limits.calls of the server)",
+          "the server has reached its limit of "
+              + most
+              + " calls in flight; retry later, or raise limits.calls",
           TRY_AGAIN_AFTER);
     }
   }

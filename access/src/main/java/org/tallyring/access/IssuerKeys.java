@@ -176,7 +176,8 @@ final class IssuerKeys {
             "keys: " + address + " (expected: an issuer's public keys, a JWKS; " + e + ")", e);
       }
       if (keys.isEmpty()) {
-        throw new KeySourceException("keys: " + address + " (expected: one at least)");
+        throw new KeySourceException(
+            "keys: " + address + " (expected: a JWKS with at least one key)");
       }
       listener.accept(keys);
       if (failure != null) {

@@ -26,15 +26,15 @@ public final class LoadMeters {
     Tags tags = Tags.of("server", server);
     int mostConnections = limits.mostConnections();
     Gauge.builder("tallyring.calls", calls, InFlightCalls::open)
-        .description("Calls under way, streams among them")
+        .description("Calls in flight, including streams")
         .tags(tags)
         .register(registry);
     Gauge.builder("tallyring.max.calls", calls, InFlightCalls::most)
-        .description("From how many calls under way on others are refused")
+        .description("Limit on calls in flight, above which calls are rejected")
         .tags(tags)
         .register(registry);
     FunctionCounter.builder("tallyring.refused.calls", calls, InFlightCalls::refused)
-        .description("Calls refused because there were enough")
+        .description("Calls rejected because of the limit on calls in flight")
         .tags(tags)
         .register(registry);
     Gauge.builder("tallyring.connections", connections)
@@ -42,7 +42,7 @@ public final class LoadMeters {
         .tags(tags)
         .register(registry);
     Gauge.builder("tallyring.max.connections", () -> mostConnections)
-        .description("From how many open connections on others are closed at once")
+        .description("Limit on open connections, above which new ones are closed")
         .tags(tags)
         .register(registry);
   }

@@ -93,11 +93,10 @@ public record RequiredPermission(Where where, Role role) {
       throw Errors.of(
           Status.Code.PERMISSION_DENIED,
           ErrorReason.ERROR_REASON_NOT_PERMITTED,
-          "caller: "
+          "caller "
               + caller.name()
-              + " (expected: one with "
-              + (role == Role.PEER ? role.text() : new Grant(role, namespace))
-              + ")");
+              + " lacks the role "
+              + (role == Role.PEER ? role.text() : new Grant(role, namespace)));
     }
   }
 }

@@ -25,12 +25,13 @@ public final class SecurityMeters {
     }
     boolean open = security.warning(host).isPresent();
     Gauge.builder(OPEN, () -> open ? 1 : 0)
-        .description("1 if whoever reaches a port of the process may do or read too much")
+        .description(
+            "1 if a port is reachable beyond loopback without authentication or without TLS")
         .register(registry);
     if (security.certificates() != null) {
       TimeGauge.builder(
               "tallyring.certificate.left", security, TimeUnit.MILLISECONDS, SecurityMeters::left)
-          .description("For how long the certificate that is shown is valid")
+          .description("Time until the server's certificate expires")
           .register(registry);
     }
   }

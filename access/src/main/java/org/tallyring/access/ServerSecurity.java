@@ -36,12 +36,12 @@ public record ServerSecurity(
   /** Refuses a server that would show nothing. */
   public ServerSecurity {
     if (certificates != null && certificates.keyManager() == null) {
-      throw new IllegalArgumentException("certificate: none (expected: the one of the server)");
+      throw new IllegalArgumentException("certificate: none (expected: the server's certificate)");
     }
     if (!gate.knowsAsPeer(peers, certificates)) {
       throw new IllegalArgumentException(
-          "callers: do not have this server (expected: its certificate or token with the role peer,"
-              + " or no server of the cluster lets another one in)");
+          "callers: this server is not listed; add its certificate or token with the role peer,"
+              + " so that the servers can authenticate to each other");
     }
   }
 
@@ -89,15 +89,15 @@ public record ServerSecurity(
     }
     if (gate.isOpen()) {
       return Optional.of(
-          "whoever reaches "
+          "authentication is off: any client that can reach "
               + host
-              + " may read and delete everything; docs/guides/security.md says how to change that");
+              + " can read and delete all data; see docs/guides/security.md");
     }
     return certificates == null
         ? Optional.of(
-            "tokens and counts can be read on their way to "
+            "TLS is off: tokens and counts are sent to "
                 + host
-                + ", as nothing is encrypted; docs/guides/security.md says how to change that")
+                + " in plaintext; see docs/guides/security.md")
         : Optional.empty();
   }
 

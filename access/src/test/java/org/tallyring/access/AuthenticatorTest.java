@@ -56,7 +56,7 @@ final class AuthenticatorTest {
 
     String second = file.add("second", grants("read:*,write:other"), null);
     assertThatThrownBy(() -> gate.identify("Bearer " + second, null))
-        .hasMessageContaining("not known");
+        .hasMessageContaining("invalid or has expired");
     gate.readAgain();
     assertThat(gate.identify("Bearer " + second, null).may(Role.READ, "any")).isTrue();
     passage.renew();

@@ -194,21 +194,25 @@ final class CertificateFilesTest {
     issue(Instant.now().minus(Duration.ofDays(900)));
     assertThatThrownBy(this::open)
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessageStartingWith("certificate: " + certificate + " (expected: one that is valid; it")
-        .hasMessageContaining("ended at");
+        .hasMessageStartingWith(
+            "certificate: " + certificate + " (expected: a valid certificate; it")
+        .hasMessageContaining("expired at");
     issue(Instant.now().plus(Duration.ofDays(2)));
-    assertThatThrownBy(this::open).hasMessageContaining("it begins at");
+    assertThatThrownBy(this::open).hasMessageContaining("it is not valid before");
 
     issue(Instant.now());
     Path other = folder.resolve("other.key");
     CertificateAuthority.in(folder, Instant.now())
         .issue("other", List.of("a"), Instant.now(), folder.resolve("other.pem"), other);
     assertThatThrownBy(() -> CertificateFiles.open(certificate, other, authority))
-        .hasMessage("certificate: " + certificate + " (expected: the one that belongs to the key)");
+        .hasMessage(
+            "certificate: "
+                + certificate
+                + " (expected: the certificate that matches the private key)");
     assertThatThrownBy(() -> CertificateFiles.open(certificate, null, authority))
-        .hasMessage("key: none (expected: the one of " + certificate + ")");
+        .hasMessage("key: none (expected: the private key for " + certificate + ")");
     assertThatThrownBy(() -> CertificateFiles.open(certificate, folder.resolve("none"), authority))
-        .hasMessageEndingWith("none (expected: a file that can be read)");
+        .hasMessageEndingWith("none (expected: a readable file)");
     assertThatThrownBy(() -> CertificateFiles.open(certificate, key, key))
         .hasMessageStartingWith("ca: " + key + " (expected: certificates in PEM");
 

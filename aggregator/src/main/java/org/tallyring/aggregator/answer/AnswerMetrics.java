@@ -54,7 +54,7 @@ public final class AnswerMetrics {
     private void end(String outcome) {
       started.stop(
           Timer.builder("tallyring.topk.request.duration")
-              .description("Time to answer a question for a ranking")
+              .description("Latency of queries")
               .tag("kind", kind)
               .tag("outcome", outcome)
               .serviceLevelObjectives(BOUNDS)

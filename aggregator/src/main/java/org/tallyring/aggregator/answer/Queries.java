@@ -230,7 +230,7 @@ public final class Queries {
               }
               if (rounds == 1) {
                 throw QueryRun.incomplete(
-                    "not all ranges retain the buckets of this time at the moment");
+                    "some ranges no longer retain the buckets of the requested time; retry");
               }
               retention.learn(plan, expired.kept());
               return scan(plan, sample, abandoned, rounds - 1);
@@ -244,7 +244,7 @@ public final class Queries {
               + label.getRangesIncluded()
               + " of "
               + label.getRangesTotal()
-              + " ranges can be included now");
+              + " ranges are available; retry");
     }
   }
 }

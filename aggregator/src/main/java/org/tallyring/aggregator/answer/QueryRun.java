@@ -107,7 +107,7 @@ final class QueryRun {
 
   private ScanResponse whole(ClusterScans.Result result) {
     if (plan.request().getRequireComplete() && !result.isComplete()) {
-      throw incomplete("not all ranges can be included now");
+      throw incomplete("some ranges are unavailable; retry");
     }
     return result.response();
   }
@@ -240,7 +240,7 @@ final class QueryRun {
             served -> {
               throw served.response().getRangesCount() > 0
                   ? cursorExpired()
-                  : incomplete("a range of the first page cannot be included now");
+                  : incomplete("a range of the first page is unavailable; retry");
             });
   }
 
@@ -384,6 +384,6 @@ final class QueryRun {
     return Errors.of(
         Status.Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_CURSOR_EXPIRED,
-        "page_token: expired (expected: one used within a minute, while the shards of the first page run; begin again without one)");
+        "page_token: expired, because it was unused for a minute or a shard no longer has the ranking; restart from the first page");
   }
 }

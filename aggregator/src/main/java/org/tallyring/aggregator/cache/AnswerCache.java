@@ -94,7 +94,7 @@ public final class AnswerCache {
 
   private static Counter requests(MeterRegistry registry, String outcome) {
     return Counter.builder("tallyring.answer.cache.requests")
-        .description("Scans of windows that are not collected")
+        .description("Lookups in the cache of scan results")
         .tag("outcome", outcome)
         .register(registry);
   }

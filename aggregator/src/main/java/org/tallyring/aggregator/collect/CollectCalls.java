@@ -71,7 +71,7 @@ final class CollectCalls {
     if (!answer.isDone()) {
       answer.completeExceptionally(
           Status.DEADLINE_EXCEEDED
-              .withDescription("no answer within " + timeout.toMillis() + " ms")
+              .withDescription("no response within " + timeout.toMillis() + " ms")
               .asRuntimeException());
     }
   }

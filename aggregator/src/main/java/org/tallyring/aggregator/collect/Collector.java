@@ -196,12 +196,12 @@ public final class Collector implements AutoCloseable {
       List<String> damaged = holdings.accept(shardId, known, answer);
       rankings.refresh();
       if (!damaged.isEmpty()) {
-        failing("sent rankings that cannot be used: " + damaged, address);
+        failing("sent invalid rankings: " + damaged, address);
       } else {
         failingSinceNanos = null;
         if (told) {
           told = false;
-          logger.info("{} at {} answers collections again", shardId, address);
+          logger.info("Collection from {} at {} has resumed", shardId, address);
         }
       }
       if (!complete.isDone() && holdings.coverage().isComplete()) {
@@ -240,7 +240,7 @@ public final class Collector implements AutoCloseable {
       if (!told && !closed && now - failingSinceNanos >= CollectedRankings.MAX_AGE.toNanos()) {
         told = true;
         logger.warn(
-            "{} at {} cannot be collected from, its ranges are missing or outdated in answers: {}",
+            "Cannot collect rankings from {} at {}, so its ranges are missing or stale in results: {}",
             shardId,
             address,
             why);

@@ -27,20 +27,20 @@ public final class CollectorMetrics {
       durations.put(
           outcome,
           Timer.builder("tallyring.collection.duration")
-              .description("Time of one collection from one shard")
+              .description("Duration of one collection of rankings from one shard")
               .tag("outcome", outcome.name().toLowerCase(Locale.ROOT))
               .register(registry));
     }
     Gauge.builder("tallyring.collection.staleness", () -> stalenessSeconds(holdings, clock))
-        .description("Age of the oldest publication that answers rest on; NaN while there is none")
+        .description("Age of the oldest collected ranking in use; NaN if there is none")
         .baseUnit("seconds")
         .register(registry);
     Gauge.builder("tallyring.collection.ranges", () -> holdings.coverage().rangesTotal())
-        .description("Ranges of the cluster")
+        .description("Number of ranges in the cluster")
         .register(registry);
     Gauge.builder(
             "tallyring.collection.ranges.included", () -> holdings.coverage().rangesIncluded())
-        .description("Ranges whose present owner's publication is held")
+        .description("Ranges with collected rankings from their current owner")
         .register(registry);
   }
 

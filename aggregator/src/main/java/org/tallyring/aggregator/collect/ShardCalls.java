@@ -87,7 +87,7 @@ public final class ShardCalls {
           Errors.retryable(
               Status.Code.UNAVAILABLE,
               ErrorReason.ERROR_REASON_NOT_READY,
-              "shard at " + address + " cannot be called: " + unreachable.getMessage(),
+              "shard at " + address + " is unreachable: " + unreachable.getMessage(),
               RETRY_DELAY));
     }
     Answer<R> answer = new Answer<>(call, departure);
@@ -176,7 +176,7 @@ public final class ShardCalls {
     return Errors.retryable(
         Status.Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
-        "no live shard is known; check that the shards run and that the seeds name one of them",
+        "no live shard is known; check that the shards are running and that the seeds name one of them",
         RETRY_DELAY);
   }
 
@@ -184,7 +184,7 @@ public final class ShardCalls {
     return Errors.retryable(
         Status.Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
-        "no shard can be reached; check that the shards run",
+        "no shard can be reached; check that the shards are running",
         RETRY_DELAY);
   }
 
@@ -271,7 +271,7 @@ public final class ShardCalls {
         return Errors.of(
             Status.Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_IN_DOUBT,
-            "the shard went away before it answered: what was asked for may be done or not");
+            "the connection to the shard was lost before it responded; the request may or may not have been applied");
       }
       if (!isUnheard(attempt) || Status.fromThrowable(last).getCode() != Status.Code.UNAVAILABLE) {
         return last;
@@ -321,7 +321,10 @@ public final class ShardCalls {
     @Override
     public void onCompleted() {
       if (message == null) {
-        onError(Status.INTERNAL.withDescription("no message before the end").asException());
+        onError(
+            Status.INTERNAL
+                .withDescription("the shard ended the call without a response")
+                .asException());
       } else {
         complete(message);
       }
@@ -331,7 +334,7 @@ public final class ShardCalls {
     public boolean cancel(boolean mayInterruptIfRunning) {
       boolean cancelled = super.cancel(mayInterruptIfRunning);
       if (cancelled) {
-        call.cancel("the caller does not wait any more", null);
+        call.cancel("the caller cancelled the call", null);
       }
       return cancelled;
     }

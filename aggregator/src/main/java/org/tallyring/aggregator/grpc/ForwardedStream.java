@@ -80,7 +80,7 @@ final class ForwardedStream<Q, R> {
     synchronized (lock) {
       ended = true;
       if (shard != null) {
-        shard.cancel("the producer has gone", null);
+        shard.cancel("the producer disconnected", null);
       }
     }
   }

@@ -42,13 +42,11 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
 
   private static Throwable known(RequestContext context, Status status, Throwable cause) {
     if (ClientDisconnects.isCauseOf(cause)) {
-      logger.debug("A caller did not wait for its answer: {}", context, cause);
-      return Status.CANCELLED.withDescription("the caller hung up").asRuntimeException();
+      logger.debug("A caller disconnected before the response: {}", context, cause);
+      return Status.CANCELLED.withDescription("the caller cancelled the call").asRuntimeException();
     }
     if (cause instanceof RequestTimeoutException) {
-      return Status.DEADLINE_EXCEEDED
-          .withDescription("the time for the request is over")
-          .asRuntimeException();
+      return Status.DEADLINE_EXCEEDED.withDescription("the request timed out").asRuntimeException();
     }
     Status mapped =
         status.getCode() == Status.Code.UNKNOWN

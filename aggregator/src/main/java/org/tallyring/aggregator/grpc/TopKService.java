@@ -53,8 +53,7 @@ public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
   public void watchTopK(GetTopKRequest request, StreamObserver<WatchTopKResponse> call) {
     try {
       if (request.getCompare() != CompareWith.COMPARE_WITH_UNSPECIFIED) {
-        throw QueryErrors.invalid(
-            "compare", "given", "only with GetTopK or QueryService.WatchQuery");
+        throw QueryErrors.conflict("compare", "WatchTopK; use GetTopK or QueryService.WatchQuery");
       }
       ResultWatch.start(queries, watches, top(request).build(), call, responses::watched);
     } catch (StatusRuntimeException invalid) {

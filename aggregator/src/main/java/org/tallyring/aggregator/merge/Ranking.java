@@ -74,7 +74,7 @@ public final class Ranking {
     for (int i = 1; i < size; i++) {
       if (ranking.compare(i - 1, ranking, i) >= 0) {
         throw new IllegalArgumentException(
-            "ranking: row " + i + " does not come after the row before it (expected: best first)");
+            "ranking: row " + i + " does not come after the row before it (expected: rank order)");
       }
     }
     return ranking;

@@ -274,7 +274,8 @@ public final class AggregatorServer implements AutoCloseable {
     try {
       portsClosed.get(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
     } catch (TimeoutException late) {
-      logger.warn("The aggregator's port is not closed yet; it will be when the process ends");
+      logger.warn(
+          "The aggregator's port did not close in time; it will be released when the process exits");
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException impossible) {

@@ -74,7 +74,7 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
           ErrorReason.ERROR_REASON_FOREIGN_SITE,
           "origin: "
               + request.headers().get(HttpHeaderNames.ORIGIN, "unknown")
-              + " (expected: a page of this server, or a site in aggregator.sites)");
+              + " (expected: this server's origin, or an origin listed in aggregator.sites)");
     }
     return unwrap().serve(context, request);
   }

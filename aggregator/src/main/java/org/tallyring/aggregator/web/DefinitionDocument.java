@@ -328,7 +328,7 @@ final class DefinitionDocument {
   private static void refuseUnless(
       String wanted, @Nullable String strategy, String field, RequestBody body) {
     if (body.value(field) != null && !wanted.equals(strategy)) {
-      throw RequestBody.bad(field, "given (expected: only with the strategy " + wanted + ")");
+      throw RequestBody.bad(field, "requires the strategy " + wanted);
     }
   }
 

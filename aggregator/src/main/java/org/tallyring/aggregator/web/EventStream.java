@@ -64,7 +64,7 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
     var unused =
         response
             .whenComplete()
-            .whenComplete((done, failure) -> call.cancel("nobody reads any more", null));
+            .whenComplete((done, failure) -> call.cancel("the client disconnected", null));
   }
 
   @Override

@@ -50,7 +50,9 @@ final class EventStreamResource {
     for (String kind : parameters.names("kinds")) {
       request.addKinds(
           EventText.kind(kind)
-              .orElseThrow(() -> bad("kinds", kind + " (expected: kinds of events)")));
+              .orElseThrow(
+                  () ->
+                      bad("kinds", kind + " (expected: event kinds, such as threshold_exceeded)")));
     }
     String address = calls.anyAddress();
     if (address == null) {

@@ -89,7 +89,7 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
           throw bad(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,
               "body",
-              "not packed by gzip, or cut off (expected: as content-encoding says)");
+              "invalid or truncated gzip data (expected: gzip, as in the content-encoding header)");
         }
       }
       default ->
@@ -104,7 +104,9 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
     String rule =
         what.contains("expected")
             ? ""
-            : " (expected: an event " + EventsDocument.FORM + ", an array of them, or one a line)";
+            : " (expected: an event "
+                + EventsDocument.FORM
+                + ", an array of them, or one per line)";
     return Errors.invalid(reason, field, field + ": " + what + rule);
   }
 }

@@ -179,7 +179,8 @@ final class EventsDocument {
               JsonNode value = label.getValue();
               String name = field + "." + label.getKey();
               if (value.isContainerNode()) {
-                throw bad(ErrorReason.ERROR_REASON_BAD_LABEL, name, value + " (expected: a text)");
+                throw bad(
+                    ErrorReason.ERROR_REASON_BAD_LABEL, name, value + " (expected: a string)");
               }
               String text = value.isNull() ? "" : value.asText();
               String violation = LabelRules.violation(name, text);
@@ -212,7 +213,7 @@ final class EventsDocument {
                 bad(
                     ErrorReason.ERROR_REASON_BAD_DELTA,
                     field,
-                    value + " (expected: a number of 64 bits other than 0)"));
+                    value + " (expected: a nonzero 64-bit number)"));
   }
 
   private static ByteString eventId(String field, JsonNode value) {
@@ -233,7 +234,7 @@ final class EventsDocument {
       throw bad(
           ErrorReason.ERROR_REASON_BAD_KEY,
           field,
-          (value == null ? "none" : value) + " (expected: a text that has a UTF-8 form)");
+          (value == null ? "none" : value) + " (expected: a valid Unicode string)");
     }
     String violation = KeyRules.violation(field, key, 0, key.length);
     if (violation != null) {
@@ -246,9 +247,7 @@ final class EventsDocument {
     byte[] user = value.isTextual() ? PercentDecoder.utf8(value.textValue()) : null;
     if (user == null) {
       throw bad(
-          ErrorReason.ERROR_REASON_BAD_USER,
-          field,
-          value + " (expected: a text with a UTF-8 form)");
+          ErrorReason.ERROR_REASON_BAD_USER, field, value + " (expected: a valid Unicode string)");
     }
     String violation = KeyRules.violation(field, user, 0, user.length);
     if (violation != null) {

@@ -111,7 +111,7 @@ final class Json {
     try {
       return MAPPER.writeValueAsBytes(document);
     } catch (JsonProcessingException impossible) {
-      throw new UncheckedIOException("a tree in memory could not be written", impossible);
+      throw new UncheckedIOException("cannot serialize a JSON tree", impossible);
     }
   }
 
@@ -141,7 +141,7 @@ final class Json {
         }) {
       MAPPER.writeTree(json, document);
     } catch (IOException impossible) {
-      throw new UncheckedIOException("a tree in memory could not be written", impossible);
+      throw new UncheckedIOException("cannot serialize a JSON tree", impossible);
     }
     return bytes.toByteArray();
   }

@@ -90,10 +90,10 @@ final class Parameters {
       String value =
           equals < 0 ? null : PercentDecoder.text(pair.substring(equals + 1), !name.equals(SCORE));
       if (value == null || value.isEmpty()) {
-        throw bad(name, "no value (expected: one, as percent-encoded UTF-8)");
+        throw bad(name, "no value (expected: a value in percent-encoded UTF-8)");
       }
       if (values.containsKey(name) && !LISTS.contains(name)) {
-        throw bad(name, "given more than once (expected: once)");
+        throw bad(name, "given more than once");
       }
       values.computeIfAbsent(name, added -> new ArrayList<>()).add(value);
     }

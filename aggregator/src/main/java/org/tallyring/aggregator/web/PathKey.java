@@ -63,9 +63,7 @@ final class PathKey {
         others.add(pair);
       } else if (key != null) {
         throw Errors.invalid(
-            ErrorReason.ERROR_REASON_BAD_PARAMETER,
-            PARAMETER,
-            "key: given more than once (expected: once)");
+            ErrorReason.ERROR_REASON_BAD_PARAMETER, PARAMETER, "key: given more than once");
       } else {
         key = equals < 0 ? "" : pair.substring(equals + 1);
       }
@@ -92,7 +90,7 @@ final class PathKey {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_KEY,
           PARAMETER,
-          "key: none (expected: one, as the last part of the path or as the parameter key)");
+          "key: none (expected: a key, as the last path segment or as the parameter key)");
     }
     byte[] key = PercentDecoder.bytes(value, true);
     if (key == null) {

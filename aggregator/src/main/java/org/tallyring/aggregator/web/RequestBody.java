@@ -41,7 +41,7 @@ final class RequestBody {
   /** Reads an object in a body. */
   static RequestBody of(String at, JsonNode object, List<String> expected) {
     if (!object.isObject()) {
-      throw bad(at, "not an object (expected: one with " + names(expected) + ")");
+      throw bad(at, "not an object (expected: an object with " + names(expected) + ")");
     }
     for (Iterator<String> names = object.fieldNames(); names.hasNext(); ) {
       String name = names.next();
@@ -66,7 +66,7 @@ final class RequestBody {
   @Nullable String text(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isTextual()) {
-      throw bad(name, value + " (expected: a text)");
+      throw bad(name, value + " (expected: a string)");
     }
     return value == null ? null : value.textValue();
   }
@@ -75,7 +75,7 @@ final class RequestBody {
   String required(String name) {
     String text = text(name);
     if (text == null) {
-      throw bad(name, "none (expected: a text)");
+      throw bad(name, "none (expected: a string)");
     }
     return text;
   }
@@ -84,7 +84,7 @@ final class RequestBody {
   @Nullable Long number(String name) {
     JsonNode value = value(name);
     if (value != null && !(value.isIntegralNumber() && value.canConvertToLong())) {
-      throw bad(name, value + " (expected: a whole number of 64 bits)");
+      throw bad(name, value + " (expected: a 64-bit integer)");
     }
     return value == null ? null : value.longValue();
   }
@@ -93,7 +93,7 @@ final class RequestBody {
   @Nullable Integer smallNumber(String name) {
     Long value = number(name);
     if (value != null && value != value.intValue()) {
-      throw bad(name, value + " (expected: a whole number of 32 bits)");
+      throw bad(name, value + " (expected: a 32-bit integer)");
     }
     return value == null ? null : value.intValue();
   }

@@ -65,7 +65,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
       throw Errors.of(
           Status.Code.PERMISSION_DENIED,
           ErrorReason.ERROR_REASON_NOT_PERMITTED,
-          context.method() + " " + context.path() + " (expected: a route that callers may use)");
+          context.method() + " " + context.path() + " (expected: a route that this server allows)");
     }
     if (need.where() == RequiredPermission.Where.NOWHERE) {
       return unwrap().serve(context, request);

@@ -59,11 +59,11 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
           Errors.of(
               Status.Code.DEADLINE_EXCEEDED,
               ErrorReason.ERROR_REASON_DEADLINE,
-              "the time for the request is over");
+              "the request timed out");
     }
     if (ClientDisconnects.isCauseOf(root)) {
-      logger.debug("A client did not wait for its answer: {}", context, cause);
-      root = Status.CANCELLED.withDescription("the client hung up").asRuntimeException();
+      logger.debug("A client disconnected before the response: {}", context, cause);
+      root = Status.CANCELLED.withDescription("the client disconnected").asRuntimeException();
     }
     com.google.rpc.Status status = Errors.toProto(root);
     Status.Code code = Status.fromCodeValue(status.getCode()).getCode();
@@ -123,7 +123,7 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
               status,
               Status.Code.UNIMPLEMENTED,
               ErrorReason.ERROR_REASON_PATH_NOT_FOUND,
-              request + ": the path does not take this method",
+              request + ": method not allowed for this path",
               null);
       case 413 ->
           document(
@@ -159,7 +159,7 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
                       + status.reasonPhrase()
                       // As a rule it is a path with dots, however they are encoded.
                       + (status.equals(HttpStatus.BAD_REQUEST)
-                          ? " (a key with .. in it can be the parameter key instead)"
+                          ? " (pass a key that contains .. as the parameter key)"
                           : ""),
                   null);
     };

@@ -110,7 +110,8 @@ final class RestPermissions {
   private static void put(String method, String route, MethodDescriptor<?, ?> call) {
     RequiredPermission need = RpcPermissions.of(call.getFullMethodName());
     if (need == null) {
-      throw new IllegalStateException(call.getFullMethodName() + ": needs nothing that is known");
+      throw new IllegalStateException(
+          call.getFullMethodName() + ": no permission is defined for this method");
     }
     put(method, route, need);
   }

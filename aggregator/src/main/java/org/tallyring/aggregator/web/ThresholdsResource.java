@@ -166,7 +166,7 @@ final class ThresholdsResource {
     if (key != null) {
       byte[] bytes = PercentDecoder.utf8(key);
       if (bytes == null) {
-        throw RequestBody.bad("key", "no text (expected: one that has a UTF-8 form)");
+        throw RequestBody.bad("key", "invalid (expected: a valid Unicode string)");
       }
       rule.setKey(ByteString.copyFrom(bytes));
     }

@@ -131,7 +131,7 @@ final class ShardCallsTest {
                         .failsWithin(LIMIT)
                         .withThrowableThat()
                         .withMessageContaining(
-                            "no shard can be reached; check that the shards run"));
+                            "no shard can be reached; check that the shards are running"));
       }
     }
   }

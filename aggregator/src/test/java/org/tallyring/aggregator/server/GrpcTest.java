@@ -303,7 +303,7 @@ final class GrpcTest {
     for (int i = 0; i < 2; i++) {
       assertThatThrownBy(() -> top(GetTopKRequest.newBuilder().setWindow(at("08:15:00")).build()))
           .hasMessageContaining(
-              "window: hour of 2026-01-15T08:00:00Z (expected: from 2026-01-15T09:00:00Z on;")
+              "window: hour of 2026-01-15T08:00:00Z (expected: 2026-01-15T09:00:00Z or later;")
           .satisfies(
               failure -> {
                 assertThat(Status.fromThrowable(failure).getCode())

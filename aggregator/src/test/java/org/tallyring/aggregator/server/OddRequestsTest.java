@@ -80,11 +80,9 @@ final class OddRequestsTest {
         "/%ED%A0%80          | BAD_KEY       | key: ",
         "/a%F4%90%80%80      | BAD_KEY       | key: ",
         "?key=               | BAD_KEY       | key: 0 bytes",
-        "?window=all         | BAD_KEY       | key: none (expected: one, as the last part of the"
-            + " path or as the parameter key)",
-        "?key=a&key=b        | BAD_PARAMETER | key: given more than once (expected: once)",
-        "?key=a&window=%C0%AF | BAD_PARAMETER | window: no value (expected: one, as percent-encoded"
-            + " UTF-8)",
+        "?window=all         | BAD_KEY       | key: none (expected: a key, as the last path segment or as the parameter key)",
+        "?key=a&key=b        | BAD_PARAMETER | key: given more than once",
+        "?key=a&window=%C0%AF | BAD_PARAMETER | window: no value (expected: a value in percent-encoded UTF-8)",
         "?key=a&kez=b        | BAD_PARAMETER | kez: unknown parameter",
       })
   void whatIsNoKeyIsRefused(String target, String reason, String message) throws Exception {
@@ -159,7 +157,11 @@ final class OddRequestsTest {
       await()
           .atMost(Duration.ofSeconds(10))
           .until(
-              () -> told.stream().anyMatch(event -> event.getMessage().contains("did not wait")));
+              () ->
+                  told.stream()
+                      .anyMatch(
+                          event ->
+                              event.getMessage().contains("disconnected before the response")));
     } finally {
       everything.detachAppender(log);
       ours.setLevel(before);

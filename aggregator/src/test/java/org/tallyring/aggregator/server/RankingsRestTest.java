@@ -189,10 +189,10 @@ final class RankingsRestTest {
   @CsvSource(
       delimiter = '|',
       value = {
-        "/top-k?window=all&where=views      | BAD_PARAMETER | where: views (expected: a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and an integer of 64 bits)",
+        "/top-k?window=all&where=views      | BAD_PARAMETER | where: views (expected: a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and a 64-bit integer)",
         "/top-k?where=views==1              | BAD_PARAMETER | where: views==1 (expected: after the name of a metric one of >= <= > < = != and an integer)",
         "/top-k?window=all&score=views      | BAD_PARAMETER | score: views (expected: terms such as 0.1*views joined by +, weights with at most 6 digits after the point)",
-        "/top-k?window=all&score=1*views&score=1*clicks | BAD_PARAMETER | score: given more than once (expected: once)",
+        "/top-k?window=all&score=1*views&score=1*clicks | BAD_PARAMETER | score: given more than once",
         "/top-k?window=all&include=views,views | BAD_PARAMETER | include: views twice (expected: each metric once)",
         "/top-k?window=all&include=views,   | BAD_PARAMETER | include: no metric (expected: the name of one)",
         "/top-k?window=all&score=0*views    | BAD_PARAMETER | score: weight of views 0 millionths (expected: not 0, from -10^15 to 10^15)",

@@ -130,19 +130,19 @@ final class RestTest {
         "/top-k?window=hour&k=-1           | BAD_K         | k: -1 (expected: 1..1000)",
         "/top-k?window=hour&k=ten          | BAD_K         | k: ten (expected: 1..1000)",
         "/top-k?window=hour&k=99999999999  | BAD_K         | k: 99999999999 (expected: 1..1000)",
-        "/top-k?window=hour&k=             | BAD_PARAMETER | k: no value (expected: one, as percent-encoded UTF-8)",
-        "/top-k?window=hour&k=1&k=2        | BAD_PARAMETER | k: given more than once (expected: once)",
+        "/top-k?window=hour&k=             | BAD_PARAMETER | k: no value (expected: a value in percent-encoded UTF-8)",
+        "/top-k?window=hour&k=1&k=2        | BAD_PARAMETER | k: given more than once",
         "/top-k?window=hour&limit=3        | BAD_PARAMETER | limit: unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, prefix, contains, filter_scope, by, step, include, score, keys, compare, k, order, ties, require_complete, format, numbers)",
         "/top-k?window=hour&               | BAD_PARAMETER | : unknown parameter (expected: namespace, metric, window, last, at, align, start, end, where, prefix, contains, filter_scope, by, step, include, score, keys, compare, k, order, ties, require_complete, format, numbers)",
         "/top-k?window=hour&last=24h       | BAD_WINDOW    | last: 24h (expected: either last or window, not both)",
         "/top-k?last=0                     | BAD_WINDOW    | last: 0 (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
-        "/top-k?last=59s                   | BAD_WINDOW    | last: PT59S (expected: 1m, the metric's finest bucket, to 400 days)",
-        "/top-k?last=1500ms                | BAD_WINDOW    | last: PT1.5S (expected: 1m, the metric's finest bucket, to 400 days)",
+        "/top-k?last=59s                   | BAD_WINDOW    | last: PT59S (expected: 1m, the metric's base resolution, to 400 days)",
+        "/top-k?last=1500ms                | BAD_WINDOW    | last: PT1.5S (expected: 1m, the metric's base resolution, to 400 days)",
         "/top-k?last=0ms                   | BAD_WINDOW    | last: 0ms (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
         "/top-k?last=10y                   | BAD_WINDOW    | last: 10y (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
         "/top-k?last=401d                  | BAD_WINDOW    | last: 401d (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
         "/top-k?last=-24h                  | BAD_WINDOW    | last: -24h (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
-        "/top-k?last=PT59.9S               | BAD_WINDOW    | last: PT59.9S (expected: 1m, the metric's finest bucket, to 400 days)",
+        "/top-k?last=PT59.9S               | BAD_WINDOW    | last: PT59.9S (expected: 1m, the metric's base resolution, to 400 days)",
         "/top-k?last=99999999999999999999d | BAD_WINDOW    | last: 99999999999999999999d (expected: 1 ms to 400 days, as 1500ms, 90s, 60m, 24h, 7d or PT24H)",
         "/top-k?last=24h&at=2026-01-15T10:35:00.001Z | BAD_WINDOW | window.time: 2026-01-15T10:35:00.001Z (expected: at most 5 minutes in the future)",
         "/top-k?window=hour&at=2026-01-15T11:00:00Z  | BAD_WINDOW | window.time: 2026-01-15T11:00:00Z (expected: at most 5 minutes in the future)",
@@ -154,7 +154,7 @@ final class RestTest {
         "/top-k?window=hour&at=yesterday   | BAD_WINDOW    | at: yesterday (expected: current, sealed or a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z)",
         "/top-k?window=hour&at=0000-01-01T00:00:00Z  | BAD_WINDOW | at: 0000-01-01T00:00:00Z (expected: current, sealed or a time in the years 1 to 9999, such as 2012-07-04, 2012-07-04T07 or 2012-07-04T07:15:00Z)",
         "/top-k?window=hour&require_complete=yes | BAD_PARAMETER | require_complete: yes (expected: true or false)",
-        "/top-k?window=hour&namespace=%FF  | BAD_PARAMETER | namespace: no value (expected: one, as percent-encoded UTF-8)",
+        "/top-k?window=hour&namespace=%FF  | BAD_PARAMETER | namespace: no value (expected: a value in percent-encoded UTF-8)",
         "/v1/namespaces/default/metrics/clicks/top-k?window=hour&metric=x | BAD_PARAMETER | metric: unknown parameter (expected: window, last, at, align, start, end, where, prefix, contains, filter_scope, by, step, include, score, keys, compare, k, order, ties, require_complete, format, numbers)",
         "/v1/cluster?verbose=1             | BAD_PARAMETER | verbose: unknown parameter (expected: numbers)",
       })
@@ -401,7 +401,7 @@ final class RestTest {
         "{\"key\":\"a\",\"metric\":\"clicks\",\"usr\":\"u\"}      | BAD_PARAMETER | usr: unknown"
             + " field",
         "{\"key\":\"a\",\"metric\":\"clicks\",\"user\":7}       | BAD_USER | user: 7 (expected: a"
-            + " text with a UTF-8",
+            + " valid Unicode string",
         "{\"key\":\"a\",\"metric\":\"clicks\",\"event_id\":7}  | BAD_EVENT_ID | event_id: 7"
             + " (expected: a UUID, 0x and",
         "{\"key\":\"a\",\"metric\":\"clicks\",\"event_id\":\"0x1\"}  | BAD_EVENT_ID | event_id:"

@@ -134,7 +134,7 @@ final class ServerLimitsTest {
     HttpResponse<String> answer = get("/v1/namespaces");
     assertThat(answer.statusCode()).isEqualTo(429);
     assertThat(answer.headers().firstValue("retry-after")).contains("1");
-    assertThat(answer.body()).contains("\"OVERLOADED\"").contains("calls: 3 under way");
+    assertThat(answer.body()).contains("\"OVERLOADED\"").contains("limit of 3 calls in flight");
     assertThat(get("/livez").statusCode()).isEqualTo(200);
     assertThat(metrics.get("tallyring.refused.calls").functionCounter().count()).isEqualTo(2);
 

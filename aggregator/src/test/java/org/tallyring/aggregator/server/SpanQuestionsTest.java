@@ -76,8 +76,7 @@ final class SpanQuestionsTest {
     assertThat(error.path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     assertThat(error.path("message").textValue())
         .isEqualTo(
-            "last: PT24H until 2026-01-06T08:00:00Z (expected: whole UTC days, shorter buckets of"
-                + " that time are not kept any more; nearest: last=1d at=2026-01-06T00:00:00Z,"
+            "last: PT24H until 2026-01-06T08:00:00Z (expected: whole UTC days, because finer buckets of that time have expired; nearest: last=1d at=2026-01-06T00:00:00Z,"
                 + " last=1d at=2026-01-07T00:00:00Z, align=around for 2026-01-05T00:00:00Z to"
                 + " 2026-01-07T00:00:00Z)");
   }
@@ -192,7 +191,7 @@ final class SpanQuestionsTest {
       delimiter = '|',
       value = {
         "last=1h&align=left | BAD_PARAMETER | align: left (expected: around)",
-        "window=day&align=around | BAD_WINDOW | align: around (expected: only together with last or start)",
+        "window=day&align=around | BAD_WINDOW | align: around requires last or start",
       })
   void onlySpansHaveSomethingAroundThem(String query, String reason, String message)
       throws Exception {

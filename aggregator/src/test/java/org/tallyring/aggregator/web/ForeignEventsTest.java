@@ -218,7 +218,7 @@ class ForeignEventsTest {
     assertThatThrownBy(() -> sent("", body, "content-encoding", "br"))
         .hasMessageContaining("content-encoding: br (expected: gzip or none)");
     assertThatThrownBy(() -> sent("", "{}", "content-encoding", "gzip"))
-        .hasMessageContaining("not packed by gzip");
+        .hasMessageContaining("invalid or truncated gzip data");
   }
 
   @Test

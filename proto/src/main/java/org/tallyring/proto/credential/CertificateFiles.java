@@ -72,10 +72,12 @@ public final class CertificateFiles {
   public static CertificateFiles open(
       @Nullable Path certificate, @Nullable Path key, @Nullable Path authorities) {
     if (certificate == null && key != null) {
-      throw new IllegalArgumentException("certificate: none (expected: the one of " + key + ")");
+      throw new IllegalArgumentException(
+          "certificate: none (expected: the certificate for " + key + ")");
     }
     if (certificate != null && key == null) {
-      throw new IllegalArgumentException("key: none (expected: the one of " + certificate + ")");
+      throw new IllegalArgumentException(
+          "key: none (expected: the private key for " + certificate + ")");
     }
     return new CertificateFiles(certificate, key, authorities);
   }
@@ -100,7 +102,7 @@ public final class CertificateFiles {
           null);
       return context;
     } catch (GeneralSecurityException e) {
-      throw new IllegalStateException("this Java has no TLS", e);
+      throw new IllegalStateException("this JVM does not support TLS", e);
     }
   }
 
@@ -133,10 +135,12 @@ public final class CertificateFiles {
       seen = now;
       untold = false;
       log()
-          .info("certificates: read again{}", end().map(end -> "; ours ends at " + end).orElse(""));
+          .info(
+              "Reloaded the certificates{}",
+              end().map(end -> "; this process's certificate expires at " + end).orElse(""));
     } catch (IllegalArgumentException | GeneralSecurityException | IOException e) {
       if (untold && now.equals(seen)) {
-        log().warn("{}; the certificates read before stay in use", e.getMessage());
+        log().warn("{}; the previous certificates stay in use", e.getMessage());
         untold = false;
       } else {
         untold = true;
@@ -154,8 +158,7 @@ public final class CertificateFiles {
     try {
       return file == null ? NOTHING : Files.readAllBytes(file);
     } catch (IOException e) {
-      throw new IllegalArgumentException(
-          name + ": " + file + " (expected: a file that can be read)", e);
+      throw new IllegalArgumentException(name + ": " + file + " (expected: a readable file)", e);
     }
   }
 

@@ -124,17 +124,17 @@ final class Pem {
       throw wrong(
           "certificate",
           file,
-          "one that is valid; it ended at " + certificate.getNotAfter().toInstant(),
+          "a valid certificate; it expired at " + certificate.getNotAfter().toInstant(),
           null);
     } catch (CertificateNotYetValidException e) {
       throw wrong(
           "certificate",
           file,
-          "one that is valid; it begins at " + certificate.getNotBefore().toInstant(),
+          "a valid certificate; it is not valid before " + certificate.getNotBefore().toInstant(),
           null);
     }
     if (!isPair(certificate, key)) {
-      throw wrong("certificate", file, "the one that belongs to the key", null);
+      throw wrong("certificate", file, "the certificate that matches the private key", null);
     }
   }
 

@@ -51,7 +51,7 @@ public final class ShownToken extends CallCredentials {
     try {
       text = read(file);
     } catch (IllegalArgumentException e) {
-      log().warn("{}; the token read before is shown", e.getMessage());
+      log().warn("{}; the previous token stays in use", e.getMessage());
     }
   }
 
@@ -59,8 +59,7 @@ public final class ShownToken extends CallCredentials {
     try {
       return checked("in " + file, Files.readString(file).strip());
     } catch (IOException e) {
-      throw new IllegalArgumentException(
-          "token: in " + file + " (expected: a file that can be read)", e);
+      throw new IllegalArgumentException("token: in " + file + " (expected: a readable file)", e);
     }
   }
 
@@ -68,7 +67,7 @@ public final class ShownToken extends CallCredentials {
   private static String checked(String where, String token) {
     if (token.isEmpty() || !token.chars().allMatch(c -> c > ' ' && c < 0x7F)) {
       throw new IllegalArgumentException(
-          "token: " + where + " (expected: one word of letters, digits and signs)");
+          "token: " + where + " (expected: printable ASCII characters without spaces)");
     }
     return token;
   }

@@ -175,7 +175,7 @@ public final class CriterionText {
     throw new IllegalArgumentException(
         "where: "
             + text
-            + " (expected: a metric, one of >= <= > < =, and a whole number of 64 bits; or a label,"
+            + " (expected: a metric, one of >= <= > < =, and a 64-bit integer; or a label,"
             + " = and a value)");
   }
 

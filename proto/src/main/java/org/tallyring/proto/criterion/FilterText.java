@@ -194,6 +194,6 @@ public final class FilterText {
     return new IllegalArgumentException(
         "where: "
             + filter
-            + " (expected: a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and an integer of 64 bits)");
+            + " (expected: a label filter such as country=DE, country!=DE or country in (DE,FR); or a metric, one of >= <= > < = !=, and a 64-bit integer)");
   }
 }

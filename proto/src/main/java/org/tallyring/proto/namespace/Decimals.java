@@ -70,7 +70,7 @@ public final class Decimals {
   /** Describes what {@link #minorUnits} accepts, for error messages. */
   public static String rule(int scale) {
     return scale == 0
-        ? "an integer of 64 bits"
+        ? "a 64-bit integer"
         : "a number with at most "
             + scale
             + (scale == 1 ? " digit" : " digits")

@@ -26,7 +26,7 @@ public final class LimitErrors {
     return Errors.retryable(
         Code.RESOURCE_EXHAUSTED,
         ErrorReason.ERROR_REASON_NAMESPACE_BUSY,
-        "%s: over %d %s in the namespace %s (expected: less; retry later)"
+        "%s: over %d %s in namespace %s; retry later, or raise the limit"
             .formatted(
                 limit.text(), limit.of(namespace.getLimits()), limit.unit(), namespace.getName()),
         delay.compareTo(SHORTEST_DELAY) < 0 ? SHORTEST_DELAY : delay,

@@ -14,7 +14,7 @@ import org.tallyring.proto.v1.NamespaceLimits;
  */
 public enum NamespaceLimit {
   /** Increments a second. */
-  MAX_RATE("increments a second", GetNamespaceUseResponse::getRate),
+  MAX_RATE("increments per second", GetNamespaceUseResponse::getRate),
   /** Distinct keys. */
   MAX_KEYS("keys", GetNamespaceUseResponse::getKeys),
   /** Metrics. */

@@ -53,7 +53,7 @@ public final class TimeText {
     Instant time =
         LocalDateTime.from(parsed).atZone(zone == null ? ZoneOffset.UTC : zone).toInstant();
     if (!WindowLevel.isTime(time)) {
-      throw new DateTimeException(text + " lies outside of the years 1 to 9999");
+      throw new DateTimeException(text + " is outside the years 1 to 9999");
     }
     return time;
   }

@@ -51,7 +51,9 @@ public final class Intervals {
               .orElseThrow(
                   () ->
                       new IllegalArgumentException(
-                          "interval.bucket: " + message.getBucket() + " (expected: a kind)"));
+                          "interval.bucket: "
+                              + message.getBucket()
+                              + " (expected: a kind of bucket)"));
       return new Interval(
           level,
           BucketWidth.MINUTE.in(calendar),

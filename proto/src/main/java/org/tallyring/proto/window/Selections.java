@@ -95,7 +95,7 @@ public final class Selections {
   private static TimeSelection span(WindowSelector selector) {
     if (selector.getWindow() != Window.WINDOW_UNSPECIFIED) {
       throw new IllegalArgumentException(
-          "window: " + selector.getWindow() + " (expected: none together with last)");
+          "window: " + selector.getWindow() + " cannot be used with last");
     }
     return TimeSelection.span(
         ProtoTimes.duration(selector.getLast()), moment(selector, Moment.CURRENT));

@@ -121,10 +121,10 @@ final class SelectionsTest {
     assertBad(
         WindowSelector.newBuilder().setWindow(Window.WINDOW_MINUTE), "window: minute (expected: ");
     assertBad(
-        last("PT1H").setWindow(Window.WINDOW_DAY),
-        "window: WINDOW_DAY (expected: none together with last)");
+        last("PT1H").setWindow(Window.WINDOW_DAY), "window: WINDOW_DAY cannot be used with last");
     assertBad(last("PT0S"), "last: PT0S (expected: 1 ms to 400 days)");
-    assertBad(last("PT59S"), "last: PT59S (expected: 1m, the metric's finest bucket, to 400 days)");
+    assertBad(
+        last("PT59S"), "last: PT59S (expected: 1m, the metric's base resolution, to 400 days)");
     assertBad(last("P401D"), "last: PT9624H (expected: 1 ms to 400 days)");
     assertBad(last("PT1H").setCurrent(false), "window.current: false (expected: true, ");
     assertBad(last("PT1H").setTime(time("2026-01-15T10:35:21Z")), "window.time: ");

@@ -37,7 +37,7 @@ public final class EventIdRules {
 
   /** The rule for text, for messages. */
   public static final String TEXT_RULE =
-      "a UUID, 0x and 2 to 32 hexadecimal digits, or a text of 1 to 128 bytes";
+      "a UUID, 0x and 2 to 32 hexadecimal digits, or a string of 1 to 128 bytes";
 
   private static final int MAX_TEXT_BYTES = 128;
 

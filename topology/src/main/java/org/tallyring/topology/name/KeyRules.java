@@ -134,7 +134,7 @@ public final class KeyRules {
       int codePoint = first == 0xC2 ? bytes[i + 1] & 0xFF : first;
       what = String.format("control character U+%04X at byte %d", codePoint, i - offset);
     } else {
-      what = String.format("no UTF-8 from byte %d on (0x%02X)", i - offset, first);
+      what = String.format("invalid UTF-8 at byte %d (0x%02X)", i - offset, first);
     }
     return what;
   }

@@ -15,7 +15,7 @@ public record Move(int rangeId, String from, String to, Reason reason) {
     return "range "
         + rangeId
         + (from.isEmpty() ? "" : " from " + from)
-        + (to.isEmpty() ? " to nobody" : " to " + to)
+        + (to.isEmpty() ? " to no shard" : " to " + to)
         + ": "
         + reason.because();
   }

@@ -32,7 +32,7 @@ public record BucketWidth(long millis, Calendar calendar) {
   public BucketWidth {
     if (millis < 1 || millis > HOUR_MILLIS || HOUR_MILLIS % millis != 0) {
       throw new IllegalArgumentException(
-          "bucket: " + millis + " ms (expected: what divides an hour)");
+          "bucket: " + millis + " ms (expected: a divisor of one hour)");
     }
   }
 

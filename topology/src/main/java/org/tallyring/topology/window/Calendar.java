@@ -69,7 +69,9 @@ public final class Calendar {
     }
     if (!isClock) {
       throw new IllegalArgumentException(
-          "time_zone: " + zone + " (expected: rising moments, and an offset more than there are)");
+          "time_zone: "
+              + zone
+              + " (expected: ascending transitions, and one more offset than transitions)");
     }
     return new Calendar(zone, changesMillis.clone(), offsetsMillis.clone());
   }

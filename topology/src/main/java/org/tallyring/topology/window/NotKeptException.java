@@ -22,11 +22,11 @@ public final class NotKeptException extends RuntimeException {
       String what, WindowLevel level, Calendar calendar, long keptFromMillis) {
     return new NotKeptException(
         what
-            + " (expected: from "
+            + " (expected: "
             + calendar.text(keptFromMillis)
-            + " on; earlier "
+            + " or later; earlier "
             + plural(level)
-            + " are not kept any more)",
+            + " have expired)",
         keptFromMillis);
   }
 

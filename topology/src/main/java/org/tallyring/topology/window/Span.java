@@ -73,7 +73,7 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
               + Duration.ofMillis(lengthMillis)
               + " (expected: "
               + width
-              + ", the metric's finest bucket, to 400 days)");
+              + ", the metric's base resolution, to 400 days)");
     }
     if (moment.kind() == Moment.Kind.TIME) {
       TimeSelection.checkAhead(moment.timeMillis(), now.millis(), width.calendar());
@@ -237,7 +237,7 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
         asked
             + " (expected: whole "
             + wholeBuckets(level, width.calendar())
-            + ", shorter buckets of that time are not kept any more; nearest: "
+            + ", because finer buckets of that time have expired; nearest: "
             + nearest
             + "align=around for "
             + width.calendar().text(around.startMillis())

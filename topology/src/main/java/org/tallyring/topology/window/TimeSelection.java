@@ -100,8 +100,7 @@ public final class TimeSelection {
       return new TimeSelection(new DateRange(null, range.start(), range.end(), true));
     }
     if (span == null) {
-      throw new IllegalArgumentException(
-          "align: around (expected: only together with last or start)");
+      throw new IllegalArgumentException("align: around requires last or start");
     }
     return new TimeSelection(level, moment, span.around());
   }
@@ -175,7 +174,7 @@ public final class TimeSelection {
     }
     if (span == null && level == WindowLevel.ALL) {
       throw new IllegalArgumentException(
-          "compare: given for all time (expected: a window or span that has a time before it)");
+          "compare: cannot be used with all time; select a window, span or date range");
     }
     Resolved present = resolve(nowMillis, latenessMillis, width, kept);
     Interval interval = present.interval();

@@ -171,7 +171,7 @@ final class AssignmentPlannerTest {
     assertThat(new Move(7, "shard-2", "shard-1", Reason.REBALANCE).sentence())
         .isEqualTo("range 7 from shard-2 to shard-1: to even out the load");
     assertThat(new Move(7, "shard-2", "", Reason.OWNER_DEAD).sentence())
-        .isEqualTo("range 7 from shard-2 to nobody: its owner is not alive");
+        .isEqualTo("range 7 from shard-2 to no shard: its owner is not alive");
   }
 
   /** Runs of owners, given as count and id in turn. */

@@ -172,7 +172,10 @@ class CompareTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"ALL, WEEK, compare: given for all time", "MONTH, WEEK, compare: week (expected: "})
+  @CsvSource({
+    "ALL, WEEK, compare: cannot be used with all time",
+    "MONTH, WEEK, compare: week (expected: "
+  })
   void someTimesHaveNoneBefore(String level, Earlier with, String message) {
     TimeSelection selection = selection(level, "current");
 

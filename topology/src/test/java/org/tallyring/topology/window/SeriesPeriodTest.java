@@ -79,8 +79,7 @@ final class SeriesPeriodTest {
                     period, KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, 10 * 3_600_000)))
         .isInstanceOf(NotKeptException.class)
         .hasMessage(
-            "end_time: 1970-01-01T10:00:00Z (expected: from 1970-01-01T10:00:00Z on; earlier hours"
-                + " are not kept any more)");
+            "end_time: 1970-01-01T10:00:00Z (expected: 1970-01-01T10:00:00Z or later; earlier hours have expired)");
   }
 
   @Test

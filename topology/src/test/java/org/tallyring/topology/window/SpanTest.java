@@ -42,8 +42,7 @@ final class SpanTest {
     assertThatThrownBy(() -> resolve(day, DAYS_OF_OCTOBER))
         .isInstanceOf(NotKeptException.class)
         .hasMessage(
-            "last: PT24H until 2026-10-02T07:00:00Z (expected: whole UTC days, shorter buckets of"
-                + " that time are not kept any more; nearest: last=1d at=2026-10-02T00:00:00Z,"
+            "last: PT24H until 2026-10-02T07:00:00Z (expected: whole UTC days, because finer buckets of that time have expired; nearest: last=1d at=2026-10-02T00:00:00Z,"
                 + " last=1d at=2026-10-03T00:00:00Z, align=around for 2026-10-01T00:00:00Z to"
                 + " 2026-10-03T00:00:00Z)")
         .extracting(refused -> ((NotKeptException) refused).keptFromMillis())
@@ -121,8 +120,7 @@ final class SpanTest {
 
     assertThatThrownBy(() -> resolve(dayAndHalf, days))
         .hasMessageContaining(
-            "last: PT36H (expected: whole UTC days, shorter buckets of that time are not kept any"
-                + " more; nearest: last=2d at=current, last=1d at=current, align=around for"
+            "last: PT36H (expected: whole UTC days, because finer buckets of that time have expired; nearest: last=2d at=current, last=1d at=current, align=around for"
                 + " 2026-12-13T00:00:00Z to 2026-12-16T00:00:00Z)");
     assertThat(resolve(dayAndHalf.around(), days).interval())
         .isEqualTo(interval(WindowLevel.DAY, "2026-12-13T00:00:00Z", "2026-12-16T00:00:00Z"));
@@ -134,7 +132,7 @@ final class SpanTest {
   void onlyASpanHasSomethingAroundIt() {
     assertThatThrownBy(() -> TimeSelection.window(WindowLevel.DAY, Moment.CURRENT).around())
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("align: around (expected: only together with last or start)");
+        .hasMessage("align: around requires last or start");
   }
 
   @Test

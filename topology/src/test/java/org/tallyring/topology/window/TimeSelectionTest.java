@@ -138,7 +138,7 @@ final class TimeSelectionTest {
     assertThatThrownBy(
             () -> short30.resolve(NOW, LATENESS, BucketWidth.MINUTE, KeptBuckets.EVERYTHING))
         .isInstanceOf(IllegalArgumentException.class)
-        .hasMessage("last: PT30S (expected: 1m, the metric's finest bucket, to 400 days)");
+        .hasMessage("last: PT30S (expected: 1m, the metric's base resolution, to 400 days)");
     assertThat(
             short30
                 .resolve(NOW, LATENESS, new BucketWidth(30_000), KeptBuckets.EVERYTHING)
@@ -221,8 +221,7 @@ final class TimeSelectionTest {
     assertThatThrownBy(() -> gone.resolve(NOW, LATENESS, BucketWidth.MINUTE, kept))
         .isInstanceOf(NotKeptException.class)
         .hasMessage(
-            "window: hour of 2012-07-04T23:00:00Z (expected: from 2012-07-05T00:00:00Z on; earlier"
-                + " hours are not kept any more)");
+            "window: hour of 2012-07-04T23:00:00Z (expected: 2012-07-05T00:00:00Z or later; earlier hours have expired)");
     assertThat(
             TimeSelection.window(WindowLevel.HOUR, Moment.at(millis("2012-07-05T00:00:00Z")))
                 .resolve(NOW, LATENESS, BucketWidth.MINUTE, kept)
