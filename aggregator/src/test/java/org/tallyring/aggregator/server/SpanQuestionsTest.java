@@ -191,7 +191,7 @@ final class SpanQuestionsTest {
       delimiter = '|',
       value = {
         "last=1h&align=left | BAD_PARAMETER | align: left (expected: around)",
-        "window=day&align=around | BAD_WINDOW | align: around requires last or start",
+        "window=day&align=around | BAD_WINDOW | align: around (expected: only together with last or start)",
       })
   void onlySpansHaveSomethingAroundThem(String query, String reason, String message)
       throws Exception {
