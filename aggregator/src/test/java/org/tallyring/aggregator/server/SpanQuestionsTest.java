@@ -76,8 +76,7 @@ final class SpanQuestionsTest {
     assertThat(error.path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     assertThat(error.path("message").textValue())
         .isEqualTo(
-            "last: PT24H until 2026-01-06T08:00:00Z (expected: whole UTC days, shorter buckets of"
-                + " that time are not kept any more; nearest: last=1d at=2026-01-06T00:00:00Z,"
+            "last: PT24H until 2026-01-06T08:00:00Z (expected: whole UTC days, because finer buckets of that time have expired; nearest: last=1d at=2026-01-06T00:00:00Z,"
                 + " last=1d at=2026-01-07T00:00:00Z, align=around for 2026-01-05T00:00:00Z to"
                 + " 2026-01-07T00:00:00Z)");
   }
