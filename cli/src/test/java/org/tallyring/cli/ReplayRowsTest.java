@@ -187,7 +187,7 @@ final class ReplayRowsTest {
         "--delta n | k,n~a,1~,~\"e\",count~x,9~~k,n~b,2~        | a 1;b 2     | f: line 4 starts another table (e, count), whose rows are skipped; name its columns to import it",
         "``        | k,n~a,1~~e,count~x,9~                      | a 1;e 1;x 1 | f: line 4 may start another table (e, count), but the rows below it are read as part of the first; if it does, split the file there",
         "--delta n | k,n~a,1~~b,2~                              | a 1;b 2     |",
-        "--delta n | k,n~~a,1~~b,many~~c,2~                     | a 1;c 2     | f:5: rejected: delta: many (expected: an integer of 64 bits)",
+        "--delta n | k,n~~a,1~~b,many~~c,2~                     | a 1;c 2     | f:5: rejected: delta: many (expected: a 64-bit integer)",
         "--delta n | k,n~Total,3~a,1~b,2~                       | a 1;b 2     | f:2 has the sum of all rows below it and is skipped; --exact-keys counts it",
         "--delta n | k,n~Total,4~a,1~b,2~                       | a 1;b 2;Total 4 | f:2 may be a summary row, but is counted as the key Total; to skip it, add --where 'COL!=Total' with the column of --key",
         "--time t  | t,k~2024-03-01,a~Grand total,~             | a 1         | f: line 3 is a summary row without a key or a time, and is skipped",

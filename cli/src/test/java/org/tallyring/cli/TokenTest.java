@@ -36,7 +36,7 @@ final class TokenTest {
         .contains("token-2");
     assertThat(token("create", "token-1", "--role", "read:shop").err())
         .isEqualTo(
-            "tally: name: token-1 (expected: one that is not in "
+            "tally: name: token-1 (expected: a name that is not already in "
                 + directory.resolve("callers")
                 + ")\n");
     assertThat(token("list", "--output", "tsv").outLines())

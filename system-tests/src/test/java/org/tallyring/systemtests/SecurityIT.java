@@ -168,9 +168,9 @@ final class SecurityIT {
       client.recordAsync(Increment.of("clicks", "lamp")).join();
       assertThatThrownBy(() -> client.count("clicks", "lamp"))
           .isInstanceOf(TallyringException.class)
-          .hasMessageContaining("caller: writer (expected: one with read:shop)");
+          .hasMessageContaining("caller writer lacks the role read:shop");
       assertThatThrownBy(() -> elsewhere.recordAsync(Increment.of("clicks", "lamp")).join())
-          .hasMessageContaining("caller: writer (expected: one with write:default)");
+          .hasMessageContaining("caller writer lacks the role write:default");
     }
     callers.remove("writer");
     await().until(() -> ask("/v1/session", writer).statusCode() == 401);
@@ -230,7 +230,7 @@ final class SecurityIT {
       page.navigate("https://" + address + "/");
       page.getByLabel("Token").fill("wrong");
       page.getByText("Go on").click();
-      assertThat(page.locator("dialog [role=alert]")).containsText("token: not known");
+      assertThat(page.locator("dialog [role=alert]")).containsText("invalid or has expired");
       page.getByLabel("Token").fill(admin());
       page.getByText("Go on").click();
       assertThat(page.locator("#truth")).containsText("8 of 8 ranges");

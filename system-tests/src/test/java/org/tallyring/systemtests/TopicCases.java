@@ -234,7 +234,7 @@ abstract class TopicCases {
     createTopic("upgraded", 1);
     send("upgraded", 0, 40, TopicCases::order);
     TallyProcess former = command("upgraded", "upgraded", "--group", "tallyring", "--from", "end");
-    until(() -> former.stderr().contains("Ctrl-C ends it"));
+    until(() -> former.stderr().contains("press Ctrl-C to stop"));
     send("upgraded", 0, 100, TopicCases::order);
     awaitTotal("upgraded", "clicks", 100);
     former.terminate();

@@ -73,8 +73,8 @@ final class QuantityTest {
       value = {
         "1,250 | delta: 1,250 (expected: an unambiguous number; this can be 1250 or 1.25)",
         "2.500 | delta: 2.500 (expected: an unambiguous number; this can be 2500 or 2.5)",
-        "''      | delta: empty (expected: an integer of 64 bits)",
-        "1.5   | delta: 1.5 (expected: an integer of 64 bits; it needs a metric created with --scale 1)",
+        "''      | delta: empty (expected: a 64-bit integer)",
+        "1.5   | delta: 1.5 (expected: a 64-bit integer; it needs a metric created with --scale 1)",
       })
   void theReasonSaysWhatCanBeMeant(String text, String reason) {
     assertThat(Quantity.violation(text, 0)).isEqualTo(reason);

@@ -42,7 +42,7 @@ final class LimitedIntakeTest {
         .containsExactly("2:NAMESPACE_BUSY", "3:NAMESPACE_BUSY", "2:NAMESPACE_BUSY");
     StatusRuntimeException error = Errors.fromProto(refused.getError());
     assertThat(error.getStatus().getCode()).isEqualTo(Code.RESOURCE_EXHAUSTED);
-    assertThat(error).hasMessageContaining("max_rate: over 2 increments a second in the namespace");
+    assertThat(error).hasMessageContaining("max_rate: over 2 increments per second in namespace");
     assertThat(Errors.metadataOf(error)).containsEntry("limit", "max_rate");
     Duration delay = Errors.retryDelayOf(error).orElseThrow();
     assertThat(delay).isBetween(Duration.ofMillis(500), Duration.ofMillis(501));

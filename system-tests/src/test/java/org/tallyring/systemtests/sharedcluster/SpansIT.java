@@ -171,7 +171,7 @@ final class SpansIT {
     Tally.Outcome top =
         cluster.tally().run("top", "--namespace", FINE, "--metric", METRIC, "--last", "9s");
     assertThat(top.exitCode()).isEqualTo(2);
-    assertThat(top.stderr()).contains("(expected: 10s, the metric's finest bucket, to 400 days)");
+    assertThat(top.stderr()).contains("(expected: 10s, the metric's base resolution, to 400 days)");
   }
 
   @Test
@@ -295,13 +295,13 @@ final class SpansIT {
     assertThat(gone.status()).isEqualTo(404);
     assertThat(gone.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     assertThat(gone.body().path("message").textValue())
-        .startsWith("window: hour of 2012-07-02T10:00:00Z (expected: from 2012-07-");
+        .startsWith("window: hour of 2012-07-02T10:00:00Z (expected: 2012-07-");
     Tally.Outcome count =
         cluster
             .tally()
             .run("count", "88", "--namespace", BRIEF, "--window", "hour", "--at", "2012-07-02T10");
     assertThat(count.exitCode()).isEqualTo(1);
-    assertThat(count.stderr()).contains("hours are not kept any more");
+    assertThat(count.stderr()).contains("hours have expired");
 
     String key = best10(counts(0, Long.MAX_VALUE)).get(0).split("\t")[0];
     JsonNode series =
