@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-access</artifactId>
   <name>Tallyring: access</name>
-  <description>Who may do what: callers, their roles, and what each call needs.</description>
+  <description>Authentication, authorization and certificates.</description>
 
   <dependencies>
     <dependency>

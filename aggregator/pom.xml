@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-aggregator</artifactId>
   <name>Tallyring: aggregator</name>
-  <description>The stateless server that merges, caches and serves top-K answers over gRPC, REST and a page.</description>
+  <description>The stateless server that merges, caches and serves query results over gRPC, REST and the web UI.</description>
 
   <dependencies>
     <dependency>

@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-cli</artifactId>
   <name>Tallyring: command line</name>
-  <description>The tally command: starts every role and asks a running cluster.</description>
+  <description>The tally command: runs every server role and queries a running cluster.</description>
 
   <dependencies>
     <dependency>

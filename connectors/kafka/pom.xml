@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-kafka</artifactId>
   <name>Tallyring: Kafka</name>
-  <description>Counts what is in a Kafka topic, each record once.</description>
+  <description>Counts the records of a Kafka topic exactly once.</description>
 
   <dependencies>
     <dependency>

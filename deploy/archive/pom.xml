@@ -14,7 +14,7 @@
   <artifactId>tallyring-archive</artifactId>
   <packaging>pom</packaging>
   <name>Tallyring: archive</name>
-  <description>What to unpack on a machine that has Java and nothing else.</description>
+  <description>The binary archive and the Debian package.</description>
 
   <properties>
     <!-- Eighty megabytes that no other build needs. -->

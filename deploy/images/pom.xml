@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-images</artifactId>
   <name>Tallyring: images</name>
-  <description>The container image, and tests of what runs it: the compose file and the Helm chart.</description>
+  <description>The container image, and tests of the compose file and the Helm chart.</description>
 
   <properties>
     <!-- Nothing to give to others as a jar. -->

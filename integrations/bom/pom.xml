@@ -14,7 +14,7 @@
   <packaging>pom</packaging>
 
   <name>Tallyring: BOM</name>
-  <description>The versions of the libraries of Tallyring that others depend on.</description>
+  <description>The versions of the published Tallyring libraries.</description>
 
   <dependencyManagement>
     <dependencies>

@@ -13,7 +13,7 @@
 
   <artifactId>tallyring-client-shaded</artifactId>
   <name>Tallyring: client, shaded</name>
-  <description>The client with gRPC, Protobuf and Guava under names of its own, for programs that have others.</description>
+  <description>The client with relocated gRPC, Protobuf and Guava, for applications that use other versions.</description>
 
   <properties>
     <shaded>org.tallyring.shaded</shaded>

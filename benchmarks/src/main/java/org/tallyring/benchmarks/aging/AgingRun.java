@@ -23,6 +23,7 @@ import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -36,8 +37,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class AgingRun implements Callable<Integer> {
 
-  private static final String NAMESPACE = "aging";
-  private static final String PROBE_METRIC = "probes";
+  static final String NAMESPACE = "aging";
+  static final String PROBE_METRIC = "probes";
   private static final int SHOWN = 10;
   private static final int QUERIES = 5;
 
@@ -67,18 +68,10 @@ public final class AgingRun implements Callable<Integer> {
   @Option(
       names = "--keep",
       description =
-          "Keep that directory for a standalone, and skip the failover, which converts it.")
+          "Keep that directory, for a standalone or benchmarks/aging/pauses, and skip the failover.")
   private boolean keep;
 
-  @Option(names = "--tally", hidden = true)
-  private Path tally = Path.of("deploy/bin/tally");
-
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // Read by picocli.
-  private boolean help;
+  @Mixin private LauncherOptions launcher = new LauncherOptions();
 
   private final long endMillis =
       System.currentTimeMillis() / Workload.Day.MILLIS * Workload.Day.MILLIS;
@@ -102,7 +95,7 @@ public final class AgingRun implements Callable<Integer> {
     }
     Arrays.setAll(keys, rank -> ZipfKeys.key(rank).getBytes(StandardCharsets.UTF_8));
     Path directory = ServerProcess.directory(data);
-    AgedServer server = new AgedServer(tally, directory, heap);
+    AgedServer server = new AgedServer(launcher.tally(), directory, heap);
     server.cleanUpAtExit(keep);
     server.start();
     SentCounts counts = new SentCounts(endMillis, days);
@@ -119,11 +112,11 @@ public final class AgingRun implements Callable<Integer> {
     }
     if (!keep) {
       server.kill();
-      try (Failover failover = new Failover(tally, directory)) {
-        Runtime.getRuntime().addShutdownHook(new Thread(failover::close));
+      try (AgedCluster cluster = new AgedCluster(launcher.tally(), directory);
+          TallyringClient client = cluster.start()) {
         report(
             "failover beyond the session timeout: %.1f s",
-            failover.measure(NAMESPACE, PROBE_METRIC));
+            cluster.failOver(client, /* withEventIds= */ true));
       }
     }
     report("rejected: %d, differences: %d", rejected.get(), differences.size());
@@ -251,7 +244,7 @@ public final class AgingRun implements Callable<Integer> {
   }
 
   @FormatMethod
-  private static void report(String format, Object... values) {
+  static void report(String format, Object... values) {
     System.out.println(String.format(Locale.ROOT, format, values));
   }
 }

@@ -16,6 +16,7 @@ import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Passes keys through a namespace with a key TTL, and reports the heap. */
@@ -37,15 +38,7 @@ public final class ChurnRun implements Callable<Integer> {
   @Option(names = "--data", description = "Where to create the server's temporary directory.")
   private @Nullable Path data;
 
-  @Option(names = "--tally", hidden = true)
-  private Path tally = Path.of("deploy/bin/tally");
-
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // Read by picocli.
-  private boolean help;
+  @Mixin private LauncherOptions launcher = new LauncherOptions();
 
   private ChurnRun() {}
 
@@ -56,7 +49,7 @@ public final class ChurnRun implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    AgedServer server = new AgedServer(tally, ServerProcess.directory(data), "1g");
+    AgedServer server = new AgedServer(launcher.tally(), ServerProcess.directory(data), "1g");
     server.cleanUpAtExit(false);
     server.start();
     try (TallyringClient client =

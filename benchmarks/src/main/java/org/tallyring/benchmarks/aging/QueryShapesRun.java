@@ -22,6 +22,7 @@ import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.load.process.ServerProcess;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /** Times each {@link QueryShape} on a standalone and on DuckDB. */
@@ -47,15 +48,7 @@ public final class QueryShapesRun implements Callable<Integer> {
   @Option(names = "--keep", description = "Keep that directory for a standalone.")
   private boolean keep;
 
-  @Option(names = "--tally", hidden = true)
-  private Path tally = Path.of("deploy/bin/tally");
-
-  @Option(
-      names = {"-h", "--help"},
-      usageHelp = true,
-      description = "Shows this help.")
-  @SuppressWarnings("UnusedVariable") // Read by picocli.
-  private boolean help;
+  @Mixin private LauncherOptions launcher = new LauncherOptions();
 
   private final LocalDate firstDate = LocalDate.now(ZoneOffset.UTC).minusDays(ShopTables.DAYS);
 
@@ -69,7 +62,7 @@ public final class QueryShapesRun implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException, SQLException {
     Path directory = ServerProcess.directory(data);
-    AgedServer server = new AgedServer(tally, directory, "1g");
+    AgedServer server = new AgedServer(launcher.tally(), directory, "1g");
     server.cleanUpAtExit(keep);
     server.start();
     try (ShopTables tables = new ShopTables(directory.resolve("shop.duckdb"));

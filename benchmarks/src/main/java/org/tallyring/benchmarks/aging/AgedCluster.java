@@ -1,0 +1,154 @@
+package org.tallyring.benchmarks.aging;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.tallyring.client.Increment;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.load.keys.ZipfKeys;
+import org.tallyring.load.process.FreePorts;
+
+/**
+ * Runs ZooKeeper, two bookies and three shards as separate processes on the data of a stopped
+ * standalone, which no standalone can open afterwards. History caches start empty.
+ */
+final class AgedCluster implements AutoCloseable {
+
+  static final int SHARDS = 3;
+
+  /** The default of {@code zookeeper.session-timeout}. */
+  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(6);
+
+  private static final Duration LIMIT = Duration.ofMinutes(5);
+  private static final long POLL_MILLIS = 50;
+  private static final int PROBES = 1_000;
+  private static final Pattern PAUSE =
+      Pattern.compile("handed off by .*, unavailable for (\\d+) ms");
+
+  private final Path tally;
+  private final Path directory;
+  private final int port = FreePorts.find(SHARDS + 2);
+  private final List<Process> processes = new ArrayList<>();
+  private final List<Path> logs = new ArrayList<>();
+  private final Process[] shards = new Process[SHARDS + 1];
+
+  /** Uses the standalone's data in {@code directory/data}. */
+  AgedCluster(Path tally, Path directory) {
+    this.tally = tally;
+    this.directory = directory;
+  }
+
+  /** Starts all processes, which end with this JVM at the latest, and returns a client. */
+  TallyringClient start() throws IOException, InterruptedException {
+    Runtime.getRuntime().addShutdownHook(new Thread(this::close));
+    Path data = directory.resolve("data");
+    start("zookeeper", "zookeeper.port=" + port, "zookeeper.data-dir=" + data.resolve("zookeeper"));
+    startBookie("local", 1, data.resolve("bookie"));
+    startBookie("second", 2, data.resolve("second"));
+    for (int shard = 1; shard <= SHARDS; shard++) {
+      startShard(shard);
+    }
+    return TallyringClient.builder()
+        .servers("127.0.0.1:" + (port + SHARDS), "127.0.0.1:" + (port + SHARDS - 1))
+        .namespace(AgingRun.NAMESPACE)
+        .deadline(LIMIT)
+        .build();
+  }
+
+  /**
+   * Kills a shard, and returns the seconds beyond the session timeout until every range has
+   * acknowledged a write.
+   */
+  double failOver(TallyringClient client, boolean withEventIds) throws InterruptedException {
+    writeToAllRanges(client, withEventIds);
+    // The first shard has ranges even if the others were late.
+    shards[1].destroyForcibly().waitFor();
+    long killed = System.nanoTime();
+    writeToAllRanges(client, withEventIds);
+    return (System.nanoTime() - killed - SESSION_TIMEOUT.toNanos()) / 1e9;
+  }
+
+  /** Stops a shard with SIGTERM, so that it hands its ranges off, and starts it again. */
+  void restart(int shard) throws IOException, InterruptedException {
+    shards[shard].destroy();
+    shards[shard].waitFor();
+    startShard(shard);
+  }
+
+  /** The pauses of all hand-offs so far, in milliseconds. */
+  List<Integer> handOffPauses() throws IOException {
+    List<Integer> pauses = new ArrayList<>();
+    for (Path log : logs) {
+      PAUSE
+          .matcher(Files.readString(log))
+          .results()
+          .forEach(match -> pauses.add(Integer.valueOf(match.group(1))));
+    }
+    return pauses;
+  }
+
+  static void writeToAllRanges(TallyringClient client, boolean withEventIds) {
+    CompletableFuture.allOf(
+            IntStream.range(0, PROBES)
+                .mapToObj(rank -> Increment.builder(AgingRun.PROBE_METRIC, ZipfKeys.key(rank)))
+                .map(probe -> withEventIds ? probe.eventId(UUID.randomUUID()) : probe)
+                .map(probe -> client.recordAsync(probe.build()))
+                .toArray(CompletableFuture[]::new))
+        .join();
+  }
+
+  private void startBookie(String id, int number, Path data)
+      throws IOException, InterruptedException {
+    start(
+        "bookie",
+        "zookeeper.connect=127.0.0.1:" + port,
+        "bookie.id=" + id,
+        "bookie.port=" + (port + SHARDS + number),
+        "bookie.data-dir=" + data);
+  }
+
+  private void startShard(int shard) throws IOException, InterruptedException {
+    shards[shard] =
+        start(
+            "shard-server",
+            "zookeeper.connect=127.0.0.1:" + port,
+            "cluster.name=standalone",
+            "shard.id=shard-" + shard,
+            "shard.port=" + (port + shard),
+            "controller.expected-members=" + SHARDS,
+            "history.cache-dir=" + directory);
+  }
+
+  private Process start(String role, String... settings) throws IOException, InterruptedException {
+    Path log = directory.resolve(role + "-" + logs.size() + ".log");
+    logs.add(log);
+    List<String> command =
+        Stream.concat(Stream.of(tally.toString(), role), Stream.of(settings).map("--set="::concat))
+            .toList();
+    Process process =
+        new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start();
+    processes.add(process);
+    long started = System.nanoTime();
+    while (!Files.readString(log).contains(" is ready")) {
+      if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
+          || System.nanoTime() - started > LIMIT.toNanos()) {
+        throw new IOException(role + " did not start: " + Files.readString(log));
+      }
+    }
+    return process;
+  }
+
+  @Override
+  public void close() {
+    processes.forEach(process -> process.destroyForcibly().onExit().join());
+  }
+}
