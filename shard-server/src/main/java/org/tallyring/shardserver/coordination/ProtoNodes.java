@@ -9,7 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.api.BackgroundCallback;
 import org.apache.curator.framework.api.CuratorEvent;
 import org.apache.zookeeper.CreateMode;
 import org.apache.zookeeper.KeeperException;
@@ -53,41 +55,55 @@ final class ProtoNodes implements AutoCloseable {
         future,
         "cannot read " + path,
         path,
-        () ->
-            client
-                .getData()
-                .inBackground((ignored, event) -> readDone(future, event, path, absent, parser))
-                .forPath(path));
+        callback -> client.getData().inBackground(callback).forPath(path),
+        event -> readDone(future, event, path, absent, parser));
     return future;
   }
 
-  private interface Question {
-    void ask() throws Exception;
+  private interface Request {
+    void send(BackgroundCallback callback) throws Exception;
   }
 
-  /** Asks when the server knows all that was stored before this call. */
+  /**
+   * Reads after the server has everything that was stored before this call. ZooKeeper handles the
+   * requests of a session in order, so the sync and the read share one round trip.
+   */
   private void afterSync(
-      CompletableFuture<?> future, String failure, String path, Question question) {
-    try {
-      client
-          .sync()
-          .inBackground(
-              (ignored, event) -> {
-                if (Code.get(event.getResultCode()) == Code.OK) {
-                  ask(future, failure, question);
-                } else {
-                  fail(future, failure(failure, event.getResultCode()));
-                }
-              })
-          .forPath(path);
-    } catch (Exception e) {
-      fail(future, CoordinationException.of(failure, e));
-    }
+      CompletableFuture<?> future,
+      String failure,
+      String path,
+      Request read,
+      Consumer<CuratorEvent> done) {
+    CompletableFuture<Void> synced = new CompletableFuture<>();
+    send(
+        future,
+        failure,
+        callback -> client.sync().inBackground(callback).forPath(path),
+        event -> {
+          if (Code.get(event.getResultCode()) == Code.OK) {
+            synced.complete(null);
+          } else {
+            fail(future, failure(failure, event.getResultCode()));
+          }
+        });
+    send(
+        future,
+        failure,
+        read,
+        event -> {
+          if (synced.isDone()) {
+            done.accept(event);
+          } else {
+            // Curator's retries can put the read ahead of the sync.
+            var unused = synced.thenRun(() -> send(future, failure, read, done));
+          }
+        });
   }
 
-  private void ask(CompletableFuture<?> future, String failure, Question question) {
+  private void send(
+      CompletableFuture<?> future, String failure, Request request, Consumer<CuratorEvent> done) {
     try {
-      question.ask();
+      request.send((ignored, event) -> done.accept(event));
     } catch (Exception e) {
       fail(future, CoordinationException.of(failure, e));
     }
@@ -120,39 +136,31 @@ final class ProtoNodes implements AutoCloseable {
         future,
         "cannot list " + path,
         path,
-        () ->
-            client
-                .getChildren()
-                .inBackground(
-                    (ignored, event) -> {
-                      if (Code.get(event.getResultCode()) == Code.OK) {
-                        succeed(future, event.getChildren().stream().sorted().toList());
-                      } else {
-                        fail(future, failure("cannot list " + path, event.getResultCode()));
-                      }
-                    })
-                .forPath(path));
+        callback -> client.getChildren().inBackground(callback).forPath(path),
+        event -> {
+          if (Code.get(event.getResultCode()) == Code.OK) {
+            succeed(future, event.getChildren().stream().sorted().toList());
+          } else {
+            fail(future, failure("cannot list " + path, event.getResultCode()));
+          }
+        });
     return future;
   }
 
   /** The version of a node that exists, as the server knows it, which may be a former one. */
   CompletableFuture<Integer> version(String path) {
     CompletableFuture<Integer> future = track();
-    ask(
+    send(
         future,
         "cannot read " + path,
-        () ->
-            client
-                .checkExists()
-                .inBackground(
-                    (ignored, event) -> {
-                      if (Code.get(event.getResultCode()) == Code.OK) {
-                        succeed(future, event.getStat().getVersion());
-                      } else {
-                        fail(future, failure("cannot read " + path, event.getResultCode()));
-                      }
-                    })
-                .forPath(path));
+        callback -> client.checkExists().inBackground(callback).forPath(path),
+        event -> {
+          if (Code.get(event.getResultCode()) == Code.OK) {
+            succeed(future, event.getStat().getVersion());
+          } else {
+            fail(future, failure("cannot read " + path, event.getResultCode()));
+          }
+        });
     return future;
   }
 
