@@ -1,4 +1,4 @@
-# For Alertmanager: what is critical goes to Slack and by e-mail, the rest to Slack. Put in your own addresses.
+# Alertmanager template: all alerts go to Slack, and critical ones also by e-mail. Replace the addresses.
 global:
   smtp_smarthost: "mail.example.com:587"
   smtp_from: "tallyring@example.com"
@@ -19,7 +19,7 @@ receivers:
       - channel: "#tallyring"
         send_resolved: true
         title: "{{ .Status | toUpper }} {{ .CommonLabels.alertname }} ({{ .CommonLabels.cluster }})"
-        text: "{{ range .Alerts }}{{ .Annotations.summary }}\nWhat to do: {{ .Annotations.runbook }}\n{{ end }}"
+        text: "{{ range .Alerts }}{{ .Annotations.summary }}\nRunbook: {{ .Annotations.runbook }}\n{{ end }}"
   - name: slack-and-mail
     slack_configs: *slack
     email_configs:

@@ -1,5 +1,5 @@
-# For Prometheus: what to scrape, and the rules beside this file. Addresses are those of the sample configurations;
-# a standalone cluster has one, its aggregator's, which shows the shards' metrics too.
+# Prometheus configuration. The targets are those of `tally init cluster` with its defaults, on one machine.
+# For a standalone, keep only the first job: its port has the metrics of the shards too.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -16,13 +16,13 @@ scrape_configs:
   # metrics.host and metrics.port of each shard's configuration.
   - job_name: tallyring-shard
     static_configs:
-      - targets: ["127.0.0.1:9301", "127.0.0.1:9302", "127.0.0.1:9303"]
+      - targets: ["127.0.0.1:7371", "127.0.0.1:7372", "127.0.0.1:7373"]
         labels: {cluster: tallyring}
 
   # metrics.host and metrics.port of each bookie's and each ZooKeeper server's configuration.
   - job_name: tallyring-storage
     static_configs:
-      - targets: ["127.0.0.1:9311", "127.0.0.1:9312", "127.0.0.1:9313", "127.0.0.1:9321"]
+      - targets: ["127.0.0.1:7470", "127.0.0.1:7471", "127.0.0.1:7472", "127.0.0.1:7210"]
         labels: {cluster: tallyring}
 
 # alerting:

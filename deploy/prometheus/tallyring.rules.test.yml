@@ -1,10 +1,10 @@
-# promtool test rules tallyring.rules.test.yml: each alert fires on what it is for, and on nothing else.
+# promtool test rules tallyring.rules.test.yml: each alert fires for its fault, and not for a healthy cluster.
 rule_files:
   - tallyring.rules.yml
 evaluation_interval: 15s
 
 tests:
-  - name: a cluster that is well
+  - name: a healthy cluster
     interval: 15s
     input_series:
       - series: 'up{job="tallyring-shard",cluster="c",instance="a:1"}'
@@ -70,8 +70,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "a:1", job: "tallyring-shard", severity: "critical"}
             exp_annotations:
-              summary: "a:1 does not answer Prometheus."
-              runbook: docs/guides/operations.md#tallyringdown
+              summary: "a:1 cannot be scraped."
+              runbook: docs/guides/runbooks.md#tallyringdown
 
   - name: TallyringAnswersLackRanges
     interval: 15s
@@ -86,8 +86,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "critical"}
             exp_annotations:
-              summary: "Answers of a:1 lack ranges."
-              runbook: docs/guides/operations.md#tallyringanswerslackranges
+              summary: "Results from a:1 are incomplete: ranges are missing."
+              runbook: docs/guides/runbooks.md#tallyringanswerslackranges
 
   - name: TallyringAnswersAreOld
     interval: 15s
@@ -100,8 +100,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "warning"}
             exp_annotations:
-              summary: "a:1 answers with counts 9 s old."
-              runbook: docs/guides/operations.md#tallyringanswersareold
+              summary: "Rankings from a:1 are 9 s stale."
+              runbook: docs/guides/runbooks.md#tallyringanswersareold
 
   - name: TallyringRangesNotServed
     interval: 15s
@@ -116,8 +116,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", severity: "critical"}
             exp_annotations:
-              summary: "Some ranges are served by no shard."
-              runbook: docs/guides/operations.md#tallyringrangesnotserved
+              summary: "Some ranges are not served by any shard."
+              runbook: docs/guides/runbooks.md#tallyringrangesnotserved
 
   - name: TallyringOutOfTouch
     interval: 15s
@@ -130,8 +130,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "critical"}
             exp_annotations:
-              summary: "shard-1 cannot reach ZooKeeper."
-              runbook: docs/guides/operations.md#tallyringoutoftouch
+              summary: "shard-1 is disconnected from ZooKeeper."
+              runbook: docs/guides/runbooks.md#tallyringoutoftouch
 
   - name: TallyringRangesLost
     interval: 15s
@@ -145,7 +145,7 @@ tests:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "warning"}
             exp_annotations:
               summary: "shard-1 has lost ranges."
-              runbook: docs/guides/operations.md#tallyringrangeslost
+              runbook: docs/guides/runbooks.md#tallyringrangeslost
 
   - name: TallyringOverloaded
     interval: 15s
@@ -158,8 +158,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "warning"}
             exp_annotations:
-              summary: "shard-1 refuses increments: producers are faster than bookies."
-              runbook: docs/guides/operations.md#tallyringoverloaded
+              summary: "shard-1 is overloaded and applies backpressure to producers."
+              runbook: docs/guides/runbooks.md#tallyringoverloaded
 
   - name: TallyringProducerIsWrong
     interval: 15s
@@ -172,8 +172,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", shard: "shard-1", reason: "BAD_KEY", severity: "warning"}
             exp_annotations:
-              summary: "shard-1 refuses increments: BAD_KEY."
-              runbook: docs/guides/operations.md#tallyringproduceriswrong
+              summary: "shard-1 rejects invalid increments: BAD_KEY."
+              runbook: docs/guides/runbooks.md#tallyringproduceriswrong
 
   - name: TallyringJournalIsSlow
     interval: 15s
@@ -192,8 +192,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "warning"}
             exp_annotations:
-              summary: "One append in a hundred to the journal of shard-1 takes more than 0.1 s."
-              runbook: docs/guides/operations.md#tallyringjournalisslow
+              summary: "The p99 latency of journal appends on shard-1 exceeds 100 ms."
+              runbook: docs/guides/runbooks.md#tallyringjournalisslow
 
   - name: TallyringSnapshotsFail
     interval: 15s
@@ -206,8 +206,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", shard: "shard-1", outcome: "failed", severity: "warning"}
             exp_annotations:
-              summary: "shard-1 could not store a snapshot."
-              runbook: docs/guides/operations.md#tallyringsnapshotsfail
+              summary: "shard-1 failed to store a range snapshot."
+              runbook: docs/guides/runbooks.md#tallyringsnapshotsfail
 
   - name: TallyringStateIsWrong
     interval: 15s
@@ -220,8 +220,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", shard: "shard-1", severity: "critical"}
             exp_annotations:
-              summary: "A state of shard-1 is not what its journal says."
-              runbook: docs/guides/operations.md#tallyringstateiswrong
+              summary: "Verification found a range on shard-1 whose state differs from its journal."
+              runbook: docs/guides/runbooks.md#tallyringstateiswrong
 
   - name: TallyringMemoryRunsShort
     interval: 15s
@@ -236,8 +236,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "warning"}
             exp_annotations:
-              summary: "a:1 will soon refuse new keys."
-              runbook: docs/guides/operations.md#tallyringmemoryrunsshort
+              summary: "a:1 uses more than 80% of its memory budget and will soon reject new keys."
+              runbook: docs/guides/runbooks.md#tallyringmemoryrunsshort
 
   - name: TallyringMemoryWillRunShort
     interval: 15s
@@ -252,8 +252,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", instance: "a:1", severity: "warning"}
             exp_annotations:
-              summary: "At this pace a:1 will refuse new keys within a week."
-              runbook: docs/guides/operations.md#tallyringmemorywillrunshort
+              summary: "At its current growth rate, a:1 will reject new keys within 7 days."
+              runbook: docs/guides/runbooks.md#tallyringmemorywillrunshort
 
   - name: TallyringWritesFail
     interval: 15s
@@ -267,8 +267,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", severity: "critical"}
             exp_annotations:
-              summary: "64 ranges of c take no writes."
-              runbook: docs/guides/operations.md#tallyringwritesfail
+              summary: "64 ranges of c accept no writes."
+              runbook: docs/guides/runbooks.md#tallyringwritesfail
 
   - name: TallyringWebhookBacklog
     interval: 15s
@@ -282,8 +282,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", severity: "warning"}
             exp_annotations:
-              summary: "3 webhook messages of c wait."
-              runbook: docs/guides/operations.md#tallyringwebhookbacklog
+              summary: "3 webhook messages of c are waiting for delivery."
+              runbook: docs/guides/runbooks.md#tallyringwebhookbacklog
 
   - name: TallyringWebhookFails
     interval: 15s
@@ -298,8 +298,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", severity: "warning"}
             exp_annotations:
-              summary: "A webhook of c takes no messages."
-              runbook: docs/guides/operations.md#tallyringwebhookfails
+              summary: "Webhook deliveries from c are failing."
+              runbook: docs/guides/runbooks.md#tallyringwebhookfails
 
   - name: TallyringCertificateExpiresSoon
     interval: 15s
@@ -313,7 +313,7 @@ tests:
           - exp_labels: {instance: "a", severity: "warning"}
             exp_annotations:
               summary: "The TLS certificate of a expires within 21 days."
-              runbook: docs/guides/operations.md#tallyringcertificateexpiressoon
+              runbook: docs/guides/runbooks.md#tallyringcertificateexpiressoon
 
   - name: TallyringDiskRunsFull
     interval: 15s
@@ -328,8 +328,8 @@ tests:
         exp_alerts:
           - exp_labels: {instance: "b", severity: "warning"}
             exp_annotations:
-              summary: "The disk of b is nine tenths full."
-              runbook: docs/guides/operations.md#tallyringdiskrunsfull
+              summary: "The disk of b is more than 90% full."
+              runbook: docs/guides/runbooks.md#tallyringdiskrunsfull
 
   - name: TallyringClockIsWrong
     interval: 15s
@@ -344,8 +344,8 @@ tests:
         exp_alerts:
           - exp_labels: {shard: "shard-1", severity: "warning"}
             exp_annotations:
-              summary: "The clock of shard-1 differs from those of the other shards."
-              runbook: docs/guides/operations.md#tallyringclockiswrong
+              summary: "The clock of shard-1 is more than 1 s off from the other shards."
+              runbook: docs/guides/runbooks.md#tallyringclockiswrong
 
   - name: TallyringEventsComeTooLate
     interval: 15s
@@ -358,8 +358,8 @@ tests:
         exp_alerts:
           - exp_labels: {cluster: "c", namespace: "n", metric: "m", severity: "warning"}
             exp_annotations:
-              summary: "Events of n/m come later than the finest buckets are kept."
-              runbook: docs/guides/operations.md#tallyringeventscometoolate
+              summary: "Increments of n/m arrive later than the retention of the base resolution."
+              runbook: docs/guides/runbooks.md#tallyringeventscometoolate
 
   - name: TallyringHistoryIsFailing
     interval: 15s
@@ -375,4 +375,4 @@ tests:
           - exp_labels: {instance: "a", severity: "warning"}
             exp_annotations:
               summary: "a cannot read or cache history files."
-              runbook: docs/guides/operations.md#tallyringhistoryisfailing
+              runbook: docs/guides/runbooks.md#tallyringhistoryisfailing

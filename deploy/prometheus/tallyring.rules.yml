@@ -1,4 +1,4 @@
-# For Prometheus. The runbook of each alert is a paragraph of docs/guides/operations.md.
+# Prometheus alert rules. Each alert has a runbook in docs/guides/runbooks.md.
 groups:
   - name: tallyring
     rules:
@@ -15,24 +15,24 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} does not answer Prometheus."
-          runbook: docs/guides/operations.md#tallyringdown
+          summary: "{{ $labels.instance }} cannot be scraped."
+          runbook: docs/guides/runbooks.md#tallyringdown
 
       - alert: TallyringAnswersLackRanges
         expr: tallyring_collection_ranges_included < tallyring_collection_ranges
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Answers of {{ $labels.instance }} lack ranges."
-          runbook: docs/guides/operations.md#tallyringanswerslackranges
+          summary: "Results from {{ $labels.instance }} are incomplete: ranges are missing."
+          runbook: docs/guides/runbooks.md#tallyringanswerslackranges
 
       - alert: TallyringAnswersAreOld
         expr: tallyring_collection_staleness_seconds > 5
         for: 30s
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} answers with counts {{ $value }} s old."
-          runbook: docs/guides/operations.md#tallyringanswersareold
+          summary: "Rankings from {{ $labels.instance }} are {{ $value }} s stale."
+          runbook: docs/guides/runbooks.md#tallyringanswersareold
 
       - alert: TallyringRangesNotServed
         expr: |
@@ -41,39 +41,39 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Some ranges are served by no shard."
-          runbook: docs/guides/operations.md#tallyringrangesnotserved
+          summary: "Some ranges are not served by any shard."
+          runbook: docs/guides/runbooks.md#tallyringrangesnotserved
 
       - alert: TallyringWritesFail
         expr: max by (cluster) (tallyring_unserved_ranges) > 0
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $value }} ranges of {{ $labels.cluster }} take no writes."
-          runbook: docs/guides/operations.md#tallyringwritesfail
+          summary: "{{ $value }} ranges of {{ $labels.cluster }} accept no writes."
+          runbook: docs/guides/runbooks.md#tallyringwritesfail
 
       - alert: TallyringOutOfTouch
         expr: tallyring_coordination_connected == 0
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.shard }} cannot reach ZooKeeper."
-          runbook: docs/guides/operations.md#tallyringoutoftouch
+          summary: "{{ $labels.shard }} is disconnected from ZooKeeper."
+          runbook: docs/guides/runbooks.md#tallyringoutoftouch
 
       - alert: TallyringRangesLost
         expr: increase(tallyring_lost_ranges_total[5m]) > 0
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.shard }} has lost ranges."
-          runbook: docs/guides/operations.md#tallyringrangeslost
+          runbook: docs/guides/runbooks.md#tallyringrangeslost
 
       - alert: TallyringOverloaded
         expr: sum by (cluster, shard) (rate(tallyring_refused_increments_total{reason="OVERLOADED"}[5m])) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.shard }} refuses increments: producers are faster than bookies."
-          runbook: docs/guides/operations.md#tallyringoverloaded
+          summary: "{{ $labels.shard }} is overloaded and applies backpressure to producers."
+          runbook: docs/guides/runbooks.md#tallyringoverloaded
 
       - alert: TallyringProducerIsWrong
         expr: |
@@ -83,23 +83,23 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.shard }} refuses increments: {{ $labels.reason }}."
-          runbook: docs/guides/operations.md#tallyringproduceriswrong
+          summary: "{{ $labels.shard }} rejects invalid increments: {{ $labels.reason }}."
+          runbook: docs/guides/runbooks.md#tallyringproduceriswrong
 
       - alert: TallyringJournalIsSlow
         expr: tallyring:journal_append_seconds:p99 > 0.1
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "One append in a hundred to the journal of {{ $labels.shard }} takes more than 0.1 s."
-          runbook: docs/guides/operations.md#tallyringjournalisslow
+          summary: "The p99 latency of journal appends on {{ $labels.shard }} exceeds 100 ms."
+          runbook: docs/guides/runbooks.md#tallyringjournalisslow
 
       - alert: TallyringSnapshotsFail
         expr: increase(tallyring_snapshot_duration_seconds_count{outcome="failed"}[1h]) > 0
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.shard }} could not store a snapshot."
-          runbook: docs/guides/operations.md#tallyringsnapshotsfail
+          summary: "{{ $labels.shard }} failed to store a range snapshot."
+          runbook: docs/guides/runbooks.md#tallyringsnapshotsfail
 
       - alert: TallyringWebhookFails
         expr: |
@@ -108,47 +108,47 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "A webhook of {{ $labels.cluster }} takes no messages."
-          runbook: docs/guides/operations.md#tallyringwebhookfails
+          summary: "Webhook deliveries from {{ $labels.cluster }} are failing."
+          runbook: docs/guides/runbooks.md#tallyringwebhookfails
 
       - alert: TallyringWebhookBacklog
         expr: sum by (cluster) (tallyring_webhook_backlog) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} webhook messages of {{ $labels.cluster }} wait."
-          runbook: docs/guides/operations.md#tallyringwebhookbacklog
+          summary: "{{ $value }} webhook messages of {{ $labels.cluster }} are waiting for delivery."
+          runbook: docs/guides/runbooks.md#tallyringwebhookbacklog
 
       - alert: TallyringStateIsWrong
         expr: increase(tallyring_verify_mismatch_total[1d]) > 0
         labels: {severity: critical}
         annotations:
-          summary: "A state of {{ $labels.shard }} is not what its journal says."
-          runbook: docs/guides/operations.md#tallyringstateiswrong
+          summary: "Verification found a range on {{ $labels.shard }} whose state differs from its journal."
+          runbook: docs/guides/runbooks.md#tallyringstateiswrong
 
       - alert: TallyringMemoryRunsShort
         expr: tallyring_state_memory_used_bytes > 0.8 * tallyring_state_memory_limit_bytes
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} will soon refuse new keys."
-          runbook: docs/guides/operations.md#tallyringmemoryrunsshort
+          summary: "{{ $labels.instance }} uses more than 80% of its memory budget and will soon reject new keys."
+          runbook: docs/guides/runbooks.md#tallyringmemoryrunsshort
 
       - alert: TallyringMemoryWillRunShort
         expr: predict_linear(tallyring_state_memory_used_bytes[6h], 7 * 86400) > tallyring_state_memory_limit_bytes
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "At this pace {{ $labels.instance }} will refuse new keys within a week."
-          runbook: docs/guides/operations.md#tallyringmemorywillrunshort
+          summary: "At its current growth rate, {{ $labels.instance }} will reject new keys within 7 days."
+          runbook: docs/guides/runbooks.md#tallyringmemorywillrunshort
 
       - alert: TallyringDiskRunsFull
         expr: tallyring_disk_free_bytes < 0.1 * tallyring_disk_total_bytes
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "The disk of {{ $labels.instance }} is nine tenths full."
-          runbook: docs/guides/operations.md#tallyringdiskrunsfull
+          summary: "The disk of {{ $labels.instance }} is more than 90% full."
+          runbook: docs/guides/runbooks.md#tallyringdiskrunsfull
 
       - alert: TallyringCertificateExpiresSoon
         expr: tallyring_certificate_left_seconds < 21 * 86400
@@ -156,23 +156,23 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The TLS certificate of {{ $labels.instance }} expires within 21 days."
-          runbook: docs/guides/operations.md#tallyringcertificateexpiressoon
+          runbook: docs/guides/runbooks.md#tallyringcertificateexpiressoon
 
       - alert: TallyringClockIsWrong
         expr: abs(tallyring_clock_error_seconds) > 1
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: "The clock of {{ $labels.shard }} differs from those of the other shards."
-          runbook: docs/guides/operations.md#tallyringclockiswrong
+          summary: "The clock of {{ $labels.shard }} is more than 1 s off from the other shards."
+          runbook: docs/guides/runbooks.md#tallyringclockiswrong
 
       - alert: TallyringEventsComeTooLate
         expr: sum by (cluster, namespace, metric) (rate(tallyring_beyond_retention_increments_total[1h])) > 0
         for: 1h
         labels: {severity: warning}
         annotations:
-          summary: "Events of {{ $labels.namespace }}/{{ $labels.metric }} come later than the finest buckets are kept."
-          runbook: docs/guides/operations.md#tallyringeventscometoolate
+          summary: "Increments of {{ $labels.namespace }}/{{ $labels.metric }} arrive later than the retention of the base resolution."
+          runbook: docs/guides/runbooks.md#tallyringeventscometoolate
 
       - alert: TallyringHistoryIsFailing
         expr: increase(tallyring_history_read_failures_total[10m]) > 0 or increase(tallyring_history_cache_failures_total[10m]) > 0
@@ -180,4 +180,4 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} cannot read or cache history files."
-          runbook: docs/guides/operations.md#tallyringhistoryisfailing
+          runbook: docs/guides/runbooks.md#tallyringhistoryisfailing

@@ -13,13 +13,13 @@ import org.tallyring.systemtests.docs.Scenes;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 
-/** The walk-through prints what it says. */
+/** Runs the walk-through and checks its output. */
 @Tag("long")
 final class WalkThroughIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  /** Forty virtual machines start in it, one after the other, which a busy machine is slow at. */
+  /** The timeout allows for 40 consecutive JVM starts on a busy machine. */
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
   void everyBlockPrintsWhatThePageShows() throws IOException {

@@ -3,6 +3,7 @@ package org.tallyring.systemtests.docs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** Links, names of classes and the list of refusals, which go out of date in silence otherwise. */
+/** Checks the links, class names, page paths, index and error reasons of the documentation. */
 final class DocsTest {
 
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
@@ -30,17 +31,28 @@ final class DocsTest {
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ (.+)$");
   private static final Pattern FENCE = Pattern.compile("(?ms)^```.*?^```$");
 
-  /** A class in backticks, perhaps with its package before it or a member behind it. */
+  /** A class name in backticks, with an optional package and member. */
   private static final Pattern CLASS =
       Pattern.compile("`((?:[a-z-]+/)*)([A-Z][a-z0-9]+[A-Z]\\w*)(?:\\.([a-z]\\w*))?`");
 
-  /** Classes of Java. */
+  /** JDK classes. */
   private static final Set<String> FOREIGN = Set.of("HashMap");
+
+  /** A page of the manual, in the sources or where the Debian package installs it. */
+  private static final Pattern PAGE_PATH =
+      Pattern.compile("(?:\\bdocs|/usr/share/doc/tallyring)/([\\w/-]+\\.md)");
+
+  private static final Pattern TEXT_FILE =
+      Pattern.compile(".*\\.(conf|html|js|json|service|tpl|txt|xml|yaml|yml)|deploy/bin/.*");
+
+  private static final Path DOCS = Path.of("docs");
+  private static final Path INDEX = DOCS.resolve("README.md");
 
   private static final String REASON = "ERROR_REASON_";
 
   private static final Map<Path, String> pages = new TreeMap<>();
   private static final Map<Path, String> sources = new TreeMap<>();
+  private static final Map<Path, String> otherFiles = new TreeMap<>();
 
   @BeforeAll
   static void readTheProject() throws IOException {
@@ -54,6 +66,9 @@ final class DocsTest {
           pages.put(file, Files.readString(ROOT.resolve(file)));
         } else if (name.endsWith(".java") || name.endsWith(".proto")) {
           sources.put(file, Files.readString(ROOT.resolve(file)));
+        } else if (TEXT_FILE.matcher(name).matches()) {
+          // Test resources need not be UTF-8, and page paths are ASCII.
+          otherFiles.put(file, Files.readString(ROOT.resolve(file), StandardCharsets.ISO_8859_1));
         }
       }
     }
@@ -85,12 +100,39 @@ final class DocsTest {
     return hash < 0 || anchors(pages.getOrDefault(there, "")).contains(target.substring(hash + 1));
   }
 
-  /** As GitHub makes them of headings. */
+  /** The anchors that GitHub derives from a page's headings. */
   private static Set<String> anchors(String text) {
     return matches(HEADING, FENCE.matcher(text).replaceAll("")).stream()
         .map(heading -> heading.group(1).toLowerCase(Locale.ROOT))
         .map(heading -> heading.replaceAll("[^\\p{L}\\p{N} _-]", "").replace(' ', '-'))
         .collect(Collectors.toSet());
+  }
+
+  @Test
+  void everyPageThatSourcesAndDeploymentFilesMentionExists() {
+    Map<Path, String> files = new TreeMap<>(sources);
+    files.putAll(otherFiles);
+    List<String> missing = new ArrayList<>();
+    files.forEach(
+        (file, text) -> {
+          for (MatchResult path : matches(PAGE_PATH, text)) {
+            if (!pages.containsKey(DOCS.resolve(path.group(1)))) {
+              missing.add(file + ": " + path.group());
+            }
+          }
+        });
+    assertThat(missing).isEmpty();
+  }
+
+  @Test
+  void theIndexListsEveryPage() {
+    Set<Path> listed =
+        matches(LINK, pages.getOrDefault(INDEX, "")).stream()
+            .map(link -> DOCS.resolve(link.group(1)).normalize())
+            .collect(Collectors.toSet());
+    assertThat(pages.keySet())
+        .filteredOn(page -> page.startsWith(DOCS) && !page.equals(INDEX) && !listed.contains(page))
+        .isEmpty();
   }
 
   @Test
@@ -107,7 +149,7 @@ final class DocsTest {
     assertThat(unknown).isEmpty();
   }
 
-  /** A class of Java in a file of its own, or a message, service or call of a proto file. */
+  /** Whether the name is a top-level Java class, or is declared in a proto file. */
   private static boolean exists(MatchResult name) {
     String file = "/" + name.group(1) + name.group(2) + ".java";
     Pattern member =

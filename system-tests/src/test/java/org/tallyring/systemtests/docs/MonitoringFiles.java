@@ -13,7 +13,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.tallyring.systemtests.process.BuildPaths;
 
-/** What Prometheus and Grafana are given. */
+/** Reads the Prometheus rules and the Grafana dashboard. */
 public final class MonitoringFiles {
 
   private static final Pattern METRIC = Pattern.compile("\\b(?:tallyring|process|jvm)_\\w+");
@@ -28,7 +28,7 @@ public final class MonitoringFiles {
     return read(prometheus().resolve("tallyring.rules.yml"));
   }
 
-  /** Every question that the dashboard asks. */
+  /** The dashboard's PromQL queries. */
   static List<String> boardQueries() {
     try {
       JsonNode board =
@@ -40,7 +40,7 @@ public final class MonitoringFiles {
     }
   }
 
-  /** The metrics of processes that rules and dashboard are about. */
+  /** The server metrics that the rules and the dashboard use. */
   public static Set<String> metricNames() {
     Set<String> names = new TreeSet<>();
     for (String text : List.of(rules(), String.join("\n", boardQueries()))) {

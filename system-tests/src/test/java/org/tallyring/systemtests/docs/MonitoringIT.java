@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.systemtests.process.BuildPaths;
 
-/** The files for Prometheus and Grafana, by Prometheus's own {@code promtool}, if it is there. */
+/** Checks the Prometheus and Grafana files, with {@code promtool} if it is installed. */
 final class MonitoringIT {
 
   private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");
@@ -66,21 +66,21 @@ final class MonitoringIT {
   }
 
   @Test
-  void eachAlertHasAParagraphAndEachParagraphAnAlert() throws IOException {
-    String page = Files.readString(BuildPaths.root().resolve("docs/guides/operations.md"));
+  void eachAlertHasARunbookAndEachRunbookAnAlert() throws IOException {
+    String page = Files.readString(BuildPaths.root().resolve("docs/guides/runbooks.md"));
     List<String> alerts = new ArrayList<>();
     List<String> runbooks = new ArrayList<>();
     for (Matcher alert = ALERT.matcher(MonitoringFiles.rules()); alert.find(); ) {
       alerts.add(alert.group(1));
     }
     for (Matcher runbook = RUNBOOK.matcher(MonitoringFiles.rules()); runbook.find(); ) {
-      assertThat(runbook.group(1)).isEqualTo("docs/guides/operations.md");
+      assertThat(runbook.group(1)).isEqualTo("docs/guides/runbooks.md");
       runbooks.add(runbook.group(2));
     }
     assertThat(alerts).hasSizeGreaterThan(10);
     assertThat(runbooks)
         .isEqualTo(alerts.stream().map(name -> name.toLowerCase(Locale.ROOT)).toList());
-    assertThat(page.lines().filter(line -> line.startsWith("### Tallyring")))
-        .containsExactlyElementsOf(alerts.stream().map("### "::concat).toList());
+    assertThat(page.lines().filter(line -> line.startsWith("## ")))
+        .containsExactlyElementsOf(alerts.stream().map("## "::concat).toList());
   }
 }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
 
-/** The page about REST is true, line by line. */
+/** Runs the examples of the REST reference. */
 final class RestPageIT {
 
   @RegisterExtension static final Processes processes = new Processes();

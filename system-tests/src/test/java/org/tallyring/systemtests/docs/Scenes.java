@@ -16,7 +16,7 @@ import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** The blocks of commands on a page, each with what it prints, run one after the other. */
+/** Runs the {@code sh} blocks of a page, and compares the output with its {@code text} blocks. */
 public final class Scenes {
 
   private static final Duration LIMIT = Duration.ofMinutes(9);
@@ -24,7 +24,7 @@ public final class Scenes {
       Pattern.compile("^```(sh|text)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
   private static final String END = "--- end of block ---\n";
 
-  /** Commands and what they print; nothing where the page says nothing. */
+  /** Commands and their expected output, which is empty if no text block follows. */
   private record Scene(String commands, String output) {}
 
   private final String page;
@@ -34,7 +34,7 @@ public final class Scenes {
     this.page = page;
   }
 
-  /** Those of a page below {@code docs/}. */
+  /** Reads the blocks of a page under {@code docs/}. */
   public static Scenes of(String page) throws IOException {
     Scenes found = new Scenes(page);
     Matcher block =
@@ -50,7 +50,7 @@ public final class Scenes {
     return found;
   }
 
-  /** How many there are. */
+  /** The number of {@code sh} blocks. */
   public int size() {
     return scenes.size();
   }

@@ -1,4 +1,4 @@
-/** Holds the pages of the documentation against the project that they describe. */
+/** Checks the documentation against the product. */
 @NullMarked
 package org.tallyring.systemtests.docs;
 

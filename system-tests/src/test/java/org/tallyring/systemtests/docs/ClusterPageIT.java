@@ -11,11 +11,11 @@ import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 
-/** Whoever does what the page for operators says has a cluster of eight processes. */
+/** Runs the cluster setup guide, which starts eight processes. */
 @Tag("long")
-final class OperationsPageIT {
+final class ClusterPageIT {
 
-  /** Every port that such a cluster takes, counted from the aggregator's. */
+  /** The ports of that cluster, as offsets from the aggregator's. */
   private static final int[] OFFSETS = {
     0, 1, 2, 3, 20, 140, 200, 201, 202, 301, 302, 303, 400, 401, 402
   };
@@ -24,7 +24,7 @@ final class OperationsPageIT {
 
   @Test
   void everyBlockPrintsWhatThePageShows() throws IOException {
-    Scenes scenes = Scenes.of("guides/operations.md");
+    Scenes scenes = Scenes.of("guides/cluster.md");
     assertThat(scenes.size()).isEqualTo(3);
     scenes.run(
         processes,
@@ -33,7 +33,7 @@ final class OperationsPageIT {
             BuildPaths.root().resolve("deploy/bin") + ":" + System.getenv("PATH"),
             "PORT",
             Integer.toString(Ports.base(OFFSETS)),
-            // Eight young virtual machines on a few cores would mostly compile.
+            // With C2, eight new JVMs on a few cores would spend most of their time compiling.
             "TALLY_JAVA_OPTS",
             "-Xmx200m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 " + Processes.quickStart()));
   }
