@@ -61,7 +61,7 @@ public final class Scenes {
         new StringBuilder("trap '[ -z \"$cluster\" ] || kill -9 $cluster 2>/dev/null' EXIT\n");
     scenes.forEach(
         scene -> script.append(scene.commands).append("printf '%s' '").append(END).append("'\n"));
-    Path file = processes.directory().resolve(page + ".sh");
+    Path file = processes.directory().resolve(page.replace('/', '-') + ".sh");
     Files.writeString(file, script);
     Map<String, String> all = new HashMap<>(environment);
     all.put("TMPDIR", processes.directory().toString());
