@@ -1244,7 +1244,7 @@
       </build>
     </profile>
     <profile>
-      <!-- An upgrade of a running cluster from an earlier release and nothing else: see docs/guides/operations.md. -->
+      <!-- An upgrade of a running cluster from an earlier release and nothing else: see docs/guides/upgrades.md. -->
       <id>upgrade</id>
       <properties>
         <test.process.timeout>0</test.process.timeout>

@@ -49,6 +49,13 @@
       <directoryMode>0755</directoryMode>
     </fileSet>
     <fileSet>
+      <!-- At the same path as in the sources, where the Node.js example reads them. -->
+      <directory>../../proto/src/main/protobuf/tallyring/v1</directory>
+      <outputDirectory>proto/src/main/protobuf/tallyring/v1</outputDirectory>
+      <fileMode>0644</fileMode>
+      <directoryMode>0755</directoryMode>
+    </fileSet>
+    <fileSet>
       <directory>target/completion</directory>
       <outputDirectory>completion</outputDirectory>
       <fileMode>0644</fileMode>
