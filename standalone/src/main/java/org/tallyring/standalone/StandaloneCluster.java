@@ -62,7 +62,7 @@ public final class StandaloneCluster implements AutoCloseable {
 
   private static final int TICK_MILLIS = 2_000;
   private static final Duration REJOIN_GRACE = Duration.ofSeconds(5);
-  private static final Duration READY_WITHIN = Duration.ofMinutes(2);
+  private static final Duration READY_WITHIN = Duration.ofMinutes(10);
 
   /**
    * A standalone has no configuration file. Tests set this to get history files from small data.
@@ -263,8 +263,11 @@ public final class StandaloneCluster implements AutoCloseable {
       CompletableFuture.anyOf(aggregator.complete(), failure)
           .get(READY_WITHIN.toSeconds(), TimeUnit.SECONDS);
     } catch (TimeoutException e) {
+      // Without the cause, which has no message and would be shown instead of this one.
       throw new IOException(
-          "the cluster is not ready after " + READY_WITHIN + "; see the log above", e);
+          "the cluster is not ready after "
+              + READY_WITHIN.toMinutes()
+              + " minutes; see the log above");
     } catch (ExecutionException e) {
       throw new IOException("the cluster failed to start", e.getCause());
     } catch (InterruptedException e) {

@@ -178,6 +178,11 @@ final class ClientSink implements IncrementSink {
         cause != null && cause.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT);
   }
 
+  /** See {@link LogPositions#matchesNoEarlierFile}. */
+  boolean matchesNoEarlierFile() {
+    return positions.matchesNoEarlierFile();
+  }
+
   private RecordTotals flush() {
     SourceRecorder open = log;
     if (open == null) {

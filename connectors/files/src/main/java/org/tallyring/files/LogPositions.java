@@ -16,6 +16,11 @@ final class LogPositions {
   /** The part that the current file is; null before its first row. */
   private @Nullable String part;
 
+  /** The parts that the source had before this import; null before the first row. */
+  private @Nullable Set<String> earlierParts;
+
+  private boolean resumedEarlierPart;
+
   private long lineEnd = -1;
   private long rowOfLine;
 
@@ -30,11 +35,20 @@ final class LogPositions {
   /** The part of the current file: a known one that starts alike, or else a new one. */
   String part(Supplier<Set<String>> known) {
     if (part == null) {
+      Set<String> parts = known.get();
+      if (earlierParts == null) {
+        earlierParts = Set.copyOf(parts);
+      }
       part =
-          LogPart.find(known.get(), head)
-              .orElseGet(() -> LogPart.name(head, LogPart.wholeLines(head)));
+          LogPart.find(parts, head).orElseGet(() -> LogPart.name(head, LogPart.wholeLines(head)));
+      resumedEarlierPart |= earlierParts.contains(part);
     }
     return part;
+  }
+
+  /** Whether the source had files, but none that was read now. An overlap cannot be ruled out. */
+  boolean matchesNoEarlierFile() {
+    return earlierParts != null && !earlierParts.isEmpty() && !resumedEarlierPart;
   }
 
   /**

@@ -61,7 +61,7 @@ public record ReplayTarget(
    * @throws CliException if nothing could be recorded at all
    */
   public Replay.Totals replay(Replay replay) {
-    return replay(replay, () -> {});
+    return replay(replay, () -> {}, this::noteUnmatchedFiles);
   }
 
   /**
@@ -70,6 +70,11 @@ public record ReplayTarget(
    * @param givenUp called, from any thread, when no more rows are taken
    */
   public Replay.Totals replay(Replay replay, Runnable givenUp) {
+    // A followed file is new after every rotation.
+    return replay(replay, givenUp, sink -> {});
+  }
+
+  private Replay.Totals replay(Replay replay, Runnable givenUp, Consumer<ClientSink> finished) {
     try (ServerConnection connection = connection()) {
       NewScales scales = replay.newScales();
       NamespaceMetrics metrics = metrics(connection, scales);
@@ -78,7 +83,7 @@ public record ReplayTarget(
       }
       replay.requireMetric(metrics);
       noteUncountedUsers(replay, metrics.distinct());
-      try (IncrementSink sink =
+      try (ClientSink sink =
           new ClientSink(
               server,
               login,
@@ -89,8 +94,19 @@ public record ReplayTarget(
               replay.rejections()::add,
               notes,
               givenUp)) {
-        return replay.run(metrics, sink);
+        Replay.Totals totals = replay.run(metrics, sink);
+        finished.accept(sink);
+        return totals;
       }
+    }
+  }
+
+  private void noteUnmatchedFiles(ClientSink sink) {
+    if (sink.matchesNoEarlierFile()) {
+      notes.accept(
+          "source "
+              + source
+              + ": no file starts like one that was imported before, so all lines counted as new. If a file joins several logs, lines of an earlier import counted twice; give the logs one by one instead");
     }
   }
 
