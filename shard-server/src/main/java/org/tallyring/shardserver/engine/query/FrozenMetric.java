@@ -152,11 +152,15 @@ final class FrozenMetric implements MetricCells {
       return;
     }
     LayeredCounts layered = LayeredCounts.of(source.counts.parts(interval));
+    if (named == null && grain == Grain.LABELS) {
+      SlotCounts.Consumer cells = (set, count) -> visitor.count(0, source.combination(set), count);
+      layered.heads().forEach(head -> head.forEach(Long.MIN_VALUE, cells));
+      layered.layers().forEachSubtotal(visitor::count);
+      return;
+    }
     layered.heads().forEach(head -> visitHead(source, head, visitor));
     Map<Integer, Integer> indexes = named;
-    if (indexes == null && grain == Grain.LABELS) {
-      layered.layers().forEachSubtotal(visitor::count);
-    } else if (indexes == null) {
+    if (indexes == null) {
       layered.layers().forEach(visitor::count);
     } else if (indexes.size() <= LOOKUPS_PER_SCAN) {
       indexes.forEach(
