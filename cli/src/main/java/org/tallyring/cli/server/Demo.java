@@ -11,53 +11,46 @@ import org.tallyring.console.connection.Login;
 import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
-import org.tallyring.proto.v1.CreateMetricRequest;
-import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
-import org.tallyring.standalone.demo.ShopTraffic;
+import org.tallyring.standalone.demo.DemoShop;
 
-/** A shop's traffic into a cluster, and its top 10 of the hour on the screen. */
+/** Runs the demo shop in a cluster, and prints the top 10 of the hour every second. */
 final class Demo implements AutoCloseable {
 
-  private static final String NAMESPACE = "default";
   private static final String SHOWN_METRIC = "clicks";
   private static final int SHOWN = 10;
 
   private final Console console;
   private final ServerConnection connection;
-  private final TallyringClient client;
-  private final ShopTraffic traffic;
+  private final DemoShop shop;
   private final ResultPrinter printer;
   private final ScheduledExecutorService screen =
       Executors.newSingleThreadScheduledExecutor(task -> new Thread(task, "demo-screen"));
 
-  private Demo(Console console, ServerConnection connection, TallyringClient client) {
+  private Demo(Console console, ServerConnection connection, DemoShop shop) {
     this.console = console;
     this.connection = connection;
-    this.client = client;
-    this.traffic = ShopTraffic.start(client);
+    this.shop = shop;
     this.printer = new ResultPrinter(console);
   }
 
-  /** Makes the metrics, opens the shop and shows its ranking until closed. */
+  /** Starts the demo in the background. It runs until closed. */
   static Demo start(Console console, String server, Login login) {
     ServerConnection connection =
         ServerConnection.to(HostPort.parse("server", server), Timeouts.DEFAULT, login);
-    for (String metric : ShopTraffic.METRICS) {
-      connection.admin(
-          stub ->
-              stub.createMetric(
-                  CreateMetricRequest.newBuilder()
-                      .setNamespace(NAMESPACE)
-                      .setMetric(MetricDefinition.newBuilder().setName(metric))
-                      .build()));
-    }
-    TallyringClient client =
-        login.applyTo(TallyringClient.builder()).servers(server).namespace(NAMESPACE).build();
-    Demo demo = new Demo(console, connection, client);
+    DemoShop shop =
+        DemoShop.start(
+            namespace ->
+                login
+                    .applyTo(TallyringClient.builder())
+                    .servers(server)
+                    .namespace(namespace)
+                    .build(),
+            request -> connection.admin(stub -> stub.setThreshold(request)));
+    Demo demo = new Demo(console, connection, shop);
     demo.screen.scheduleAtFixedRate(demo::draw, 1, 1, TimeUnit.SECONDS);
     return demo;
   }
@@ -66,7 +59,7 @@ final class Demo implements AutoCloseable {
     QueryRequest request =
         QueryRequest.newBuilder()
             .setRankKeys(true)
-            .setNamespace(NAMESPACE)
+            .setNamespace(DemoShop.NAMESPACE)
             .setMetric(SHOWN_METRIC)
             .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_HOUR).setCurrent(true))
             .setK(SHOWN)
@@ -76,14 +69,7 @@ final class Demo implements AutoCloseable {
           request,
           connection.call(
               QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request)));
-      console
-          .out()
-          .println(
-              "a shop of "
-                  + traffic.products()
-                  + " products, "
-                  + client.totals().applied()
-                  + " increments so far; Ctrl-C ends it");
+      console.out().println("generated demo data, " + shop.status() + "; press Ctrl-C to stop");
       console.out().flush();
     } catch (CliException e) {
       console.note(String.valueOf(e.getMessage()));
@@ -93,8 +79,7 @@ final class Demo implements AutoCloseable {
   @Override
   public void close() {
     screen.shutdownNow();
-    traffic.close();
-    client.close();
+    shop.close();
     connection.close();
   }
 }

@@ -1,83 +1,64 @@
 package org.tallyring.standalone.demo;
 
-import java.util.List;
 import java.util.SplittableRandom;
-import java.util.concurrent.Executors;
-import java.util.concurrent.ScheduledExecutorService;
-import java.util.concurrent.TimeUnit;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
-import org.tallyring.client.TallyringClient;
-import org.tallyring.client.TallyringException;
+import java.util.function.Consumer;
+import org.tallyring.client.Increment;
+import org.tallyring.standalone.demo.Audience.Segment;
+import org.tallyring.standalone.demo.Catalog.Product;
 
 /**
- * Visitors of a shop: they view products, click some of what they view and buy some of what they
- * click. About {@value #VIEWS_PER_SECOND} views a second, through the client that any service would
- * use.
+ * Generates views, clicks, purchases and revenue, keyed by product.
+ *
+ * <p>An increment stands for a group of visitors, so an hour costs about as much as a minute.
  */
-public final class ShopTraffic implements AutoCloseable {
+final class ShopTraffic implements Traffic {
 
-  /** The metrics that the traffic records; they must exist. */
-  public static final List<String> METRICS = List.of("views", "clicks", "purchases");
+  static final String VIEWS = "views";
+  static final String CLICKS = "clicks";
+  static final String PURCHASES = "purchases";
+  static final String REVENUE = "revenue";
 
-  private static final Logger log = LoggerFactory.getLogger(ShopTraffic.class);
+  private static final int VIEWS_PER_SECOND = 40;
 
-  private static final int VIEWS_PER_SECOND = 1000;
-  private static final int STEPS_PER_SECOND = 20;
-  private static final double CLICKED = 0.3;
-  private static final double BOUGHT = 0.1;
+  /** A product with a larger share is split into several groups, which smooths the breakdowns. */
+  private static final double SHARE_PER_GROUP = 0.03;
 
-  private final TallyringClient client;
-  private final SplittableRandom random = new SplittableRandom();
-  private final Catalogue catalogue = new Catalogue(random);
-  private final ScheduledExecutorService visitors =
-      Executors.newSingleThreadScheduledExecutor(
-          task -> {
-            Thread thread = new Thread(task, "shop-traffic");
-            thread.setDaemon(true);
-            return thread;
-          });
-
-  private ShopTraffic(TallyringClient client) {
-    this.client = client;
-  }
-
-  /** Starts the visitors; they stop at {@link #close}. The client stays the caller's. */
-  public static ShopTraffic start(TallyringClient client) {
-    ShopTraffic traffic = new ShopTraffic(client);
-    traffic.visitors.scheduleAtFixedRate(
-        traffic::step, 0, 1000 / STEPS_PER_SECOND, TimeUnit.MILLISECONDS);
-    return traffic;
-  }
-
-  /** How many products the shop has. */
-  public int products() {
-    return catalogue.size();
-  }
-
-  private void step() {
-    try {
-      catalogue.drift(random);
-      for (int i = 0; i < VIEWS_PER_SECOND / STEPS_PER_SECOND; i++) {
-        visit(catalogue.draw(random));
-      }
-    } catch (TallyringException e) {
-      log.warn("a visitor left without being counted: {}", e.getMessage());
-    }
-  }
-
-  private void visit(String product) {
-    client.record("views", product);
-    if (random.nextDouble() < CLICKED) {
-      client.record("clicks", product);
-      if (random.nextDouble() < BOUGHT) {
-        client.record("purchases", product);
-      }
-    }
-  }
+  private final Catalog catalog = new Catalog();
 
   @Override
-  public void close() {
-    visitors.shutdownNow();
+  public void generate(Slot slot, Consumer<Increment> sink) {
+    SplittableRandom random = slot.random();
+    double views = VIEWS_PER_SECOND * slot.seconds() * Audience.activity(slot);
+    double[] shares = catalog.shares(slot);
+    for (int i = 0; i < shares.length; i++) {
+      int groups = (int) Math.ceil(shares[i] / SHARE_PER_GROUP);
+      for (int group = 0; group < groups; group++) {
+        double expected = views * shares[i] / groups * random.nextDouble(0.8, 1.2);
+        visit(catalog.product(i), expected, slot.anyMillis(random), random, sink);
+      }
+    }
+  }
+
+  private static void visit(
+      Product product,
+      double expectedViews,
+      long timeMillis,
+      SplittableRandom random,
+      Consumer<Increment> sink) {
+    Segment segment = Audience.draw(random);
+    long views = Audience.round(expectedViews, random);
+    long clicks = Audience.round(views * product.clickRate(), random);
+    long purchases = Audience.round(clicks * product.purchaseRate() * segment.conversion(), random);
+    if (views > 0) {
+      sink.accept(segment.increment(VIEWS, product.name(), views, timeMillis));
+    }
+    if (clicks > 0) {
+      sink.accept(segment.increment(CLICKS, product.name(), clicks, timeMillis));
+    }
+    if (purchases > 0) {
+      sink.accept(segment.increment(PURCHASES, product.name(), purchases, timeMillis));
+      sink.accept(
+          segment.increment(REVENUE, product.name(), purchases * product.priceCents(), timeMillis));
+    }
   }
 }

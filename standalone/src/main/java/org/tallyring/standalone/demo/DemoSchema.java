@@ -1,0 +1,67 @@
+package org.tallyring.standalone.demo;
+
+import java.util.List;
+import java.util.function.Consumer;
+import org.tallyring.client.MetricOptions;
+import org.tallyring.client.Namespaces;
+import org.tallyring.client.TallyringException;
+import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.SetThresholdRequest;
+import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.proto.v1.Window;
+
+/** Defines the demo's namespaces, metrics and threshold rule. Idempotent. */
+final class DemoSchema {
+
+  static final String SHOP = "default";
+
+  /** The web UI marks the data as generated if this namespace exists. */
+  static final String USERS = "demo-users";
+
+  private static final int BEST_SELLER_PURCHASES = 2_500;
+
+  private DemoSchema() {}
+
+  static void define(Namespaces namespaces, Consumer<SetThresholdRequest> setThreshold) {
+    for (String metric : List.of(ShopTraffic.CLICKS, ShopTraffic.VIEWS, ShopTraffic.PURCHASES)) {
+      defineMetric(namespaces, SHOP, metric, 0);
+    }
+    defineMetric(namespaces, SHOP, ShopTraffic.REVENUE, 2);
+    createUnlessDefined(() -> namespaces.create(USERS, UserTraffic.STEPS));
+    UserTraffic.STEPS.forEach(step -> defineMetric(namespaces, USERS, step, 0));
+    setThreshold.accept(
+        SetThresholdRequest.newBuilder()
+            .setNamespace(SHOP)
+            .setRule(
+                ThresholdRule.newBuilder()
+                    .setName("best-seller")
+                    .setMetric(ShopTraffic.PURCHASES)
+                    .setWindow(Window.WINDOW_DAY)
+                    .setLimit(BEST_SELLER_PURCHASES))
+            .build());
+  }
+
+  /** A metric may exist without labels: {@code clicks} does, and those of an earlier release. */
+  private static void defineMetric(
+      Namespaces namespaces, String namespace, String metric, int scale) {
+    MetricOptions options =
+        MetricOptions.defaults().labels(Audience.COUNTRY, Audience.DEVICE).scale(scale);
+    if (!createUnlessDefined(() -> namespaces.createMetric(namespace, metric, options))) {
+      namespaces.addLabel(namespace, metric, Audience.COUNTRY);
+      namespaces.addLabel(namespace, metric, Audience.DEVICE);
+    }
+  }
+
+  /** Returns false if the object exists with another definition. */
+  private static boolean createUnlessDefined(Runnable create) {
+    try {
+      create.run();
+      return true;
+    } catch (TallyringException e) {
+      if (e.reason() != ErrorReason.ERROR_REASON_NAMESPACE_EXISTS) {
+        throw e;
+      }
+      return false;
+    }
+  }
+}
