@@ -26,29 +26,30 @@ import org.tallyring.proto.v1.Topology;
 final class ClusterResource {
 
   private final Cluster cluster;
-  private final CollectedRankings holdings;
+  private final CollectedRankings rankings;
   private final ShardCalls calls;
 
-  ClusterResource(Cluster cluster, CollectedRankings holdings, ShardCalls calls) {
+  ClusterResource(Cluster cluster, CollectedRankings rankings, ShardCalls calls) {
     this.cluster = cluster;
-    this.holdings = holdings;
+    this.rankings = rankings;
     this.calls = calls;
   }
 
-  /** The shards, the ranges and who owns them. */
+  /** The shards, and the ranges with their owners. */
   @Get("/v1/cluster")
   public HttpResponse cluster(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    TopologySnapshot picture = cluster.picture();
-    if (!picture.isKnown()) {
+    TopologySnapshot snapshot = cluster.picture();
+    if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
     }
-    Topology topology = picture.topology();
+    Topology topology = snapshot.topology();
     ObjectNode document = Json.object();
     document.put("cluster", topology.getCluster());
     document.put("range_count", topology.getRangeCount());
     document.put("hash_name", topology.getHashName());
     document.put("controller", topology.getController());
+    document.put("out_of_touch", topology.getOutOfTouch());
     ArrayNode shards = document.putArray("shards");
     for (ShardMember shard : topology.getShardsList()) {
       shards
@@ -67,12 +68,13 @@ final class ClusterResource {
           .put("owner", range.getOwner())
           .put("epoch", range.getEpoch())
           .put("assigned", range.getAssigned())
-          .put("serving", range.getServing());
+          .put("serving", range.getServing())
+          .put("unwritable", range.getUnwritable());
     }
     return parameters.reply().with(document);
   }
 
-  /** What is in the ranges, as far as their owners answer; the names are those of {@code tally}. */
+  /** The statistics of the ranges whose owners respond, with the column names of the CLI. */
   @Get("/v1/ranges")
   public CompletableFuture<HttpResponse> ranges(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
@@ -82,13 +84,13 @@ final class ClusterResource {
             ListRangesRequest.getDefaultInstance(),
             Duration.ofMillis(context.requestTimeoutMillis()),
             ShardCalls.Repeat.SAFE)
-        .thenApply(answer -> parameters.reply().with(document(answer)));
+        .thenApply(response -> parameters.reply().with(document(response)));
   }
 
-  private static ObjectNode document(ListRangesResponse answer) {
+  private static ObjectNode document(ListRangesResponse response) {
     ObjectNode document = Json.object();
     ArrayNode ranges = document.putArray("ranges");
-    for (RangeStatus range : answer.getRangesList()) {
+    for (RangeStatus range : response.getRangesList()) {
       ranges
           .addObject()
           .put("range", range.getRangeId())
@@ -106,14 +108,14 @@ final class ClusterResource {
     return document;
   }
 
-  /** Whether the process answers; who hears nothing may restart it. */
+  /** The liveness probe. A supervisor may restart a process that does not respond. */
   @Get("/livez")
   public HttpResponse life(ServiceRequestContext context) {
     new Parameters(context, List.of());
     return Json.response(HttpStatus.OK, Json.object().put("status", "alive"));
   }
 
-  /** As {@link #health}, which an aggregator has no more to say about. */
+  /** The readiness probe, which for an aggregator equals {@link #health}. */
   @Get("/readyz")
   public HttpResponse readiness(ServiceRequestContext context) {
     return health(context);
@@ -125,8 +127,8 @@ final class ClusterResource {
   @Get("/healthz")
   public HttpResponse health(ServiceRequestContext context) {
     new Parameters(context, List.of());
-    Coverage coverage = holdings.coverage();
-    // With what is outdated as well: without ZooKeeper no aggregator can do better.
+    Coverage coverage = rankings.coverage();
+    // Outdated ranges count too: without ZooKeeper no other aggregator has newer data.
     boolean serving = !coverage.isEmpty();
     ObjectNode document = Json.object();
     TopologySnapshot topology = cluster.picture();

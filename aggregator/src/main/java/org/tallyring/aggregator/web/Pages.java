@@ -5,43 +5,73 @@ import com.linecorp.armeria.common.ServerCacheControl;
 import com.linecorp.armeria.server.HttpService;
 import com.linecorp.armeria.server.ServerBuilder;
 import com.linecorp.armeria.server.file.HttpFile;
+import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
- * The pages for people: files out of the jar, each under an address of its own. None asks another
- * host for anything, and the browser is told to let none.
+ * Serves the web UI from the jar. Its content security policy forbids inline code and requests to
+ * other origins.
  */
 final class Pages {
 
-  private static final String FOLDER = "org/tallyring/aggregator/page/";
+  private static final String DIRECTORY = "org/tallyring/aggregator/page/";
   private static final String UPLOT = "META-INF/resources/webjars/uplot/1.6.30/dist/";
 
-  /** Files by their path. */
-  static final Map<String, String> FILES =
-      Map.ofEntries(
-          Map.entry("/", FOLDER + "ranking.html"),
-          Map.entry("/key", FOLDER + "key.html"),
-          Map.entry("/cluster", FOLDER + "cluster.html"),
-          Map.entry("/page/page.css", FOLDER + "page.css"),
-          Map.entry("/page/icon.svg", FOLDER + "icon.svg"),
-          Map.entry("/page/ranking.js", FOLDER + "ranking.js"),
-          Map.entry("/page/key.js", FOLDER + "key.js"),
-          Map.entry("/page/cluster.js", FOLDER + "cluster.js"),
-          Map.entry("/alerts", FOLDER + "alerts.html"),
-          Map.entry("/page/alerts.js", FOLDER + "alerts.js"),
-          Map.entry("/docs", FOLDER + "docs.html"),
-          Map.entry("/openapi.json", FOLDER + "openapi.json"),
-          Map.entry("/page/docs.js", FOLDER + "docs.js"),
-          Map.entry("/page/breakdowns.js", FOLDER + "breakdowns.js"),
-          Map.entry("/page/courses.js", FOLDER + "courses.js"),
-          Map.entry("/page/crossings.js", FOLDER + "crossings.js"),
-          Map.entry("/page/totals.js", FOLDER + "totals.js"),
-          Map.entry("/page/login.js", FOLDER + "login.js"),
-          Map.entry("/page/questions.js", FOLDER + "questions.js"),
-          Map.entry("/page/state.js", FOLDER + "state.js"),
-          Map.entry("/page/texts.js", FOLDER + "texts.js"),
-          Map.entry("/page/uplot.js", UPLOT + "uPlot.iife.min.js"),
-          Map.entry("/page/uplot.css", UPLOT + "uPlot.min.css"));
+  /** The pages besides the dashboard. Each has an HTML file and a module of its name. */
+  private static final List<String> PAGES = List.of("key", "users", "cluster", "alerts", "docs");
+
+  /** The other files under {@code /page/}. */
+  private static final List<String> ASSETS =
+      List.of(
+          "dashboard.js",
+          "icon.svg",
+          "api/http.js",
+          "api/namespaces.js",
+          "api/query.js",
+          "api/session.js",
+          "format/metadata.js",
+          "format/numbers.js",
+          "format/times.js",
+          "panels/breakdowns.js",
+          "panels/cluster-health.js",
+          "panels/cohorts.js",
+          "panels/csv-download.js",
+          "panels/delete-key.js",
+          "panels/empty-state.js",
+          "panels/funnel.js",
+          "panels/key-link.js",
+          "panels/neighbors.js",
+          "panels/ranking-query.js",
+          "panels/ranking.js",
+          "panels/ring.js",
+          "panels/series.js",
+          "panels/sparkline.js",
+          "panels/storage.js",
+          "panels/threshold-events.js",
+          "panels/tiles.js",
+          "panels/trending.js",
+          "state/filters.js",
+          "state/period.js",
+          "state/url-state.js",
+          "state/view.js",
+          "styles/base.css",
+          "styles/layout.css",
+          "styles/panels.css",
+          "ui/cells.js",
+          "ui/clipboard.js",
+          "ui/dom.js",
+          "ui/explorer.js",
+          "ui/line-chart.js",
+          "ui/login.js",
+          "ui/panel.js",
+          "ui/polling.js",
+          "ui/search.js",
+          "ui/shell.js",
+          "ui/toolbar.js");
+
+  /** Class path resources by their URL path. */
+  static final Map<String, String> FILES = files();
 
   private static final String POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self';"
@@ -49,13 +79,27 @@ final class Pages {
 
   private Pages() {}
 
+  private static Map<String, String> files() {
+    Map<String, String> files = new HashMap<>();
+    files.put("/", DIRECTORY + "dashboard.html");
+    files.put("/openapi.json", DIRECTORY + "openapi.json");
+    files.put("/page/uplot.js", UPLOT + "uPlot.iife.min.js");
+    files.put("/page/uplot.css", UPLOT + "uPlot.min.css");
+    for (String page : PAGES) {
+      files.put("/" + page, DIRECTORY + page + ".html");
+      files.put("/page/" + page + ".js", DIRECTORY + page + ".js");
+    }
+    ASSETS.forEach(asset -> files.put("/page/" + asset, DIRECTORY + asset));
+    return Map.copyOf(files);
+  }
+
   static void addTo(ServerBuilder server) {
     FILES.forEach((path, file) -> server.service(path, service(file)));
   }
 
   private static HttpService service(String file) {
     return HttpFile.builder(Pages.class.getClassLoader(), file)
-        // Kept, but asked about each time: a newer release has other files under the same names.
+        // Revalidated on each use: a newer release has other content under the same names.
         .cacheControl(ServerCacheControl.REVALIDATED)
         .addHeader(HttpHeaderNames.CONTENT_SECURITY_POLICY, POLICY)
         .addHeader(HttpHeaderNames.X_CONTENT_TYPE_OPTIONS, "nosniff")

@@ -1,141 +1,107 @@
-// The threshold rules of a namespace, and the webhooks that are told of them.
+// The threshold rules and webhooks of a namespace. Only admins can change them, or see the webhooks.
 
-import { followCrossings } from "./crossings.js";
-import { address, ask, change } from "./questions.js";
-import { element, number, time, write } from "./texts.js";
+import { namespacePath, request } from "./api/http.js";
+import { isAdmin } from "./api/session.js";
+import { count } from "./format/numbers.js";
+import { formatTime } from "./format/times.js";
+import { watchThresholdEvents } from "./panels/threshold-events.js";
+import { onStateChange } from "./state/url-state.js";
+import { placeholderRow, userText } from "./ui/cells.js";
+import { byId, element, patch } from "./ui/dom.js";
+import { poll } from "./ui/polling.js";
+import { loadContext, renderHeader, showWarning } from "./ui/shell.js";
 
-const namespace = document.getElementById("namespace");
-const warning = document.getElementById("warning");
-const done = document.getElementById("done");
-const ruleForm = document.getElementById("rule");
+const REFRESH_MILLIS = 5000;
+const SHOWN_FIRINGS = 10;
 
-let namespaces = [];
+let controller;
+let namespace;
 
-const path = (what, name) =>
-  ["/v1/namespaces", namespace.value, what, name].filter((part) => part !== undefined)
-    .map((part, place) => place === 0 ? part : encodeURIComponent(part)).join("/");
-
-const SILENT = "The server does not answer.";
-
-/** Does something, and says why not if it cannot be done. */
-async function attempt(task) {
-  try {
-    await task();
-    write(warning, "");
-  } catch (refusal) {
-    write(warning, refusal.status ? refusal.message : SILENT);
-  }
-}
-
-/** Looks again; what was refused before stays to be read. */
-async function look() {
-  if (!document.hidden && (warning.textContent === "" || warning.textContent === SILENT)) {
-    await attempt(show);
-  }
-}
-
-function removal(what, name) {
-  const button = element("button", "Remove", { type: "button", "aria-label": `Remove ${name}` });
-  button.addEventListener("click", () => attempt(async () => {
-    await change("DELETE", path(what, name));
-    write(done, `${name} is removed.`);
-    await show();
-  }));
-  return element("td", button);
-}
+const removeCell = (collection, name) => element("td", { class: "number" },
+  element("button", { type: "button", "data-collection": collection, "data-name": name, "aria-label": `Remove ${name}` }, "Remove"));
 
 function condition(rule) {
   const period = rule.last ? `the last ${rule.last}` : rule.window === "all" ? "all time" : `one ${rule.window}`;
   return [
-    rule.key ? element("bdi", rule.key) : "any key",
-    ` has ${number(rule.limit)} ${rule.metric}${rule.where ? ` with ${rule.where}` : ""} in ${period}`,
-    rule.above_usual ? `, and ${rule.above_usual} deviations more than is usual then` : "",
+    rule.key ? userText(rule.key) : "any key",
+    ` reaches ${count(rule.limit)} ${rule.metric}${rule.where ? ` with ${rule.where}` : ""} in ${period}`,
+    rule.above_usual && `, and is ${rule.above_usual} standard deviations above its usual count`,
   ];
 }
 
-function state(webhook) {
-  const sent = `${number(webhook.delivered)} taken`;
-  const givenUp = webhook.given_up > 0 ? `, ${number(webhook.given_up)} given up` : "";
-  const waiting = webhook.failing_since
-    ? ` · waiting since ${time(webhook.failing_since)} UTC: ${webhook.failure}` : "";
-  return sent + givenUp + waiting;
+function deliveryState(webhook) {
+  return [
+    `${count(webhook.delivered)} delivered`,
+    Number(webhook.given_up) > 0 && `, ${count(webhook.given_up)} dropped`,
+    webhook.failing_since && element("small", { class: "down" },
+      `Failing since ${formatTime(webhook.failing_since, namespace.time_zone ?? "UTC", "dateAndClock")}: ${webhook.failure}`),
+  ];
 }
 
-function fill(id, rows, none) {
-  const body = document.querySelector(`#${id} tbody`);
-  const width = document.querySelectorAll(`#${id} th`).length;
-  const shown = JSON.stringify(rows.map((row) => row.known));
-  // Left alone while nothing is new: somebody may be about to press a button in it.
-  if (body.dataset.shown !== shown) {
-    body.dataset.shown = shown;
-    body.replaceChildren(...(rows.length > 0 ? rows.map((row) => element("tr", row.cells()))
-      : [element("tr", element("td", none, { colspan: width }))]));
+async function load(signal) {
+  const context = await loadContext(signal);
+  ({ namespace } = context);
+  const admin = isAdmin(context.session, namespace.name);
+  const list = (collection) => request(`${namespacePath(namespace.name, collection)}?numbers=text`, { signal });
+  const [{ rules }, { webhooks }] = await Promise.all([list("thresholds"), admin ? list("webhooks") : { webhooks: [] }]);
+  document.querySelectorAll("[data-admin]").forEach((control) => { control.hidden = !admin; });
+  patch(byId("rule").elements.metric, namespace.metrics.map(({ name }) => element("option", {}, name)));
+  patch(byId("rule-rows"), rules.map((rule) => element("tr", {},
+    element("th", { scope: "row" }, rule.name), element("td", { class: "prose" }, condition(rule)), admin && removeCell("thresholds", rule.name))),
+  rules.length === 0 && placeholderRow("No rules", 3));
+  patch(byId("webhook-rows"), webhooks.map((webhook) => element("tr", {},
+    element("th", { scope: "row" }, webhook.name), element("td", { class: "prose" }, webhook.url),
+    element("td", { class: "prose" }, deliveryState(webhook)), removeCell("webhooks", webhook.name))),
+  webhooks.length === 0 && placeholderRow("No webhooks", 4));
+  watchThresholdEvents(namespace, SHOWN_FIRINGS);
+  showWarning("");
+}
+
+function restart() {
+  controller?.abort();
+  controller = new AbortController();
+  const { signal } = controller;
+  poll(() => load(signal).catch((failure) => signal.aborted || showWarning(failure.message)), REFRESH_MILLIS, signal);
+}
+
+/** Sends a change and reports its outcome. Returns whether it succeeded. */
+async function change(method, collection, name, body, describe) {
+  const outcome = byId("outcome");
+  try {
+    patch(outcome, describe(await request(namespacePath(namespace.name, collection, name), { method, body })));
+    outcome.className = "notice";
+    restart();
+    return true;
+  } catch (failure) {
+    patch(outcome, failure.message);
+    outcome.className = "error";
+    return false;
   }
 }
 
-async function show() {
-  const [{ rules }, { webhooks }] = await Promise.all([ask(path("thresholds")), ask(path("webhooks"))]);
-  fill("rules", rules.map((rule) => ({
-    known: rule,
-    cells: () => [element("th", rule.name, { scope: "row" }), element("td", condition(rule)), removal("thresholds", rule.name)],
-  })), "no rule yet");
-  fill("webhooks", webhooks.map((webhook) => ({
-    known: webhook,
-    cells: () => [
-      element("th", webhook.name, { scope: "row" }), element("td", webhook.url),
-      element("td", state(webhook)), removal("webhooks", webhook.name),
-    ],
-  })), "nobody is told yet");
-}
+/** Keeps every digit where the browser can. */
+const jsonNumber = (text) => JSON.rawJSON?.(text.replace(/^0+(?=\d)/, "")) ?? Number(text);
 
-function fromAddress() {
-  namespace.value = new URLSearchParams(location.search).get("namespace") ?? namespaces[0]?.name;
-  return startAgain();
-}
-
-function startAgain() {
-  const metrics = namespaces.find((known) => known.name === namespace.value)?.metrics ?? [];
-  ruleForm.elements.metric.replaceChildren(...metrics.map((metric) => element("option", metric.name)));
-  followCrossings(document.getElementById("crossed"), namespace.value);
-  return attempt(show);
-}
-
-ruleForm.addEventListener("submit", (event) => {
-  event.preventDefault();
-  const { name, metric, limit, window, key } = Object.fromEntries(new FormData(ruleForm));
-  attempt(async () => {
-    await change("PUT", path("thresholds", name), {
-      metric, window, limit: Number(limit), ...(key ? { key } : {}),
-    });
-    write(done, `${name} is set.`);
-    ruleForm.reset();
-    await show();
+function onSubmit(id, save) {
+  byId(id).addEventListener("submit", async (event) => {
+    event.preventDefault();
+    if (await save(Object.fromEntries(new FormData(event.target)))) {
+      event.target.reset();
+    }
   });
+}
+
+onSubmit("rule", ({ name, metric, limit, window, key }) =>
+  change("PUT", "thresholds", name, { metric, window, limit: jsonNumber(limit), key: key || undefined }, () => `Saved the rule ${name}.`));
+onSubmit("webhook", ({ name, url }) =>
+  change("PUT", "webhooks", name, { url }, ({ secret }) => `Saved the webhook ${name}. Its signing secret is ${secret}`));
+document.addEventListener("click", ({ target }) => {
+  const { collection, name } = target.dataset;
+  if (collection) {
+    change("DELETE", collection, name, undefined, () => `Removed ${name}.`);
+  }
 });
 
-document.getElementById("webhook").addEventListener("submit", (event) => {
-  event.preventDefault();
-  const form = event.target;
-  const { name, url } = Object.fromEntries(new FormData(form));
-  attempt(async () => {
-    const { secret } = await change("PUT", path("webhooks", name), { url });
-    write(done, `${name} is set. The receiver checks its messages with ${secret}`);
-    form.reset();
-    await show();
-  });
-});
-
-namespace.addEventListener("change", () => {
-  history.pushState(null, "", address("/alerts", { namespace: namespace.value }));
-  startAgain();
-});
-addEventListener("popstate", fromAddress);
-document.addEventListener("visibilitychange", () =>
-  followCrossings(document.getElementById("crossed"), namespace.value));
-
-attempt(async () => {
-  ({ namespaces } = await ask("/v1/namespaces"));
-  namespace.replaceChildren(...namespaces.map((known) => element("option", known.name)));
-  await fromAddress();
-  setInterval(look, 5000);
-});
+renderHeader();
+onStateChange(restart);
+restart();

@@ -1,13 +1,13 @@
-import { ask, copy } from "./questions.js";
-import { element } from "./texts.js";
+// Lists the REST routes of the OpenAPI document, each with a command to copy.
 
-const api = await ask("/openapi.json");
-const resolved = (part) => part.$ref ? part.$ref.slice(2).split("/").reduce((at, name) => at[name], api) : part;
+import { request } from "./api/http.js";
+import { copy } from "./ui/clipboard.js";
+import { byId, element } from "./ui/dom.js";
+import { renderHeader, showWarning } from "./ui/shell.js";
 
-/** A request that works as it stands, with the examples that the parameters have. */
-function command(method, path, operation) {
-  const parameters = (operation.parameters ?? []).map(resolved);
-  const filled = parameters.filter(({ in: place }) => place === "path")
+/** A request that works as it is, built from the examples of the parameters. */
+function command(method, path, operation, parameters) {
+  const filled = parameters.filter((parameter) => parameter.in === "path")
     .reduce((target, { name, example }) => target.replace(`{${name}}`, encodeURIComponent(example)), path);
   const query = parameters.filter((parameter) => parameter.in === "query" && parameter.example)
     .map(({ name, example }) => [name, example]);
@@ -21,26 +21,31 @@ function command(method, path, operation) {
   ].join("");
 }
 
-function route(path, method, operation) {
-  const text = command(method, path, operation);
-  const button = element("button", "Copy", { type: "button" });
+function route(api, path, method, operation) {
+  const resolve = (part) => (part.$ref ? part.$ref.slice(2).split("/").reduce((node, name) => node[name], api) : part);
+  const parameters = (operation.parameters ?? []).map(resolve);
+  const text = command(method, path, operation, parameters);
+  const button = element("button", { type: "button" }, "Copy");
   button.addEventListener("click", () => copy(text, button));
-  const parameters = (operation.parameters ?? []).map(resolved).flatMap(({ name, description }) =>
-    [element("dt", element("code", name)), element("dd", description)]);
-  return element("details", [
-    element("summary", [element("code", `${method.toUpperCase()} ${path}`), element("span", ` ${operation.summary}`)]),
-    ...(operation.description ? [element("p", operation.description)] : []),
-    element("div", [element("pre", text, { tabindex: "0" }), button], { class: "command" }),
-    ...(parameters.length > 0 ? [element("dl", parameters)] : []),
-  ]);
+  return element("details", { class: "route" },
+    element("summary", {}, element("code", {}, `${method.toUpperCase()} ${path}`), element("span", { class: "muted" }, ` ${operation.summary}`)),
+    operation.description && element("p", {}, operation.description),
+    element("div", { class: "command" }, element("pre", { tabindex: 0 }, text), button),
+    parameters.length > 0 && element("dl", {}, parameters.map(({ name, description }) =>
+      [element("dt", {}, element("code", {}, name)), element("dd", {}, description)])));
 }
 
-const groups = new Map();
-for (const [path, methods] of Object.entries(api.paths)) {
-  for (const [method, operation] of Object.entries(methods)) {
-    const group = operation.tags[0];
-    groups.set(group, [...(groups.get(group) ?? []), route(path, method, operation)]);
+function render(api) {
+  const routesByTag = new Map();
+  for (const [path, methods] of Object.entries(api.paths)) {
+    for (const [method, operation] of Object.entries(methods)) {
+      const [tag] = operation.tags;
+      routesByTag.set(tag, [...(routesByTag.get(tag) ?? []), route(api, path, method, operation)]);
+    }
   }
+  byId("routes").replaceChildren(...[...routesByTag].map(([tag, routes]) =>
+    element("section", { class: "card" }, element("h2", {}, tag), routes)));
 }
-document.getElementById("routes").replaceChildren(...[...groups].map(([group, routes]) =>
-  element("section", [element("h2", group), ...routes])));
+
+renderHeader();
+request("/openapi.json").then(render, (failure) => showWarning(failure.message));

@@ -6,6 +6,8 @@ import java.io.IOException;
 import java.net.URI;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -13,18 +15,19 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** The pages as a browser gets them. */
+/** The files of the web UI, as a browser requests them. */
 final class PagesTest {
 
-  /** What a page or a module names: by an attribute or an import. */
+  /** A reference in an attribute or an import. */
   private static final Pattern NAMED =
       Pattern.compile("(?:src|href)=\"([^\"]+)\"|from \"([^\"]+)\"");
 
-  private static final Set<String> OF_LIBRARIES = Set.of("/docs/", "/metrics");
+  private static final Set<String> OTHER_ROUTES = Set.of("/docs/", "/metrics", "/top-k");
 
   private static RunningAggregator running;
 
@@ -39,12 +42,13 @@ final class PagesTest {
   }
 
   @Test
-  void everythingThatThePagesNameIsHere() throws Exception {
-    Deque<String> named = new ArrayDeque<>(List.of("/", "/key", "/cluster", "/alerts"));
+  void everyReferencedFileIsServedAndEveryFileIsReferenced() throws Exception {
+    Deque<String> named =
+        new ArrayDeque<>(List.of("/", "/key", "/users", "/cluster", "/alerts", "/docs"));
     Set<String> found = new HashSet<>();
     while (!named.isEmpty()) {
       String path = named.remove();
-      if (!found.add(path) || OF_LIBRARIES.contains(path)) {
+      if (!found.add(path) || OTHER_ROUTES.contains(path)) {
         continue;
       }
       HttpResponse<String> response = running.get(path);
@@ -52,10 +56,12 @@ final class PagesTest {
       assertThat(response.headers().firstValue("content-security-policy").orElse(""))
           .as(path)
           .contains("default-src 'none'", "script-src 'self'");
-      if (path.startsWith("/page/uplot")) {
+      if (path.startsWith("/page/uplot") || path.equals("/openapi.json")) {
         continue;
       }
-      assertThat(response.body()).as(path).doesNotContain("https://", "style=", "onclick=");
+      assertThat(response.body())
+          .as(path)
+          .doesNotContain("https://", "style=", "onclick=", "innerHTML");
       for (Matcher names = NAMED.matcher(response.body()); names.find(); ) {
         String name = names.group(1) == null ? names.group(2) : names.group(1);
         if (!name.startsWith("#")) {
@@ -63,17 +69,25 @@ final class PagesTest {
         }
       }
     }
-    assertThat(found).contains("/page/page.css", "/page/texts.js", "/page/uplot.js");
+    Path directory = Path.of("src/main/resources/org/tallyring/aggregator/page");
+    try (Stream<Path> files = Files.walk(directory)) {
+      assertThat(found)
+          .containsAll(
+              files
+                  .map(file -> "/page/" + directory.relativize(file))
+                  .filter(path -> path.endsWith(".js") || path.endsWith(".css"))
+                  .toList());
+    }
   }
 
   @Test
-  void whatTheBrowserHasIsNotSentAgain() throws Exception {
-    HttpResponse<String> first = running.get("/page/ranking.js");
+  void aCachedFileIsNotSentAgain() throws Exception {
+    HttpResponse<String> first = running.get("/page/dashboard.js");
     String tag = first.headers().firstValue("etag").orElseThrow();
 
     HttpResponse<String> again =
         running.send(
-            HttpRequest.newBuilder(running.uri("/page/ranking.js")).header("if-none-match", tag));
+            HttpRequest.newBuilder(running.uri("/page/dashboard.js")).header("if-none-match", tag));
 
     assertThat(again.statusCode()).isEqualTo(304);
     assertThat(again.body()).isEmpty();

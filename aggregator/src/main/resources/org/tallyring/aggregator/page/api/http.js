@@ -1,0 +1,70 @@
+// Sends requests to the server that served the page.
+
+/** A request that failed. `status` is 0 if no response arrived. */
+export class ApiError extends Error {
+  constructor(message, status = 0, reason = "") {
+    super(message);
+    this.status = status;
+    this.reason = reason;
+  }
+}
+
+/** Fired on `window` when the server wants a token. */
+export const UNAUTHENTICATED = "tallyring-unauthenticated";
+
+/** Longer than the server's own limit on a query. */
+const TIMEOUT_MILLIS = 20_000;
+
+/** A path with those parameters that have a value. An array repeats its parameter. */
+export function url(path, parameters = {}) {
+  const pairs = Object.entries(parameters)
+    .flatMap(([name, values]) => [values].flat().filter(Boolean).map((value) => [name, value]));
+  return pairs.length === 0 ? path : `${path}?${new URLSearchParams(pairs)}`;
+}
+
+export const namespacePath = (namespace, ...segments) =>
+  `/v1/namespaces/${[namespace, ...segments].map(encodeURIComponent).join("/")}`;
+
+/** Returns the text and headers of a successful response. A request with a body is a POST by default. */
+export async function send(path, { body, method = body ? "POST" : "GET", signal } = {}) {
+  const timeout = AbortSignal.timeout(TIMEOUT_MILLIS);
+  let response;
+  let text;
+  try {
+    response = await fetch(path, {
+      method,
+      signal: signal ? AbortSignal.any([signal, timeout]) : timeout,
+      ...(body && { headers: { "content-type": "application/json" }, body: JSON.stringify(body) }),
+    });
+    text = await response.text();
+  } catch {
+    signal?.throwIfAborted();
+    throw new ApiError("Cannot reach the server.");
+  }
+  signal?.throwIfAborted();
+  if (response.status === 401) {
+    dispatchEvent(new Event(UNAUTHENTICATED));
+  }
+  if (!response.ok) {
+    // The error page of a proxy is not JSON.
+    const error = response.headers.get("content-type")?.includes("json") ? JSON.parse(text) : {};
+    throw new ApiError(error.message ?? `The server returned status ${response.status}.`, response.status, error.reason);
+  }
+  return { text, headers: response.headers };
+}
+
+/** `numbers=text` leaves scores as numbers, whose digits only the source text preserves. */
+const keepScoreDigits = (name, value, context) =>
+  (name === "score" && typeof value === "number" ? context?.source ?? value : value);
+
+/** As `send`, for a JSON response. */
+export async function request(path, options) {
+  return JSON.parse((await send(path, options)).text, keepScoreDigits);
+}
+
+/** A rejection handler that turns errors with one of the reasons into `undefined`. */
+export const ignoring = (...reasons) => (error) => {
+  if (!reasons.includes(error.reason)) {
+    throw error;
+  }
+};

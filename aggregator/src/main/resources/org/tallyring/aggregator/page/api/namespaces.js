@@ -1,0 +1,31 @@
+// Namespace and metric definitions.
+
+import { ApiError, request } from "./http.js";
+
+/** `tally standalone --demo` creates this namespace, and fills it and `default`. */
+const DEMO_USERS = "demo-users";
+
+export const fetchNamespaces = async (signal) => (await request("/v1/namespaces", { signal })).namespaces;
+
+/** The namespace of that name; without a name `default`, or else the first. */
+export function findNamespace(namespaces, name) {
+  const found = namespaces.find((each) => each.name === (name || "default")) ?? (name ? undefined : namespaces[0]);
+  if (!found) {
+    throw new ApiError(name ? `The namespace ${name} does not exist, or your token cannot read it.`
+      : "Your token cannot read any namespace.", 404, "NAMESPACE_NOT_FOUND");
+  }
+  return found;
+}
+
+export const isDemo = (namespaces, name) =>
+  ["default", DEMO_USERS].includes(name) && namespaces.some((each) => each.name === DEMO_USERS);
+
+/** The namespace that has the users who belong to a namespace. */
+export const usersNamespace = (namespaces, name) => (isDemo(namespaces, name) ? DEMO_USERS : name);
+
+export const labelsOf = (metric) => metric.labels ?? [];
+
+/** Heavy hitters have a top-k and the counts of named keys, but no totals, ranks or pages. */
+export const holdsEveryKey = (metric) => metric.strategy !== "heavy_hitters";
+
+export const isApproximate = (metric) => ["morris", "distinct", "heavy_hitters"].includes(metric.strategy);

@@ -1,0 +1,33 @@
+// Calls the query API. Counts arrive as strings, so that none is rounded.
+
+import { namespacePath, request, send } from "./http.js";
+
+/** The server's limit on `k` and on a page. */
+export const MAX_ROWS = 1000;
+
+/** The server's limit on included metrics. */
+export const MAX_INCLUDED = 8;
+
+/** For this long after a change, the server may still return a cached result. */
+export const CACHE_MILLIS = 1000;
+
+const withoutEmpty = (parameters) => Object.fromEntries(
+  Object.entries(parameters).filter(([, value]) => (Array.isArray(value) ? value.length > 0 : value)));
+
+export const query = (namespace, parameters, signal) =>
+  request(`${namespacePath(namespace, "query")}?numbers=text`, { body: withoutEmpty(parameters), signal });
+
+export async function queryCsv(namespace, parameters) {
+  const { text, headers } =
+    await send(`${namespacePath(namespace, "query")}?format=csv`, { body: withoutEmpty(parameters) });
+  return { text, nextPageToken: headers.get("tallyring-next-page-token") };
+}
+
+/** The query as a shell command. */
+export function curlCommand(namespace, parameters) {
+  const body = JSON.stringify(withoutEmpty(parameters)).replaceAll("'", "'\\''");
+  return `curl ${location.origin}${namespacePath(namespace, "query")} -H 'content-type: application/json' -d '${body}'`;
+}
+
+/** The top key of all time. The aggregator has it in memory, so it can be polled. */
+export const probe = (namespace, metric, signal) => query(namespace, { metric, by: "key", k: 1 }, signal);

@@ -1,0 +1,24 @@
+// The commands that fill an empty metric.
+
+import { namespacePath } from "../api/http.js";
+import { hasToken } from "../api/session.js";
+import { byId, element, patch } from "../ui/dom.js";
+
+export function renderEmptyState({ isEmpty, namespace, metric, session }) {
+  byId("empty").hidden = !isEmpty;
+  const options = `--server ${location.host} --namespace ${namespace.name} --metric ${metric.name}`;
+  const needsUser = metric.strategy === "distinct";
+  const event = JSON.stringify({ key: "oak-desk", metric: metric.name, user: needsUser ? "ada" : undefined });
+  const authorization = hasToken(session) ? ' -H "authorization: Bearer $TOKEN"' : "";
+  const commands = {
+    "Record an increment": `tally record oak-desk ${options}${needsUser ? " --user ada" : ""}`,
+    "Import a file": `tally replay events.csv ${options} --key product --time time${needsUser ? " --user user" : ""}`,
+    "Send an event over HTTP": `curl ${location.origin}${namespacePath(namespace.name, "events")}${authorization} \\\n`
+      + `  -H 'content-type: application/json' -d '${event}'`,
+  };
+  patch(byId("empty"), isEmpty && [
+    element("h2", {}, `No ${metric.name} yet`),
+    element("p", { class: "muted" }, "Run one of these commands. The page updates when the first increment arrives."),
+    Object.entries(commands).map(([title, command]) => [element("h3", {}, title), element("pre", { tabindex: 0 }, command)]),
+  ]);
+}

@@ -1,0 +1,81 @@
+// The queries behind the ranking: one scan for the rows, then lookups of their keys.
+
+import { ignoring } from "../api/http.js";
+import { holdsEveryKey } from "../api/namespaces.js";
+import { MAX_INCLUDED, MAX_ROWS } from "../api/query.js";
+import { filtersFor } from "../state/filters.js";
+import { defaultStep } from "../state/period.js";
+
+const DEFAULT_PAGE_SIZE = 10;
+
+/** Larger pages have no sparklines, which would take a number per key and step. */
+const MAX_SPARKLINES = 25;
+
+const positive = (text, fallback) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text) : fallback);
+
+/** The columns, the order and the page that the URL selects. */
+export function rankingOptions({ state, namespace, metric }) {
+  const canShow = (other) => other !== metric && holdsEveryKey(other)
+    && filtersFor(state.where, other, namespace).length === state.where.length;
+  const others = holdsEveryKey(metric) ? namespace.metrics.filter(canShow).slice(0, MAX_INCLUDED) : [];
+  const columns = [metric, ...others].map(({ name }) => name);
+  const size = Math.min(MAX_ROWS, positive(state.k, DEFAULT_PAGE_SIZE));
+  return {
+    columns,
+    sort: columns.includes(state.sort) && !state.score ? state.sort : metric.name,
+    ascending: state.order === "asc",
+    score: state.score,
+    size,
+    offset: (positive(state.page, 1) - 1) * size,
+  };
+}
+
+/** The parameters of the whole ranking, without a limit. */
+export function rankingParameters(view) {
+  const { columns, sort, ascending, score } = rankingOptions(view);
+  return { metric: sort, by: "key", include: columns.filter((name) => name !== sort), order: ascending && "asc", score };
+}
+
+/** Page tokens expire, so a URL has a page number, and rows beyond the largest `k` take several requests. */
+async function loadRows(view, { offset, size }) {
+  // A scan would read every key of every included metric.
+  const parameters = { ...rankingParameters(view), include: [] };
+  if (offset + size <= MAX_ROWS) {
+    const response = await view.query({ ...parameters, k: offset + size, keys: holdsEveryKey(view.metric) });
+    return { response, items: response.items.slice(offset), keys: response.keys };
+  }
+  const items = [];
+  let response;
+  for (let start = 0; start < offset + size && response?.next_page_token !== null; start += MAX_ROWS) {
+    response = await view.query({ ...parameters, page_size: MAX_ROWS, page_token: response?.next_page_token });
+    items.push(...response.items.slice(Math.max(0, offset - start), offset + size - start));
+  }
+  return { response, items, keys: response.total };
+}
+
+const byKey = ({ items }) => new Map(items.map((item) => [item.id, item]));
+
+/** The step in progress would end every line in a drop. */
+const completeSteps = ({ points, end, as_of: asOf }) =>
+  points.filter((point, index) => Date.parse(points[index + 1]?.start ?? end) <= Date.parse(asOf));
+
+export async function loadRanking(view) {
+  const options = rankingOptions(view);
+  const page = await loadRows(view, options);
+  const key = page.items.map(({ id }) => id);
+  const lookUp = async (parameters) => key.length > 0 && holdsEveryKey(view.metric)
+    && view.query({ metric: options.sort, key, by: "key", k: key.length, ...parameters });
+  const lookUpIfRetained = (parameters) => lookUp(parameters).catch(ignoring("WINDOW_NOT_RETAINED", "QUERY_LIMIT"));
+  const { include, score } = rankingParameters(view);
+  const [others, comparison, series] = await Promise.all([
+    include.length > 0 && lookUp({ include, score }),
+    view.compare && lookUpIfRetained({ compare: view.compare }),
+    key.length <= MAX_SPARKLINES && lookUpIfRetained({ step: defaultStep(view.period) }),
+  ]);
+  return {
+    ...page,
+    others: others && byKey(others),
+    comparisons: comparison?.compared && byKey(comparison),
+    points: series && completeSteps(series),
+  };
+}

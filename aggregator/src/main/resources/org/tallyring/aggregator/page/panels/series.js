@@ -1,0 +1,71 @@
+// The selected metric over time, with the comparison as a second line.
+
+import { ignoring } from "../api/http.js";
+import { holdsEveryKey } from "../api/namespaces.js";
+import { count } from "../format/numbers.js";
+import { formatStep } from "../format/times.js";
+import { defaultStep, lengthInDays, STEPS } from "../state/period.js";
+import { link, navigate } from "../state/url-state.js";
+import { numberCell } from "../ui/cells.js";
+import { byId, element, patch, setOptions } from "../ui/dom.js";
+import { LineChart } from "../ui/line-chart.js";
+import { Panel } from "../ui/panel.js";
+
+/** All time is shown by day if it has no more months than this. */
+const MAX_MONTHS_BY_DAY = 4;
+const MAX_POINTS = 1500;
+const POINTS_PER_DAY = { minute: 1440, hour: 24, day: 1, week: 1 / 7, month: 1 / 30 };
+
+const chart = new LineChart(byId("chart"));
+const stepSelect = byId("step");
+stepSelect.addEventListener("change", () => navigate(link({ step: stepSelect.value })));
+
+/** Falls back to coarser steps where the buckets of a step have expired. */
+async function loadRetained(view, step) {
+  const result = view.query({ step, compare: view.compare });
+  const coarser = STEPS[STEPS.indexOf(step) + 1];
+  const response = await (coarser ? result.catch(ignoring("WINDOW_NOT_RETAINED")) : result);
+  return response ? { response, step } : loadRetained(view, coarser);
+}
+
+async function load(view) {
+  if (STEPS.includes(view.state.step)) {
+    return loadRetained(view, view.state.step);
+  }
+  const series = await loadRetained(view, defaultStep(view.period));
+  const isShortHistory = view.period.window === "all" && series.response.points.length <= MAX_MONTHS_BY_DAY;
+  return isShortHistory ? loadRetained(view, "day") : series;
+}
+
+function offeredSteps(period, selected) {
+  const days = lengthInDays(period);
+  return STEPS.filter((step) => {
+    const points = days * POINTS_PER_DAY[step];
+    return step === selected || (Number.isNaN(days) ? POINTS_PER_DAY[step] <= 1 : points >= 2 && points <= MAX_POINTS);
+  });
+}
+
+function render({ response, step }, view) {
+  const { points, end, note } = response;
+  const { zone, metric } = view;
+  const isCompared = points.some((point) => point.compared_count !== undefined);
+  setOptions(stepSelect, offeredSteps(view.period, step).map((each) => [each, `By ${each}`]), step);
+  patch(byId("legend"),
+    element("span", { class: "swatch" }, metric.name),
+    isCompared && element("span", { class: "swatch earlier" }, `previous ${view.compare}`));
+  // A note says that earlier steps have expired. That about filters without a match is meant for API users.
+  const hasCounts = points.some((point) => Number(point.count) !== 0);
+  patch(byId("series-note"), (hasCounts || view.state.where.length === 0) && note);
+  chart.draw({ points, end, step, zone, metric: metric.name, now: Date.parse(response.as_of) || view.now });
+  patch(byId("points"), points.map((point) => element("tr", {},
+    element("th", { scope: "row" }, formatStep(point.start, zone, step)),
+    numberCell(count(point.count)),
+    numberCell(point.compared_count === undefined ? "–" : count(point.compared_count)))));
+}
+
+export const series = new Panel("series", {
+  load,
+  render,
+  isShown: (view) => !view.isEmpty && Boolean(holdsEveryKey(view.metric) || view.state.key),
+  inputs: (view) => [view.compare, view.state.step],
+});

@@ -1,0 +1,82 @@
+// A tile per metric, with its total and its change. A tile selects its metric.
+
+import { ignoring } from "../api/http.js";
+import { holdsEveryKey, isApproximate } from "../api/namespaces.js";
+import { MAX_INCLUDED } from "../api/query.js";
+import { count } from "../format/numbers.js";
+import { formatInterval } from "../format/times.js";
+import { filterName, filtersFor } from "../state/filters.js";
+import { link } from "../state/url-state.js";
+import { changeBadge } from "../ui/cells.js";
+import { byId, element, patch } from "../ui/dom.js";
+import { Panel } from "../ui/panel.js";
+
+/** The first filter on a label that the metric lacks. */
+const unsupportedFilter = (metric, { state, namespace }) =>
+  state.where.find((filter) => filtersFor([filter], metric, namespace).length === 0);
+
+const hasTotal = (metric, view) => (holdsEveryKey(metric) || view.state.key) && !unsupportedFilter(metric, view);
+
+/** Queries the totals of several metrics at once, and returns `[name, figures]` pairs. */
+async function loadTotals(view, [metric, ...include]) {
+  const of = (totals, name) => (name === metric ? totals.total ?? totals.count : totals.included[name]);
+  // A comparison cuts a period in progress at a bucket boundary, so the live total is another query.
+  const [response, cut] = await Promise.all([
+    view.query({ metric, include }),
+    view.compare && view.query({ metric, include, compare: view.compare }).catch(ignoring("WINDOW_NOT_RETAINED")),
+  ]);
+  return {
+    response,
+    totals: [metric, ...include].map((name) => [name, {
+      total: of(response, name),
+      comparison: cut?.compared && { current: of(cut, name), earlier: of(cut.compared, name), response: cut },
+    }]),
+  };
+}
+
+async function load(view) {
+  const names = view.namespace.metrics.filter((metric) => hasTotal(metric, view)).map(({ name }) => name);
+  const batches = [];
+  while (names.length > 0) {
+    batches.push(loadTotals(view, names.splice(0, 1 + MAX_INCLUDED)));
+  }
+  const results = await Promise.all(batches);
+  return { response: results[0]?.response, totals: new Map(results.flatMap(({ totals }) => totals)) };
+}
+
+function footnote(metric, figures, view) {
+  if (!figures) {
+    const filter = unsupportedFilter(metric, view);
+    return filter ? `no label ${filterName(filter)}` : "heavy hitters have no total";
+  }
+  if (!figures.comparison) {
+    return view.compare && "earlier period has expired";
+  }
+  const { current, earlier, response } = figures.comparison;
+  const title = `${count(current)} in ${formatInterval(response, view.zone)}, compared with ${
+    count(earlier)} in ${formatInterval(response.compared, view.zone)}`;
+  return [changeBadge(current, earlier), element("span", { title }, " vs. ", element("span", { class: "earlier" }, count(earlier)))];
+}
+
+function render({ totals }, view) {
+  patch(byId("tile-list"), view.namespace.metrics.map((metric) => {
+    const figures = totals.get(metric.name);
+    const where = filtersFor(view.state.where, metric, view.namespace);
+    return element("li", {}, element("a", {
+      href: link({ metric: metric.name, where, sort: "", order: "", score: "" }),
+      "data-metric": metric.name,
+      "aria-current": metric === view.metric && "true",
+    },
+    element("span", { class: "name" }, metric.name),
+    element("strong", { class: figures?.total.length > 13 && "long" },
+      figures ? `${isApproximate(metric) ? "≈ " : ""}${count(figures.total)}` : "–"),
+    element("small", {}, footnote(metric, figures, view))));
+  }));
+}
+
+export const tiles = new Panel("tiles", {
+  load,
+  render,
+  isShown: (view) => !view.isEmpty || view.namespace.metrics.length > 1,
+  inputs: (view) => [view.compare],
+});

@@ -1,0 +1,36 @@
+// Keeps the state of a page in its URL, so that links can be shared and Back works.
+
+import { url } from "../api/http.js";
+
+const listeners = [];
+
+/** The URL's parameters. `where` is a list, since it can repeat. */
+export function readState() {
+  const parameters = new URLSearchParams(location.search);
+  return { ...Object.fromEntries(parameters), where: parameters.getAll("where").filter(Boolean) };
+}
+
+/** A link to the current state with some changes. An empty value removes a parameter. Paging restarts. */
+export const link = (changes, path = location.pathname) => url(path, { ...readState(), page: "", ...changes });
+
+export function navigate(target, { replace = false } = {}) {
+  if (target !== location.pathname + location.search) {
+    history[replace ? "replaceState" : "pushState"](null, "", target);
+    listeners.forEach((listener) => listener());
+  }
+}
+
+/** Calls a listener whenever the state changes. Links to the same page then do not reload it. */
+export function onStateChange(listener) {
+  listeners.push(listener);
+  addEventListener("popstate", listener);
+}
+
+document.addEventListener("click", (event) => {
+  const anchor = event.target.closest("a[href^='/']");
+  const opensElsewhere = event.ctrlKey || event.metaKey || event.shiftKey || event.altKey;
+  if (listeners.length > 0 && anchor?.pathname === location.pathname && !opensElsewhere) {
+    event.preventDefault();
+    navigate(anchor.pathname + anchor.search);
+  }
+});

@@ -1,0 +1,101 @@
+// Resolves the URL to what a page shows: namespace, metric, period and filters, with their defaults.
+
+import { ApiError, ignoring } from "../api/http.js";
+import { holdsEveryKey } from "../api/namespaces.js";
+import { probe, query } from "../api/query.js";
+import { addDays, dateAt } from "../format/times.js";
+import { comparisonsOf, periodOf, timeParameters } from "./period.js";
+
+class View {
+  /** The latest probe of the metric. */
+  probed;
+
+  period;
+
+  constructor({ state, session, namespaces, namespace }, metric, signal) {
+    Object.assign(this, { state, session, namespaces, namespace, metric, signal });
+    this.zone = namespace.time_zone ?? "UTC";
+  }
+
+  /** The server's clock, since the browser's may be wrong. */
+  get now() {
+    return Date.parse(this.probed.as_of) || Date.now();
+  }
+
+  /** Whether the metric has no counts at all. */
+  get isEmpty() {
+    return this.probed.items.length === 0 && this.probed.ranges_included === this.probed.ranges_total;
+  }
+
+  /** The value of `compare`, if there is a comparison. */
+  get compare() {
+    const allowed = this.state.compare === "none" ? [] : comparisonsOf(this.period);
+    return allowed.includes(this.state.compare) ? this.state.compare : allowed[0];
+  }
+
+  /** The parameters that all queries of the page share. */
+  get scope() {
+    const { where, contains, prefix, key } = this.state;
+    return { metric: this.metric.name, ...timeParameters(this.period, this.zone, this.now), where, contains, prefix, key };
+  }
+
+  /** Runs a query in the page's scope. It is aborted when the state changes. */
+  query(parameters) {
+    return query(this.namespace.name, { ...this.scope, ...parameters }, this.signal);
+  }
+
+  async probe() {
+    this.probed = await probe(this.namespace.name, this.metric.name, this.signal);
+  }
+}
+
+/** The metric that the URL names, or else the first one with counts. */
+async function selectMetric(context, signal) {
+  const { state, namespace } = context;
+  const views = namespace.metrics.filter(({ name }) => !state.metric || name === state.metric)
+    .map((metric) => new View(context, metric, signal));
+  if (views.length === 0) {
+    throw new ApiError(`The namespace ${namespace.name} has no metric ${state.metric}.`, 404, "METRIC_NOT_FOUND");
+  }
+  for (const view of views) {
+    await view.probe();
+    if (!view.isEmpty) {
+      return view;
+    }
+  }
+  return views[0];
+}
+
+/** The last days up to today, or up to the last day with counts if those are empty. */
+async function defaultPeriod(view, days) {
+  const recent = { days: String(days) };
+  if (!holdsEveryKey(view.metric) || view.probed.ranges_included < view.probed.ranges_total) {
+    return { window: "all" };
+  }
+  const run = (parameters) => query(view.namespace.name, { metric: view.metric.name, ...parameters }, view.signal)
+    .catch(ignoring("WINDOW_NOT_RETAINED"));
+  const hasCounts = (key) => run({ ...timeParameters(recent, view.zone, view.now), key })
+    .then((response) => Number(response?.count ?? response?.total ?? 0) !== 0);
+  const { key } = view.state;
+  // One key is far cheaper to read than the total, and the top key usually decides.
+  if (view.isEmpty || await hasCounts(key ?? view.probed.items[0].id) || (!key && await hasCounts())) {
+    return recent;
+  }
+  const last = (await run({ step: "day", key }))?.points.findLast((point) => Number(point.count) !== 0);
+  if (!last) {
+    return { window: "all" };
+  }
+  const end = addDays(dateAt(last.start, view.zone), 1);
+  const range = { start: addDays(end, -days), end };
+  return await run({ ...range, key: key ?? view.probed.items[0].id }) ? range : { window: "all" };
+}
+
+/**
+ * @param context the state, session and namespaces of the page
+ * @param defaultDays the length of the period if the URL names none
+ */
+export async function resolveView(context, defaultDays, signal) {
+  const view = await selectMetric(context, signal);
+  view.period = periodOf(context.state) ?? await defaultPeriod(view, defaultDays);
+  return view;
+}

@@ -1,0 +1,29 @@
+// The small parts that tables and lists share.
+
+import { count, percent } from "../format/numbers.js";
+import { element } from "./dom.js";
+
+export const numberCell = (content) => element("td", { class: "number" }, content);
+
+export const placeholder = (text) => element("p", { class: "placeholder" }, text);
+
+/** A table row that stands in for missing rows. */
+export const placeholderRow = (text, columns) => element("tr", {}, element("td", { colspan: columns }, placeholder(text)));
+
+/** A key or label value, isolated from the text direction around it and truncated if it is long. */
+export const userText = (text) => element("bdi", { title: text }, text);
+
+/** Content on a bar whose length is a fraction of the cell. */
+export const bar = (share, ...content) =>
+  element("div", { class: "bar", style: { "--share": Math.min(1, share).toFixed(3) } }, content);
+
+/** The relative change between two counts that one query returned. */
+export function changeBadge(current, earlier) {
+  const title = `${count(current)} compared with ${count(earlier)}`;
+  const difference = Number(current) - Number(earlier);
+  if (difference === 0) {
+    return element("span", { class: "change", title }, percent(0));
+  }
+  return element("span", { class: `change ${difference > 0 ? "up" : "down"}`, title }, Number(earlier) === 0
+    ? "new" : (difference > 0 ? "+" : "−") + percent(Math.abs(difference / Number(earlier))));
+}

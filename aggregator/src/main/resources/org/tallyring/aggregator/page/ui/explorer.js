@@ -1,0 +1,112 @@
+// Runs a page of panels: resolves the URL, loads the panels and keeps them current.
+//
+// Only a probe is polled every second. Panels query again when it has changed, each at the pace that its
+// cost allows.
+
+import { CACHE_MILLIS } from "../api/query.js";
+import { describeGaps, describeResponse } from "../format/metadata.js";
+import { formatTime } from "../format/times.js";
+import { onStateChange } from "../state/url-state.js";
+import { resolveView } from "../state/view.js";
+import { byId, element, patch } from "./dom.js";
+import { pause } from "./polling.js";
+import { loadContext, renderHeader, showWarning } from "./shell.js";
+import { renderToolbar } from "./toolbar.js";
+
+const PROBE_MILLIS = 1000;
+const RETRY_MILLIS = 2000;
+
+const fingerprint = ({ probed }) => JSON.stringify([probed.total_count, probed.items, describeGaps(probed)]);
+
+/** Returns the response that the freshness line describes. */
+function renderStatus(view, panels, failure) {
+  const response = panels.map((panel) => panel.response).find(Boolean) ?? view.probed;
+  const asOf = response.as_of && formatTime(response.as_of, view.zone, "seconds");
+  const problem = failure ? `${failure.message} The numbers below may be stale. Retrying…` : describeGaps(view.probed);
+  showWarning(problem);
+  patch(byId("freshness"),
+    element("span", { class: problem ? "dot broken" : response.final ? "dot" : "dot live" }),
+    describeResponse(response, view.zone),
+    // Screen readers would announce every refresh.
+    asOf && element("span", { "aria-live": "off" }, ` · as of ${asOf}`));
+  return response;
+}
+
+/** Returns when the view is superseded, or when its defaults may have changed. */
+async function keepCurrent(view, panels) {
+  const wasEmpty = view.isEmpty;
+  let changedAt = 0;
+  await pause(PROBE_MILLIS);
+  while (!view.signal.aborted) {
+    try {
+      const before = fingerprint(view);
+      await view.probe();
+      // An import into an empty namespace may create metrics, and fill any period.
+      if (wasEmpty || view.isEmpty) {
+        return;
+      }
+      if (fingerprint(view) !== before) {
+        changedAt = performance.now() + CACHE_MILLIS;
+      }
+      await Promise.all(panels.map((panel) => panel.refresh(view, changedAt)));
+      view.signal.throwIfAborted();
+      renderStatus(view, panels);
+    } catch (failure) {
+      if (!view.signal.aborted) {
+        renderStatus(view, panels, failure);
+      }
+    }
+    await pause(PROBE_MILLIS);
+  }
+}
+
+/**
+ * @param panels the first one with a response provides the freshness line
+ * @param onView called with each view before its panels load
+ * @param adaptState removes URL parameters that the page does not use
+ */
+export function explore({ panels, onView, adaptState, defaultDays = 30 }) {
+  const main = document.querySelector("main");
+  let controller;
+
+  async function show(signal) {
+    const context = await loadContext(signal);
+    const view = await resolveView({ ...context, state: adaptState(context.state) }, defaultDays, signal);
+    showWarning(describeGaps(view.probed));
+    renderToolbar(view);
+    onView(view);
+    await Promise.all(panels.map((panel) => panel.show(view)));
+    signal.throwIfAborted();
+    renderToolbar(view, renderStatus(view, panels));
+    main.ariaBusy = "false";
+    return view;
+  }
+
+  async function run() {
+    controller?.abort();
+    controller = new AbortController();
+    const { signal } = controller;
+    main.ariaBusy = "true";
+    while (!signal.aborted) {
+      try {
+        await keepCurrent(await show(signal), panels);
+      } catch (failure) {
+        if (signal.aborted) {
+          return;
+        }
+        showWarning(failure.message);
+        patch(byId("freshness"));
+        panels.forEach((panel) => panel.hide());
+        main.ariaBusy = "false";
+        if (failure.status === 401) {
+          return;
+        }
+        await pause(RETRY_MILLIS);
+      }
+    }
+  }
+
+  renderHeader();
+  onStateChange(run);
+  run();
+}

@@ -1,0 +1,102 @@
+// Draws a series and its comparison with uPlot.
+
+import { compact, count } from "../format/numbers.js";
+import { formatStep, formatTime } from "../format/times.js";
+import { element, patch } from "./dom.js";
+
+const TICK_STYLES = { minute: "clock", hour: "clock", day: "date", week: "date", month: "month" };
+const TICK_STRIDES = [1, 2, 3, 4, 6, 7, 12, 14, 24, 30, 60, 120, 240, 480, 960, 1920, 3840];
+
+/** The x axis is the index of a point, so steps of unequal length are evenly spaced. */
+export class LineChart {
+  #target;
+  #tooltip = element("div", { class: "tooltip", hidden: true });
+  #plot;
+  #series;
+
+  constructor(target) {
+    this.#target = target;
+    new ResizeObserver(() => this.#plot?.setSize(this.#size())).observe(target);
+    matchMedia("(prefers-color-scheme: dark)").addEventListener("change", () => this.#plot?.redraw());
+  }
+
+  /** @param series `points` of the query API with their `step`, `zone` and `metric`, and the time `now` */
+  draw(series) {
+    this.#series = series;
+    const { points, now, end } = series;
+    const begun = points.filter((point) => Date.parse(point.start) <= now).length;
+    const isLastPartial = Date.parse(points[begun]?.start ?? end) > now;
+    const complete = isLastPartial ? begun - 1 : begun;
+    const counts = (from, to) => points.map((point, index) => (index >= from && index < to ? Number(point.count) : null));
+    const data = [
+      points.map((point, index) => index),
+      points.map((point) => (point.compared_count === undefined ? null : Number(point.compared_count))),
+      counts(0, complete),
+      counts(isLastPartial ? complete - 1 : begun, begun),
+    ];
+    if (this.#plot) {
+      this.#plot.setData(data);
+    } else {
+      this.#plot = new uPlot(this.#options(), data, this.#target);
+      this.#plot.over.append(this.#tooltip);
+    }
+  }
+
+  #size() {
+    return { width: this.#target.clientWidth, height: this.#target.clientHeight };
+  }
+
+  #color(name) {
+    return () => getComputedStyle(this.#target).getPropertyValue(name);
+  }
+
+  #tick(index) {
+    const { points, step, zone } = this.#series;
+    if (!points[index]) {
+      return "";
+    }
+    const text = formatTime(points[index].start, zone, TICK_STYLES[step]);
+    const spansDays = step === "hour" && points.length > 48;
+    return text === "00:00" || spansDays ? formatTime(points[index].start, zone, "date") : text;
+  }
+
+  #options() {
+    const axis = { stroke: this.#color("--muted"), font: `12px ${getComputedStyle(this.#target).fontFamily}`, ticks: { show: false } };
+    const line = { stroke: this.#color("--accent"), width: 2, points: { show: (plot) => plot.data[0].length <= 3 } };
+    return {
+      ...this.#size(),
+      padding: [12, 22, 0, 0],
+      legend: { show: false },
+      cursor: { y: false, drag: { x: false } },
+      scales: {
+        x: { time: false, range: (plot, min, max) => (min === max ? [min - 1, max + 1] : [min, max]) },
+        y: { range: (plot, min, max) => [Math.min(0, min), max > 0 ? max * 1.05 : 1] },
+      },
+      axes: [
+        { ...axis, size: 32, space: 70, incrs: TICK_STRIDES, grid: { show: false }, values: (plot, ticks) => ticks.map((index) => this.#tick(index)) },
+        { ...axis, size: 52, space: 44, grid: { stroke: this.#color("--line"), width: 1 }, values: (plot, ticks) => ticks.map(compact) },
+      ],
+      series: [
+        {},
+        { ...line, stroke: this.#color("--earlier"), width: 1.5 },
+        { ...line, fill: this.#color("--area") },
+        { ...line, dash: [4, 5] },
+      ],
+      hooks: { setCursor: [(plot) => this.#showTooltip(plot.cursor)] },
+    };
+  }
+
+  #showTooltip({ idx, left }) {
+    const { points, step, zone, metric } = this.#series;
+    const point = points[idx];
+    this.#tooltip.hidden = !point;
+    if (point) {
+      patch(this.#tooltip,
+        element("strong", {}, formatStep(point.start, zone, step)),
+        element("div", { class: "swatch" }, `${count(point.count)} ${metric}`),
+        point.compared_count !== undefined && element("div", { class: "swatch earlier" }, `${count(point.compared_count)} earlier`));
+      const fitsRight = left < this.#plot.over.clientWidth / 2;
+      this.#tooltip.style.left = `${fitsRight ? left + 12 : left - 12 - this.#tooltip.offsetWidth}px`;
+    }
+  }
+}
