@@ -1,0 +1,53 @@
+package org.tallyring.systemtests.ui;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import com.microsoft.playwright.Locator;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Threshold rules and webhooks in the web UI. */
+final class AlertsPageIT {
+
+  @RegisterExtension static final Tab tab = new Tab();
+  @RegisterExtension static final Site site = new Site();
+
+  @Test
+  void rulesAndWebhooksAreSavedAndRemovedByKeyboard() {
+    site.define("{\"name\": \"ui-alerts\", \"metrics\": [\"clicks\"]}");
+    tab.open(site.url("/alerts?namespace=ui-alerts"));
+    assertThat(tab.find("#webhooks")).containsText("No webhooks");
+
+    tab.find("#rule").getByLabel("Name").pressSequentially("busy");
+    tab.page().keyboard().press("Tab");
+    tab.page().keyboard().press("Tab");
+    tab.page().keyboard().type("50\n");
+    assertThat(tab.find("#rule-rows")).containsText("any key reaches 50 clicks in one hour");
+
+    Locator webhook = tab.find("#webhook");
+    webhook.getByLabel("Name").fill("pager");
+    webhook.getByLabel("URL").fill(site.url("/missing"));
+    webhook.getByLabel("URL").press("Enter");
+    assertThat(tab.find("#outcome")).containsText("Its signing secret is whsec_");
+    // Shards learn of the rule and the webhook a moment after they are saved.
+    AtomicInteger keys = new AtomicInteger();
+    await()
+        .pollInSameThread()
+        .atMost(Duration.ofSeconds(30))
+        .until(
+            () -> {
+              site.record("ui-alerts", "clicks", "key " + keys.incrementAndGet(), 50);
+              return tab.find("#webhook-rows").textContent().contains("404");
+            });
+    assertThat(tab.find("#firings")).containsText("busy · 50 clicks");
+
+    tab.field("Remove pager").press("Enter");
+    assertThat(tab.find("#webhooks")).containsText("No webhooks");
+    tab.field("Remove busy").press("Enter");
+    assertThat(tab.find("#rules")).containsText("No rules");
+  }
+}

@@ -1,0 +1,106 @@
+package org.tallyring.systemtests.ui;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.microsoft.playwright.Locator;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** The dashboard while increments arrive. */
+final class LiveDashboardIT {
+
+  @RegisterExtension static final Tab tab = new Tab();
+  @RegisterExtension static final Site site = new Site();
+
+  private static void assertRanking(String... rows) {
+    tab.assertRows("#ranking-rows tr", "bdi, .count", List.of(rows));
+  }
+
+  @Test
+  void anEmptyNamespaceShowsCommandsAndThenEachIncrement() {
+    site.define("{\"name\": \"ui-live\", \"metrics\": [\"clicks\"]}");
+    tab.open(site.url("/?namespace=ui-live"));
+    assertThat(tab.find("#empty")).containsText("--namespace ui-live --metric clicks");
+    tab.assertAccessible();
+
+    site.record("ui-live", "clicks", "oak-desk", 2);
+    assertRanking("oak-desk|2");
+    assertThat(tab.find("#empty")).isHidden();
+
+    Locator link = tab.find("#ranking-rows a").first();
+    link.focus();
+    site.record("ui-live", "clicks", "lamp", 1);
+    assertRanking("oak-desk|2", "lamp|1");
+    tab.assertRows("#tiles li", "strong", List.of("3"));
+    assertThat(link).isFocused();
+  }
+
+  @Test
+  void opensOnAMetricWithCountsAndShowsEveryDigit() {
+    site.define(
+        """
+        {"name": "ui-digits", "metrics": ["unused", "bytes", {"name": "revenue", "scale": 2}]}
+        """);
+    site.record("ui-digits", "bytes", "big", 9_007_199_254_740_993L);
+    site.record("ui-digits", "revenue", "big", 90_071_992_547_409_931L);
+    site.api().awaitFreshRankings("ui-digits", "bytes");
+
+    tab.open(site.url("/?namespace=ui-digits"));
+
+    assertRanking("big|9,007,199,254,740,993");
+    tab.assertRows(
+        "#tiles li", "strong", List.of("0", "9,007,199,254,740,993", "90,071,992,547,409,931.00"));
+    tab.find("[data-metric=unused]").click();
+    assertThat(tab.find("#empty")).containsText("No unused yet");
+  }
+
+  @Test
+  void approximateMetricsAreMarkedAndOfferWhatTheirStrategyCan() {
+    site.define(
+        """
+        {"name": "ui-approximate", "metrics": [
+          {"name": "users", "strategy": "distinct"},
+          {"name": "hot", "strategy": "heavy_hitters"},
+          {"name": "recent", "strategy": "sliding_window", "horizon": "1m"}]}
+        """);
+    site.record(
+        "ui-approximate",
+        List.of(
+            Map.of("metric", "users", "key", "lamp", "user", "ada"),
+            Map.of("metric", "hot", "key", "lamp", "delta", 5),
+            Map.of("metric", "recent", "key", "lamp", "delta", 7)));
+
+    tab.open(site.url("/?namespace=ui-approximate&metric=users&days=7"));
+    tab.assertRows("#tiles li", "strong", List.of("≈ 1", "–", "7"));
+    assertThat(tab.find("#freshness")).containsText("approximate, standard error");
+    assertThat(tab.find(".error:not(:empty):visible")).hasCount(0);
+
+    tab.find("[data-metric=hot]").click();
+    assertRanking("lamp|5");
+    assertThat(tab.find("#series")).isHidden();
+    assertThat(tab.find(".error:not(:empty):visible")).hasCount(0);
+  }
+
+  @Test
+  void aHiddenPageSendsNoQueries() {
+    site.define("{\"name\": \"ui-hidden\", \"metrics\": [\"clicks\"]}");
+    tab.page().clock().install();
+    tab.page()
+        .addInitScript(
+            """
+            Object.defineProperty(document, 'hidden', { value: true });
+            const send = fetch;
+            window.requests = 0;
+            window.fetch = (...parameters) => (requests++, send(...parameters));
+            """);
+    tab.open(site.url("/?namespace=ui-hidden"));
+    Object requests = tab.page().evaluate("requests");
+
+    tab.page().clock().runFor(10_000);
+
+    assertThat(tab.page().evaluate("requests")).isEqualTo(requests);
+  }
+}

@@ -1,0 +1,121 @@
+package org.tallyring.systemtests.ui;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+import org.tallyring.access.CallerFile;
+import org.tallyring.access.Grant;
+import org.tallyring.cli.security.SecurityDirectory;
+import org.tallyring.client.TallyringClient;
+import org.tallyring.systemtests.process.Ports;
+import org.tallyring.systemtests.process.Processes;
+
+/** The web UI of a secured server, for a reader and for an admin. */
+final class RolesIT {
+
+  @RegisterExtension static final Tab tab = new Tab();
+  @RegisterExtension static final Processes processes = Processes.besideShared();
+
+  private static String origin;
+  private static String reader;
+  private static String admin;
+  private static TallyringClient client;
+
+  @BeforeAll
+  static void start() throws IOException {
+    Path data = processes.directory().resolve("data");
+    int port = Ports.base(0, 1, 20);
+    origin = "https://127.0.0.1:" + port;
+    processes
+        .start(
+            "standalone",
+            List.of("-Xmx256m", "-XX:TieredStopAtLevel=1"),
+            List.of(
+                "standalone",
+                "--secure",
+                "--shards=1",
+                "--ranges=4",
+                "--data=" + data,
+                "--port=" + port))
+        .awaitOutput("tallyring is ready", Duration.ofSeconds(60));
+    SecurityDirectory security = new SecurityDirectory(data.resolve("security"));
+    CallerFile callers = new CallerFile(security.callers());
+    reader = callers.add("reader", Grant.parse("role", "read:default,admin:other"), null);
+    admin = callers.add("owner", Grant.parse("role", "admin:default"), null);
+    client = client(port, security, admin);
+    // The server reloads its callers a moment after they change.
+    await()
+        .atMost(Duration.ofSeconds(30))
+        .ignoreExceptions()
+        .until(() -> client.count("clicks", "lamp") == 0);
+    client.record("clicks", "lamp");
+    client.record("clicks", "../desk");
+    client.flush();
+  }
+
+  private static TallyringClient client(int port, SecurityDirectory security, String token) {
+    return TallyringClient.builder()
+        .servers("127.0.0.1:" + port)
+        .tls(security.authority())
+        .token(token)
+        .build();
+  }
+
+  @AfterAll
+  static void stop() {
+    if (client != null) {
+      client.close();
+    }
+  }
+
+  private static void signIn(String token) {
+    tab.field("Token").fill(token);
+    tab.field("Token").press("Enter");
+  }
+
+  @Test
+  void aReaderSeesNoAdminControls() {
+    tab.open(origin + "/key?key=lamp");
+    signIn("wrong");
+    assertThat(tab.find("dialog [role=alert]")).hasText("The token is invalid or has expired.");
+    tab.assertAccessible();
+    signIn(reader);
+
+    tab.assertRows("#tiles li", "strong", List.of("1"));
+    assertThat(tab.find("main button:visible")).hasCount(0);
+
+    tab.open(origin + "/alerts");
+    assertThat(tab.find("#rules")).containsText("No rules");
+    assertThat(tab.find("main button:visible, main input:visible, #webhooks:visible")).hasCount(0);
+    assertThat(tab.find("#warning")).isEmpty();
+
+    tab.button("Sign out").click();
+    assertThat(tab.field("Token")).isVisible();
+  }
+
+  @Test
+  void anAdminDeletesAKeyAfterConfirming() {
+    tab.open(origin + "/key?key=..%2Fdesk");
+    signIn(admin);
+
+    tab.button("Delete key").press("Enter");
+    assertThat(tab.button("Cancel")).isFocused();
+    tab.page().keyboard().press("Enter");
+    assertThat(tab.find("dialog")).hasCount(0);
+    assertThat(client.count("clicks", "../desk")).isEqualTo(1);
+
+    tab.button("Delete key").click();
+    tab.button("Delete permanently").click();
+    assertThat(tab.find("#ranking-rows bdi")).hasText(new String[] {"lamp"});
+    assertThat(client.count("clicks", "../desk")).isZero();
+  }
+}

@@ -1,0 +1,133 @@
+package org.tallyring.systemtests.ui;
+
+import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.deque.html.axecore.playwright.AxeBuilder;
+import com.microsoft.playwright.Browser;
+import com.microsoft.playwright.Locator;
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.PlaywrightException;
+import com.microsoft.playwright.options.AriaRole;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeAllCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.tallyring.systemtests.driver.Chromium;
+
+/**
+ * A fresh browser tab for each test. The test fails if a script throws, the content security policy
+ * is violated, or a request goes to another host. Not thread-safe.
+ */
+final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallback {
+
+  /** On a busy machine, a panel may pause for up to two minutes between refreshes. */
+  private static final Duration TIMEOUT = Duration.ofSeconds(150);
+
+  /** Ends with the JVM: Playwright's driver closes the browser when its input ends. */
+  private static @Nullable Chromium chromium;
+
+  private final List<String> problems = new CopyOnWriteArrayList<>();
+  private @Nullable Page page;
+
+  @Override
+  public void beforeAll(ExtensionContext context) {
+    assumeTrue(browser().isPresent(), "chromium is not on the PATH");
+  }
+
+  private static Optional<Chromium> browser() {
+    if (chromium == null) {
+      chromium = Chromium.find().orElse(null);
+    }
+    return Optional.ofNullable(chromium);
+  }
+
+  @Override
+  public void beforeEach(ExtensionContext context) {
+    problems.clear();
+    // A zone that no namespace has, so that the browser's clock would show.
+    Browser.NewContextOptions options =
+        new Browser.NewContextOptions()
+            .setIgnoreHTTPSErrors(true)
+            .setTimezoneId("Pacific/Honolulu");
+    page = browser().orElseThrow().newContext(options).newPage();
+    page.onPageError(problems::add);
+    page.onConsoleMessage(
+        message -> {
+          if (message.type().equals("error") && !message.text().startsWith("Failed to load")) {
+            problems.add(message.text());
+          }
+        });
+    page.onRequest(
+        request -> {
+          if (!request.url().matches("https?://127\\.0\\.0\\.1:.*")) {
+            problems.add("external request: " + request.url());
+          }
+        });
+  }
+
+  @Override
+  public void afterEach(ExtensionContext context) {
+    page().context().close();
+    assertThat(problems).isEmpty();
+  }
+
+  Page page() {
+    return Objects.requireNonNull(page);
+  }
+
+  /** Opens a URL and waits until its panels have loaded. */
+  void open(String url) {
+    page().navigate(url);
+    awaitLoaded();
+  }
+
+  void awaitLoaded() {
+    assertThat(find("main")).not().hasAttribute("aria-busy", "true");
+  }
+
+  Locator find(String selector) {
+    return page().locator(selector);
+  }
+
+  Locator field(String label) {
+    return page().getByLabel(label, new Page.GetByLabelOptions().setExact(true));
+  }
+
+  Locator button(String name) {
+    return page().getByRole(AriaRole.BUTTON, new Page.GetByRoleOptions().setName(name));
+  }
+
+  /**
+   * Waits until a list or table shows these rows.
+   *
+   * @param cells selects the parts of a row, whose texts are joined by {@code |}
+   */
+  void assertRows(String rows, String cells, List<String> expected) {
+    String script =
+        """
+        (rows, cells) => rows.map(row =>
+          [...row.querySelectorAll(cells)].map(cell => cell.textContent).join('|'))
+        """;
+    await()
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .atMost(TIMEOUT)
+        // A navigation interrupts the script.
+        .ignoreExceptionsInstanceOf(PlaywrightException.class)
+        .untilAsserted(() -> assertThat(find(rows).evaluateAll(script, cells)).isEqualTo(expected));
+  }
+
+  void assertAccessible() {
+    // Without the legacy mode, each analysis opens another tab.
+    assertThat(new AxeBuilder(page()).setLegacyMode(true).analyze().getViolations()).isEmpty();
+  }
+}
