@@ -12,6 +12,7 @@ import org.tallyring.console.connection.ServerConnection;
 import org.tallyring.console.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
@@ -65,12 +66,15 @@ final class Demo implements AutoCloseable {
             .setK(SHOWN)
             .build();
     try {
-      printer.redraw(
-          request,
+      QueryResponse response =
           connection.call(
-              QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request)));
-      console.out().println("generated demo data, " + shop.status() + "; press Ctrl-C to stop");
-      console.out().flush();
+              QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request));
+      // An empty ranking would come with advice about other windows.
+      if (response.getTotal().getRowsCount() > 0) {
+        printer.redraw(request, response);
+        console.out().println("generated demo data, " + shop.status() + "; press Ctrl-C to stop");
+        console.out().flush();
+      }
     } catch (CliException e) {
       console.note(String.valueOf(e.getMessage()));
     }

@@ -33,11 +33,17 @@ final class Audience {
   static double activity(Slot slot) {
     double days = (slot.start() + slot.seconds() / 2.0) / Slot.DAY;
     double daily = 1 + 0.55 * StrictMath.cos(2 * Math.PI * (days - PEAK_HOUR / 24.0));
-    LocalDate date = LocalDate.ofEpochDay(slot.day());
-    double weekly = WEEKDAYS[date.getDayOfWeek().getValue() - 1];
-    double season =
-        StrictMath.pow(YEARLY_GROWTH, date.minusDays(HOLIDAYS_END_DAY).getDayOfYear() / 365.0 - 1);
-    return daily * weekly * season * new SplittableRandom(slot.day()).nextDouble(0.95, 1.05);
+    double weekly = WEEKDAYS[LocalDate.ofEpochDay(slot.day()).getDayOfWeek().getValue() - 1];
+    return daily
+        * weekly
+        * season(slot.day())
+        * new SplittableRandom(slot.day()).nextDouble(0.95, 1.05);
+  }
+
+  /** The yearly cycle on a day since 1970. */
+  static double season(long day) {
+    double year = LocalDate.ofEpochDay(day - HOLIDAYS_END_DAY).getDayOfYear() / 365.0;
+    return StrictMath.pow(YEARLY_GROWTH, year - 1);
   }
 
   /** Rounds up or down at random, so that the mean is preserved. */

@@ -1,5 +1,7 @@
 package org.tallyring.standalone.demo;
 
+import java.time.LocalDate;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.function.Consumer;
 import org.tallyring.client.MetricOptions;
@@ -18,7 +20,10 @@ final class DemoSchema {
   /** The web UI marks the data as generated if this namespace exists. */
   static final String USERS = "demo-users";
 
-  private static final int BEST_SELLER_PURCHASES = 2_500;
+  /** A share of a day's views that the product that takes off reaches, and others seldom do. */
+  private static final double TAKING_OFF_SHARE = 0.11;
+
+  private static final int THRESHOLD_ROUNDING = 10_000;
 
   private DemoSchema() {}
 
@@ -29,15 +34,17 @@ final class DemoSchema {
     defineMetric(namespaces, SHOP, ShopTraffic.REVENUE, 2);
     createUnlessDefined(() -> namespaces.create(USERS, UserTraffic.STEPS));
     UserTraffic.STEPS.forEach(step -> defineMetric(namespaces, USERS, step, 0));
+    double limit =
+        TAKING_OFF_SHARE * ShopTraffic.viewsPerDay(LocalDate.now(ZoneOffset.UTC).toEpochDay());
     setThreshold.accept(
         SetThresholdRequest.newBuilder()
             .setNamespace(SHOP)
             .setRule(
                 ThresholdRule.newBuilder()
-                    .setName("best-seller")
-                    .setMetric(ShopTraffic.PURCHASES)
+                    .setName("taking-off")
+                    .setMetric(ShopTraffic.VIEWS)
                     .setWindow(Window.WINDOW_DAY)
-                    .setLimit(BEST_SELLER_PURCHASES))
+                    .setLimit(Math.round(limit / THRESHOLD_ROUNDING) * THRESHOLD_ROUNDING))
             .build());
   }
 

@@ -25,6 +25,11 @@ final class ShopTraffic implements Traffic {
 
   private final Catalog catalog = new Catalog();
 
+  /** The views of an average day in the season of a day. */
+  static double viewsPerDay(long day) {
+    return Audience.season(day) * VIEWS_PER_SECOND * Slot.DAY;
+  }
+
   @Override
   public void generate(Slot slot, Consumer<Increment> sink) {
     SplittableRandom random = slot.random();
