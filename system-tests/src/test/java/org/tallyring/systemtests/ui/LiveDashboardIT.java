@@ -74,13 +74,18 @@ final class LiveDashboardIT {
             Map.of("metric", "recent", "key", "lamp", "delta", 7)));
 
     tab.open(site.url("/?namespace=ui-approximate&metric=users&days=7"));
-    tab.assertRows("#tiles li", "strong", List.of("≈ 1", "–", "7"));
+    tab.assertRows("#tiles li", "strong", List.of("≈ 1", "–", "–"));
+    assertThat(tab.find("[data-metric=recent]")).containsText("this period is not retained");
     assertThat(tab.find("#freshness")).containsText("approximate, standard error");
     assertThat(tab.find(".error:not(:empty):visible")).hasCount(0);
 
     tab.find("[data-metric=hot]").click();
     assertRanking("lamp|5");
     assertThat(tab.find("#series")).isHidden();
+    assertThat(tab.find(".error:not(:empty):visible")).hasCount(0);
+
+    tab.open(site.url("/?namespace=ui-approximate&metric=recent"));
+    assertRanking("lamp|7");
     assertThat(tab.find(".error:not(:empty):visible")).hasCount(0);
   }
 

@@ -28,4 +28,7 @@ export const labelsOf = (metric) => metric.labels ?? [];
 /** Heavy hitters have a top-k and the counts of named keys, but no totals, ranks or pages. */
 export const holdsEveryKey = (metric) => metric.strategy !== "heavy_hitters";
 
+/** A sliding window retains only its horizon and the count of all time. */
+export const hasHistory = (metric) => metric.strategy !== "sliding_window";
+
 export const isApproximate = (metric) => ["morris", "distinct", "heavy_hitters"].includes(metric.strategy);

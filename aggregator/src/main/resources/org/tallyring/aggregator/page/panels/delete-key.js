@@ -14,7 +14,7 @@ function confirmDeletion({ namespace, state }) {
   const dialog = element("dialog", { "aria-labelledby": "delete-title" },
     element("h2", { id: "delete-title" }, "Delete this key?"),
     element("p", {}, element("strong", { class: "clamped" }, userText(state.key))),
-    element("p", {}, `This removes its counts from every metric, period and total of ${namespace.name}. It cannot be undone.`),
+    element("p", {}, `This removes its counts from every metric, period and total in the namespace ${namespace.name}. It cannot be undone.`),
     error,
     element("div", { class: "controls" }, cancel, confirm));
   cancel.addEventListener("click", () => dialog.close());

@@ -1,7 +1,7 @@
 // The queries behind the ranking: one scan for the rows, then lookups of their keys.
 
 import { ignoring } from "../api/http.js";
-import { holdsEveryKey } from "../api/namespaces.js";
+import { hasHistory, holdsEveryKey } from "../api/namespaces.js";
 import { MAX_INCLUDED, MAX_ROWS } from "../api/query.js";
 import { filtersFor } from "../state/filters.js";
 import { defaultStep } from "../state/period.js";
@@ -15,7 +15,7 @@ const positive = (text, fallback) => (/^[1-9]\d{0,8}$/.test(text) ? Number(text)
 
 /** The columns, the order and the page that the URL selects. */
 export function rankingOptions({ state, namespace, metric }) {
-  const canShow = (other) => other !== metric && holdsEveryKey(other)
+  const canShow = (other) => other !== metric && holdsEveryKey(other) && hasHistory(other)
     && filtersFor(state.where, other, namespace).length === state.where.length;
   const others = holdsEveryKey(metric) ? namespace.metrics.filter(canShow).slice(0, MAX_INCLUDED) : [];
   const columns = [metric, ...others].map(({ name }) => name);
@@ -63,18 +63,18 @@ export async function loadRanking(view) {
   const options = rankingOptions(view);
   const page = await loadRows(view, options);
   const key = page.items.map(({ id }) => id);
-  const lookUp = async (parameters) => key.length > 0 && holdsEveryKey(view.metric)
-    && view.query({ metric: options.sort, key, by: "key", k: key.length, ...parameters });
-  const lookUpIfRetained = (parameters) => lookUp(parameters).catch(ignoring("WINDOW_NOT_RETAINED", "QUERY_LIMIT"));
+  const lookUp = (parameters) => key.length > 0 && holdsEveryKey(view.metric)
+    && view.query({ metric: options.sort, key, by: "key", k: key.length, ...parameters })
+      .catch(ignoring("WINDOW_NOT_RETAINED", "QUERY_LIMIT"));
   const { include, score } = rankingParameters(view);
   const [others, comparison, series] = await Promise.all([
     include.length > 0 && lookUp({ include, score }),
-    view.compare && lookUpIfRetained({ compare: view.compare }),
-    key.length <= MAX_SPARKLINES && lookUpIfRetained({ step: defaultStep(view.period) }),
+    view.compare && lookUp({ compare: view.compare }),
+    key.length <= MAX_SPARKLINES && lookUp({ step: defaultStep(view.period) }),
   ]);
   return {
     ...page,
-    others: others && byKey(others),
+    others: others ? byKey(others) : undefined,
     comparisons: comparison?.compared && byKey(comparison),
     points: series && completeSteps(series),
   };

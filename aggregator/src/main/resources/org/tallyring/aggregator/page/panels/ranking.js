@@ -1,6 +1,6 @@
 // The top keys, with the other metrics as sortable columns.
 
-import { holdsEveryKey } from "../api/namespaces.js";
+import { holdsEveryKey, isApproximate } from "../api/namespaces.js";
 import { curlCommand } from "../api/query.js";
 import { count, fraction } from "../format/numbers.js";
 import { NO_PERIOD } from "../state/period.js";
@@ -18,6 +18,9 @@ const PAGE_SIZES = [10, 25, 100, 1000];
 
 let shownView;
 
+const columnName = (name, { namespace }) =>
+  (isApproximate(namespace.metrics.find((metric) => metric.name === name)) ? `${name} ≈` : name);
+
 function sortHeader(name, isSorted, ascending, changes) {
   return element("th", { scope: "col", class: "number", "aria-sort": isSorted && (ascending ? "ascending" : "descending") },
     changes ? element("a", { href: link({ ...changes, order: isSorted && !ascending ? "asc" : "" }) }, name) : name);
@@ -30,7 +33,7 @@ function header({ columns, sort, ascending, score }, { comparisons, points }, vi
     points && element("th", { scope: "col", class: "optional" }, "Trend"),
     score && sortHeader("Score", true, ascending, {}),
     columns.map((name) => [
-      sortHeader(name, name === sort && !score, ascending, holdsEveryKey(view.metric) && { sort: name, score: "" }),
+      sortHeader(columnName(name, view), name === sort && !score, ascending, holdsEveryKey(view.metric) && { sort: name, score: "" }),
       name === sort && comparisons && element("th", { scope: "col", class: "number" }, "Change"),
     ]));
 }
@@ -48,7 +51,7 @@ function row(item, { columns, sort, score }, { items, others, comparisons, point
         element("td", { class: "number count" }, count(item.count)),
         comparisons && numberCell(comparison?.compared ? changeBadge(comparison.count, comparison.compared.count) : "–"),
       ]
-      : element("td", { class: "number included" }, count(others.get(item.id)?.included[name] ?? "–")))));
+      : element("td", { class: "number included" }, count(others?.get(item.id)?.included[name] ?? "–")))));
 }
 
 function explainEmptiness({ state, metric, period }, offset) {
@@ -90,9 +93,9 @@ function render(ranking, view) {
 export function renderRankingControls(view) {
   shownView = view;
   byId("score").value = view.state.score ?? "";
-  byId("score").placeholder = view.namespace.metrics.length > 1
-    ? `Score: ${view.namespace.metrics.slice(0, 2).map(({ name }) => name).join("/")}` : "Score";
-  byId("score").form.hidden = view.namespace.metrics.length === 1 && !view.state.score;
+  const { columns } = rankingOptions(view);
+  byId("score").placeholder = `Score: ${columns.slice(0, 2).join("/")}`;
+  byId("score").form.hidden = columns.length === 1 && !view.state.score;
   patch(byId("ranking-notice"));
 }
 

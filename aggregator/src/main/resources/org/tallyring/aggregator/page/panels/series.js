@@ -1,7 +1,7 @@
 // The selected metric over time, with the comparison as a second line.
 
 import { ignoring } from "../api/http.js";
-import { holdsEveryKey } from "../api/namespaces.js";
+import { hasHistory, holdsEveryKey } from "../api/namespaces.js";
 import { count } from "../format/numbers.js";
 import { formatStep } from "../format/times.js";
 import { defaultStep, lengthInDays, STEPS } from "../state/period.js";
@@ -66,6 +66,7 @@ function render({ response, step }, view) {
 export const series = new Panel("series", {
   load,
   render,
-  isShown: (view) => !view.isEmpty && Boolean(holdsEveryKey(view.metric) || view.state.key),
+  isShown: (view) => !view.isEmpty && Boolean(holdsEveryKey(view.metric) || view.state.key)
+    && (hasHistory(view.metric) || view.period.window !== "all"),
   inputs: (view) => [view.compare, view.state.step],
 });

@@ -17,7 +17,7 @@ const unsupportedFilter = (metric, { state, namespace }) =>
 
 const hasTotal = (metric, view) => (holdsEveryKey(metric) || view.state.key) && !unsupportedFilter(metric, view);
 
-/** Queries the totals of several metrics at once, and returns `[name, figures]` pairs. */
+/** Queries the totals of several metrics at once. */
 async function loadTotals(view, [metric, ...include]) {
   const of = (totals, name) => (name === metric ? totals.total ?? totals.count : totals.included[name]);
   // A comparison cuts a period in progress at a bucket boundary, so the live total is another query.
@@ -34,25 +34,40 @@ async function loadTotals(view, [metric, ...include]) {
   };
 }
 
+/** One metric that has expired, such as a sliding window, fails the query of all. Then each has its own. */
+async function loadRetained(view, names) {
+  const result = await loadTotals(view, names).catch(ignoring("WINDOW_NOT_RETAINED"));
+  if (result || names.length === 1) {
+    return result ?? [];
+  }
+  return (await Promise.all(names.map((name) => loadRetained(view, [name])))).flat();
+}
+
 async function load(view) {
   const names = view.namespace.metrics.filter((metric) => hasTotal(metric, view)).map(({ name }) => name);
   const batches = [];
   while (names.length > 0) {
-    batches.push(loadTotals(view, names.splice(0, 1 + MAX_INCLUDED)));
+    batches.push(loadRetained(view, names.splice(0, 1 + MAX_INCLUDED)));
   }
-  const results = await Promise.all(batches);
+  const results = (await Promise.all(batches)).flat();
   return { response: results[0]?.response, totals: new Map(results.flatMap(({ totals }) => totals)) };
 }
 
 function footnote(metric, figures, view) {
   if (!figures) {
     const filter = unsupportedFilter(metric, view);
-    return filter ? `no label ${filterName(filter)}` : "heavy hitters have no total";
+    if (filter) {
+      return `no label ${filterName(filter)}`;
+    }
+    return hasTotal(metric, view) ? "this period is not retained" : "heavy hitters have no total";
   }
   if (!figures.comparison) {
-    return view.compare && "earlier period has expired";
+    return view.compare && "the earlier period is not retained";
   }
   const { current, earlier, response } = figures.comparison;
+  if (Number(earlier) === 0) {
+    return "no earlier counts";
+  }
   const title = `${count(current)} in ${formatInterval(response, view.zone)}, compared with ${
     count(earlier)} in ${formatInterval(response.compared, view.zone)}`;
   return [changeBadge(current, earlier), element("span", { title }, " vs. ", element("span", { class: "earlier" }, count(earlier)))];

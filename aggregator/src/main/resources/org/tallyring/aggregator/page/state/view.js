@@ -69,8 +69,12 @@ async function selectMetric(context, signal) {
 /** The last days up to today, or up to the last day with counts if those are empty. */
 async function defaultPeriod(view, days) {
   const recent = { days: String(days) };
-  if (!holdsEveryKey(view.metric) || view.probed.ranges_included < view.probed.ranges_total) {
+  if (!holdsEveryKey(view.metric)) {
     return { window: "all" };
+  }
+  // During an outage, missing counts say nothing about the period.
+  if (view.isEmpty || view.probed.ranges_included < view.probed.ranges_total) {
+    return recent;
   }
   const run = (parameters) => query(view.namespace.name, { metric: view.metric.name, ...parameters }, view.signal)
     .catch(ignoring("WINDOW_NOT_RETAINED"));
@@ -78,7 +82,7 @@ async function defaultPeriod(view, days) {
     .then((response) => Number(response?.count ?? response?.total ?? 0) !== 0);
   const { key } = view.state;
   // One key is far cheaper to read than the total, and the top key usually decides.
-  if (view.isEmpty || await hasCounts(key ?? view.probed.items[0].id) || (!key && await hasCounts())) {
+  if (await hasCounts(key ?? view.probed.items[0].id) || (!key && await hasCounts())) {
     return recent;
   }
   const last = (await run({ step: "day", key }))?.points.findLast((point) => Number(point.count) !== 0);

@@ -48,6 +48,8 @@ async function keepCurrent(view, panels) {
       if (fingerprint(view) !== before) {
         changedAt = performance.now() + CACHE_MILLIS;
       }
+      // During an outage the panels may take seconds to fail.
+      renderStatus(view, panels);
       await Promise.all(panels.map((panel) => panel.refresh(view, changedAt)));
       view.signal.throwIfAborted();
       renderStatus(view, panels);
