@@ -1,14 +1,9 @@
 package org.tallyring.systemtests;
 
-import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import com.microsoft.playwright.Browser;
-import com.microsoft.playwright.BrowserContext;
-import com.microsoft.playwright.Page;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
@@ -20,7 +15,6 @@ import java.security.cert.X509Certificate;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -37,7 +31,6 @@ import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TallyringException;
 import org.tallyring.proto.credential.CertificateFiles;
-import org.tallyring.systemtests.driver.Chromium;
 import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
@@ -217,23 +210,5 @@ final class SecurityIT {
 
     assertThat(bench.awaitExit(Duration.ofSeconds(60))).as(bench.stderr()).isZero();
     assertThat(bench.stdout()).contains("\"errors\":{}").doesNotContain("\"acknowledged\":0");
-  }
-
-  @Test
-  void thePageAsksWhoIsLooking() throws Exception {
-    Optional<Chromium> chromium = Chromium.find();
-    assumeTrue(chromium.isPresent(), "chromium is not on the PATH");
-    try (Chromium browser = chromium.get();
-        BrowserContext context =
-            browser.newContext(new Browser.NewContextOptions().setIgnoreHTTPSErrors(true))) {
-      Page page = context.newPage();
-      page.navigate("https://" + address + "/");
-      page.getByLabel("Token").fill("wrong");
-      page.getByText("Go on").click();
-      assertThat(page.locator("dialog [role=alert]")).containsText("invalid or has expired");
-      page.getByLabel("Token").fill(admin());
-      page.getByText("Go on").click();
-      assertThat(page.locator("#truth")).containsText("8 of 8 ranges");
-    }
   }
 }

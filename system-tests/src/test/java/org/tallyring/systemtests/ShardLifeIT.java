@@ -276,18 +276,18 @@ final class ShardLifeIT {
       click("seen-");
       Page page = chromium.newContext().newPage();
       page.navigate("http://" + cluster.address());
-      assertThat(page.locator("#truth")).containsText("64 of 64 ranges");
+      assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
       assertThat(page.locator("#warning")).isEmpty();
 
       // The ranges of a single one are served by the others within moments.
       for (String shard : List.of("shard-1", "shard-2", "shard-3")) {
         cluster.role(shard).kill9();
       }
-      assertThat(page.locator("#warning")).containsText("64 of 64 ranges do not answer");
+      assertThat(page.locator("#warning")).containsText("64 of 64 ranges are unavailable");
 
       cluster.startAll();
       assertThat(page.locator("#warning")).isEmpty();
-      assertThat(page.locator("#truth")).containsText("64 of 64 ranges");
+      assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
     }
   }
 }

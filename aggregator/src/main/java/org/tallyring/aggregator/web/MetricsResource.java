@@ -139,7 +139,8 @@ final class MetricsResource {
         .put("keys", stats.getKeys())
         .put("entries", stats.getEntries())
         .put("pruned", stats.getPruned())
-        .put("bytes", stats.getBytes());
+        .put("bytes", stats.getBytes())
+        .put("disk_bytes", stats.getDiskBytes());
   }
 
   private static ObjectNode withRanges(ObjectNode document, GetMetricStatsResponse stats) {

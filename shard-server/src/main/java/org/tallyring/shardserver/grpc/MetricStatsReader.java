@@ -108,7 +108,8 @@ final class MetricStatsReader {
               .setKeys(stats.keys())
               .setEntries(stats.entries())
               .setPruned(stats.pruned())
-              .setBytes(stats.bytes()));
+              .setBytes(stats.bytes())
+              .setDiskBytes(stats.diskBytes()));
     }
     return response.build();
   }
@@ -170,6 +171,7 @@ final class MetricStatsReader {
         .setKeys(total.getKeys() + part.getKeys())
         .setEntries(total.getEntries() + part.getEntries())
         .setPruned(total.getPruned() + part.getPruned())
-        .setBytes(total.getBytes() + part.getBytes());
+        .setBytes(total.getBytes() + part.getBytes())
+        .setDiskBytes(total.getDiskBytes() + part.getDiskBytes());
   }
 }
