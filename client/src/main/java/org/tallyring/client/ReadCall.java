@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.Backoff;
 import org.tallyring.client.loop.EventLoop;
@@ -39,6 +40,9 @@ final class ReadCall<A> {
   private final CompletableFuture<A> result = new CompletableFuture<>();
   private final Set<String> withoutService = new HashSet<>();
   private int attempts;
+
+  /** The address and error that best explain why the call has no response yet. */
+  private @Nullable String lastError;
 
   /**
    * @param candidates the addresses to try, in order; asked again before each attempt
@@ -136,15 +140,16 @@ final class ReadCall<A> {
           TallyringException.definite(reason, ShardChannels.textOf(failure), failure));
       return;
     }
+    // An attempt just before the deadline times out whatever is wrong, and would hide the cause.
+    if (lastError == null || code != Status.Code.DEADLINE_EXCEEDED) {
+      lastError = address + ": " + ShardChannels.textOf(failure);
+    }
     Duration delay = Errors.retryDelayOf(failure).orElseGet(backoff::next);
     if (loop.nanoTime() + delay.toNanos() - deadlineAt >= 0) {
       result.completeExceptionally(
           TallyringException.definite(
               ErrorReason.ERROR_REASON_DEADLINE,
-              "no response before the deadline; last error from "
-                  + address
-                  + ": "
-                  + ShardChannels.textOf(failure),
+              "no response before the deadline; last error from " + lastError,
               failure));
       return;
     }
