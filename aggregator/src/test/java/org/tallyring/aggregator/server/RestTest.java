@@ -493,7 +493,7 @@ final class RestTest {
         .allMatch(line -> line.startsWith("tallyring_"));
     assertThat(running.get("/docs/").statusCode()).isEqualTo(200);
     assertThat(running.get("/docs/specification.json").body())
-        .contains("The K keys with the highest counts of a metric in one window.");
+        .contains("Returns the K keys with the highest counts of a metric in one window");
   }
 
   private static void assertError(

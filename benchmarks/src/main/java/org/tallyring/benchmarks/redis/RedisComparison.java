@@ -33,8 +33,8 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     subcommands = NewKeys.class,
     description = {
-      "Sends the same increments to Tallyring and to Redis, in turn, and shows both and the ratio.",
-      "Each turn starts a fresh server with every key counted once, and ends it."
+      "Sends the same increments to Tallyring and to Redis in turn, and prints both rates and their ratio.",
+      "Each run has a new server with every key counted once."
     })
 public final class RedisComparison implements Callable<Integer> {
 
@@ -47,7 +47,7 @@ public final class RedisComparison implements Callable<Integer> {
       names = "--tally-jar",
       required = true,
       paramLabel = "FILE",
-      description = "tally.jar, with its lib/ beside it.")
+      description = "tally.jar, with lib/ next to it.")
   private Path tallyJar = Path.of("tally.jar");
 
   @Option(
@@ -70,7 +70,7 @@ public final class RedisComparison implements Callable<Integer> {
       names = "--rounds",
       paramLabel = "N",
       defaultValue = "2",
-      description = "How often both have their turn. Default: ${DEFAULT-VALUE}.")
+      description = "The number of runs of each system. Default: ${DEFAULT-VALUE}.")
   private int rounds = 2;
 
   @Option(
@@ -133,7 +133,7 @@ public final class RedisComparison implements Callable<Integer> {
       names = "--ranges",
       paramLabel = "N",
       defaultValue = "8",
-      description = "Into how many ranges its keys are cut. Default: ${DEFAULT-VALUE}.")
+      description = "The number of ranges. Default: ${DEFAULT-VALUE}.")
   private int ranges = 8;
 
   @Option(
