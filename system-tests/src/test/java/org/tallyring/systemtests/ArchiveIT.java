@@ -13,6 +13,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.driver.Tally;
@@ -25,6 +26,7 @@ import org.tallyring.systemtests.process.TallyProcess;
  * The program as it is given to others. It is unpacked into a folder that cannot be written to, and
  * run through a link.
  */
+@Tag("long")
 final class ArchiveIT {
 
   private static final Duration LIMIT = Duration.ofMinutes(2);

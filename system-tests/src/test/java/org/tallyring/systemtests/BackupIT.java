@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.nio.file.Path;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
@@ -21,6 +22,7 @@ import org.tallyring.systemtests.process.TallyProcess;
 /**
  * A namespace is saved while it is written to, and comes back, in place and from a file beside it.
  */
+@Tag("long")
 final class BackupIT {
 
   private static final DataSet SET =

@@ -1,6 +1,7 @@
 package org.tallyring.systemtests;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
@@ -82,28 +83,36 @@ final class BenchIT {
   @Test
   void aRunningClusterIsLoadedByCallsBesideReaders() throws IOException {
     try (Standalone cluster = Standalone.start(processes)) {
-      JsonNode json =
-          bench(
-              // Each is a call, on a machine that may be busy.
-              200,
-              "--server",
-              cluster.address(),
-              "--unary",
-              "--connections",
-              "6",
-              "--depth",
-              "50",
-              "--readers",
-              "1",
-              "--read-rate",
-              "20",
-              "--visibility",
-              "--metrics-url",
-              "http://" + cluster.address() + "/metrics");
-
-      assertThat(json.path("read_p99_ms").asDouble()).isPositive();
-      assertThat(json.path("visible_p50_ms").asDouble()).isPositive();
-      assertThat(json.path("server_cpu_ns_per_increment").asDouble()).isPositive();
+      // On a busy machine, a short run can end before one visibility probe does.
+      await()
+          .atMost(LIMIT)
+          .pollInSameThread()
+          .untilAsserted(() -> assertAllFiguresAreReported(cluster));
     }
+  }
+
+  private static void assertAllFiguresAreReported(Standalone cluster) throws IOException {
+    JsonNode json =
+        bench(
+            // Each is a call, on a machine that may be busy.
+            200,
+            "--server",
+            cluster.address(),
+            "--unary",
+            "--connections",
+            "6",
+            "--depth",
+            "50",
+            "--readers",
+            "1",
+            "--read-rate",
+            "20",
+            "--visibility",
+            "--metrics-url",
+            "http://" + cluster.address() + "/metrics");
+
+    assertThat(json.path("read_p99_ms").asDouble()).isPositive();
+    assertThat(json.path("visible_p50_ms").asDouble()).isPositive();
+    assertThat(json.path("server_cpu_ns_per_increment").asDouble()).isPositive();
   }
 }

@@ -5,6 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.cli.security.SecurityDirectory;
@@ -13,6 +14,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /** ZooKeeper servers that encrypt what they say to each other. */
+@Tag("long")
 final class EnsembleIT {
 
   private static final String REQUIRED = "tls.servers=required";

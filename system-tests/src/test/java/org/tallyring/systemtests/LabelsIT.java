@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
@@ -38,6 +39,7 @@ import org.tallyring.systemtests.process.TallyProcess;
  * Readers by country and region, and beside the month before, are those of the file, though the
  * cluster dies and ranges move while it is read, and after a restore.
  */
+@Tag("long")
 final class LabelsIT {
 
   private static final DataSet SET =

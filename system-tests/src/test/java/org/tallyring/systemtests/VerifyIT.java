@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.cluster.Standalone;
@@ -19,6 +20,7 @@ import org.tallyring.systemtests.process.Processes;
  * itself: a recovery that lost, doubled or skipped an entry is a mismatch here, since verifying
  * reads the journal in another way.
  */
+@Tag("long")
 final class VerifyIT {
 
   private static final int KEYS = 500;

@@ -60,12 +60,12 @@ final class BenchPrinterTest {
         .isEqualTo(
             """
             throughput       1,234,567 increments/s acknowledged (2,469,134 in 2.0 s)
-            not sent         17 that were due, as no more were taken
+            not sent         17 that were due, because of backpressure
             acknowledgement  p50 1.25 ms, p99 9.50 ms, p99.9 20.00 ms
-            server CPU       812.3 ns an increment
-            driver CPU       99.0 ns an increment
-            wire             20.5 B an increment
-            journal          21.3 B an increment
+            server CPU       812.3 ns per increment
+            driver CPU       99.0 ns per increment
+            wire             20.5 B per increment
+            journal          21.3 B per increment
             reads            100/s, p50 0.50 ms, p99 4.75 ms
             visible after    p50 120.00 ms, p99 260.00 ms
             errors           DEADLINE 1, OVERLOADED 3

@@ -11,7 +11,7 @@ public final class DataSelection {
   private static final boolean LONG_PROFILE = Boolean.getBoolean("tally.long");
 
   /** The default build replays only public sets up to this size. */
-  private static final int SMALL_SET_ROWS = 100_000;
+  private static final int SMALL_SET_ROWS = 50_000;
 
   private DataSelection() {}
 

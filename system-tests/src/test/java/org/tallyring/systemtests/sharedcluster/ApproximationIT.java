@@ -25,6 +25,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -61,6 +62,7 @@ import org.tallyring.systemtests.process.Processes;
  * Checks that the approximate strategies stay within the error bounds that their responses state,
  * and prints the measured errors.
  */
+@Tag("long")
 final class ApproximationIT {
 
   private static final Duration REPLAY_LIMIT = Duration.ofSeconds(60);

@@ -15,6 +15,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.time.ProtoTimes;
@@ -35,6 +36,7 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /** Spans shorter than a minute, and rules about them, as users meet them. */
+@Tag("long")
 final class FineSpansIT {
 
   /** Of its own, because events of today in "default" would end what is kept of 2012. */

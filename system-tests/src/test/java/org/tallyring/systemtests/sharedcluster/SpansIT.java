@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -39,6 +40,7 @@ import org.tallyring.systemtests.process.Processes;
  * Spans and series are what one counts in the file itself. One namespace keeps every minute of it,
  * another so few that spans must do with hours and days. The third counts in buckets of 10 s.
  */
+@Tag("long")
 final class SpansIT {
 
   private static final DataSet SET =

@@ -13,6 +13,7 @@ import java.util.Random;
 import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.proto.error.Errors;
@@ -50,6 +51,7 @@ import org.tallyring.systemtests.process.Processes;
  * Whole rankings and ranks of metrics of every strategy are those of a sort of all their counts,
  * and labelled as these are, before and after a swap and a restart.
  */
+@Tag("long")
 final class StrategyRanksIT {
 
   private static final String NAMESPACE = "strategies";

@@ -9,6 +9,7 @@ import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.tallyring.systemtests.driver.ClusterApi;
@@ -17,6 +18,7 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /** {@code tally standalone --demo}, and its dashboard across a crash. */
+@Tag("long")
 final class DemoIT {
 
   private static final Duration TIMEOUT = Duration.ofMinutes(3);

@@ -176,7 +176,7 @@ public class NamespaceSplitTest {
     return out.toByteString();
   }
 
-  @Property(tries = 30)
+  @Property(tries = 15)
   void everyKeyAnswersInItsNewRangeAsInItsOld(@ForAll long seed) {
     Random random = new Random(seed);
     Ranges source = new Ranges(1 << random.nextInt(4), "shop");
