@@ -29,8 +29,9 @@ import org.tallyring.topology.range.RangeTable;
  * range. Thread-safe.
  *
  * <p>A batch is sealed when it is full or has lingered. If a caller awaits one of its results, it
- * is also sealed as soon as no request to its shard is in flight. A lone caller therefore waits for
- * no timer, and concurrent callers share the batches that collect during a round trip.
+ * is also sealed as soon as no request to its shard is in flight and earlier results are delivered.
+ * A lone caller therefore waits for no timer, and concurrent callers share the batches that collect
+ * during a round trip.
  *
  * <p>Rows are taken as valid; they were checked before.
  */
@@ -92,7 +93,7 @@ public final class Recorder implements AutoCloseable {
     this.random = random;
     budget =
         new ByteBudget(settings.maxBytesInFlight(), settings.deadline().toNanos(), loop::nanoTime);
-    results = new Results(callbacks, budget, settings.onFailure(), counts);
+    results = new Results(callbacks, budget, settings.onFailure(), counts, this::delivered);
     streams = new ShardStreams(channels, loop, new Dispatch());
     hash = ThreadLocal.withInitial(() -> new KeyHash(settings.namespace()));
     feed.addListener(listener);
@@ -218,7 +219,7 @@ public final class Recorder implements AutoCloseable {
     }
     switch (taken) {
       case FIRST -> armLinger();
-      case FIRST_AWAITED -> sealAwaitedSoon(lane);
+      case FIRST_AWAITED -> awaited(lane);
       case REPEATED -> budget.release(bytes);
       case ADDED -> {}
     }
@@ -250,11 +251,25 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * A busy lane needs no wake-up: it becomes idle before its stream reports that it has drained.
-   * The timer bounds the wait on a stream that never drains.
+   * A busy lane needs no wake-up, because its stream reports when it has drained. Nor does one
+   * during a delivery, which ends in {@link #delivered}. The timer bounds both waits.
    */
-  private void sealAwaitedSoon(Lane lane) {
-    if (lane.isIdle() && !sealingAwaited.get() && sealingAwaited.compareAndSet(false, true)) {
+  private void awaited(Lane lane) {
+    if (lane.isIdle() && !results.isDelivering()) {
+      sealAwaitedSoon();
+    }
+    armLinger();
+  }
+
+  private void delivered() {
+    Ring known = ring;
+    if (known != null && known.lanes.stream().anyMatch(lane -> lane.intake().isAwaited())) {
+      sealAwaitedSoon();
+    }
+  }
+
+  private void sealAwaitedSoon() {
+    if (!sealingAwaited.get() && sealingAwaited.compareAndSet(false, true)) {
       loop.execute(
           () -> {
             // Before the scan, so that a row that the scan misses requests another one.
@@ -262,12 +277,12 @@ public final class Recorder implements AutoCloseable {
             sealAwaited();
           });
     }
-    armLinger();
   }
 
+  /** Callers that are being woken are about to record again, and can share the next batch. */
   private void sealAwaited() {
     Ring known = ring;
-    if (known != null) {
+    if (known != null && !results.isDelivering()) {
       known.lanes.forEach(Lane::sealIfAwaited);
     }
   }

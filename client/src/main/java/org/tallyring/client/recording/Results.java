@@ -5,6 +5,7 @@ import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
@@ -34,15 +35,24 @@ final class Results {
   private final ByteBudget budget;
   private final @Nullable Consumer<RecordFailure> onFailure;
   private final RecordingCounts counts;
+  private final Runnable onDelivered;
+
+  /** The number of acknowledged batches whose futures are not all completed yet. */
+  private final AtomicInteger undelivered = new AtomicInteger();
 
   /** Why increments that were read at places cannot be sent any more; null while they can. */
   private volatile @Nullable TallyringException broken;
 
+  /**
+   * @param onDelivered runs on the callback thread when it has completed all acknowledged futures
+   */
   Results(
       Executor callbacks,
       ByteBudget budget,
       @Nullable Consumer<RecordFailure> onFailure,
-      RecordingCounts counts) {
+      RecordingCounts counts,
+      Runnable onDelivered) {
+    this.onDelivered = onDelivered;
     this.callbacks = callbacks;
     this.budget = budget;
     this.onFailure = onFailure;
@@ -69,6 +79,7 @@ final class Results {
       batch.settled.complete(null);
       return;
     }
+    undelivered.incrementAndGet();
     callbacks.execute(
         () -> {
           for (int row = 0; row < futures.length; row++) {
@@ -79,7 +90,15 @@ final class Results {
             }
           }
           batch.settled.complete(null);
+          if (undelivered.decrementAndGet() == 0) {
+            onDelivered.run();
+          }
         });
+  }
+
+  /** Whether the callback thread is still completing futures. From any thread. */
+  boolean isDelivering() {
+    return undelivered.get() > 0;
   }
 
   /** An increment counted before, and was not sent. */

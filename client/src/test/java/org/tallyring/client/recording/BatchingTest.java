@@ -4,8 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
@@ -64,6 +66,23 @@ final class BatchingTest {
 
     assertThat(batchRows).containsExactly(1, 25, 25);
     assertThat(results).allSatisfy(result -> assertThat(result).isCompleted());
+  }
+
+  @Test
+  void callersThatAreBeingWokenShareTheNextBatch() {
+    Queue<Runnable> callbacks = new ArrayDeque<>();
+    try (RecorderHarness slow =
+        new RecorderHarness(1, 1, Duration.ofMinutes(1), 1 << 20, 7, callbacks::add)) {
+      slow.record("first", 1);
+      slow.loop.run();
+      slow.record("second", 1);
+      slow.loop.run();
+      assertThat(slow.cluster.rows()).hasSize(1);
+
+      callbacks.remove().run();
+      slow.loop.run();
+      assertThat(slow.cluster.rows()).hasSize(2);
+    }
   }
 
   @Test
