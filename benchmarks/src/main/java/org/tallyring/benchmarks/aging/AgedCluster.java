@@ -1,6 +1,8 @@
 package org.tallyring.benchmarks.aging;
 
 import java.io.IOException;
+import java.net.HttpURLConnection;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -36,7 +38,7 @@ final class AgedCluster implements AutoCloseable {
 
   private final Path tally;
   private final Path directory;
-  private final int port = FreePorts.find(SHARDS + 2);
+  private final int port = FreePorts.find(2 * SHARDS + 2);
   private final List<Process> processes = new ArrayList<>();
   private final List<Path> logs = new ArrayList<>();
   private final Process[] shards = new Process[SHARDS + 1];
@@ -77,11 +79,44 @@ final class AgedCluster implements AutoCloseable {
     return (System.nanoTime() - killed - SESSION_TIMEOUT.toNanos()) / 1e9;
   }
 
-  /** Stops a shard with SIGTERM, so that it hands its ranges off, and starts it again. */
+  /** Stops a shard with SIGTERM, starts it again, and waits until it has its ranges back. */
   void restart(int shard) throws IOException, InterruptedException {
     shards[shard].destroy();
     shards[shard].waitFor();
     startShard(shard);
+    awaitBalanced();
+  }
+
+  /** Waits until every shard serves its share of the ranges. */
+  void awaitBalanced() throws IOException, InterruptedException {
+    long started = System.nanoTime();
+    for (int shard = 1; shard <= SHARDS; shard++) {
+      while (!isReady(shard)) {
+        if (shards[shard].waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)
+            || System.nanoTime() - started > LIMIT.toNanos()) {
+          throw new IOException(
+              "shard-" + shard + " did not get its ranges; see the logs in " + directory);
+        }
+      }
+    }
+  }
+
+  private boolean isReady(int shard) throws IOException {
+    HttpURLConnection probe =
+        (HttpURLConnection)
+            URI.create("http://127.0.0.1:" + metricsPort(shard) + "/readyz")
+                .toURL()
+                .openConnection();
+    probe.setReadTimeout((int) LIMIT.toMillis());
+    try {
+      return probe.getResponseCode() == HttpURLConnection.HTTP_OK;
+    } finally {
+      probe.disconnect();
+    }
+  }
+
+  private int metricsPort(int shard) {
+    return port + SHARDS + 2 + shard;
   }
 
   /** The pauses of all hand-offs so far, in milliseconds. */
@@ -124,6 +159,7 @@ final class AgedCluster implements AutoCloseable {
             "cluster.name=standalone",
             "shard.id=shard-" + shard,
             "shard.port=" + (port + shard),
+            "metrics.port=" + metricsPort(shard),
             "controller.expected-members=" + SHARDS,
             "history.cache-dir=" + directory);
   }

@@ -6,6 +6,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import me.tongfei.progressbar.ProgressBar;
@@ -26,9 +27,6 @@ import picocli.CommandLine.Parameters;
 public final class PausesRun implements Callable<Integer> {
 
   private static final long PROBE_EVERY_MILLIS = 100;
-
-  /** Time for a restarted shard to get its share back. */
-  private static final long SETTLE_SECONDS = 10;
 
   @Parameters(paramLabel = "DIR", description = "The directory of benchmarks/aging/run --keep.")
   private Path directory = Path.of("");
@@ -55,7 +53,7 @@ public final class PausesRun implements Callable<Integer> {
     try (AgedCluster cluster = new AgedCluster(launcher.tally(), directory);
         TallyringClient client = cluster.start()) {
       AgedCluster.writeToAllRanges(client, /* withEventIds= */ false);
-      var unused =
+      Future<?> writes =
           load.scheduleWithFixedDelay(
               () -> AgedCluster.writeToAllRanges(client, /* withEventIds= */ false),
               0,
@@ -72,17 +70,22 @@ public final class PausesRun implements Callable<Integer> {
       AgingRun.report(
           "write gap beyond the session timeout: %.1f s",
           cluster.failOver(client, /* withEventIds= */ false));
+      // A periodic task ends only by failing.
+      boolean loadFailed = writes.isDone();
       load.shutdown();
-      return client.totals().failed() + client.totals().inDoubt() == 0 ? 0 : 1;
+      if (loadFailed) {
+        System.err.println("the load stopped after a failed write, so these figures are invalid");
+      }
+      return loadFailed ? 1 : 0;
     }
   }
 
   private void restartInTurn(AgedCluster cluster) throws IOException, InterruptedException {
     try (ProgressBar progress = AgingRun.progress("restarts", restarts)) {
-      TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
+      cluster.awaitBalanced();
       for (int restart = 0; restart < restarts; restart++) {
         cluster.restart(restart % AgedCluster.SHARDS + 1);
-        TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
+
         progress.step();
       }
     }
