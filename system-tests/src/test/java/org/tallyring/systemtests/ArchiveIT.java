@@ -98,6 +98,26 @@ final class ArchiveIT {
     assertThat(bash.stdout()).isEqualTo("shards shard-server\n");
   }
 
+  /** The recorder makes the JVM read each archived class from its jar again. */
+  @Test
+  void aServerWithAClassDataArchiveSurvivesJavaFlightRecorder() throws IOException {
+    int recordedPort = Ports.base(0, 1, 2, 3, 20);
+    TallyProcess recorded =
+        script(
+            """
+            export XDG_CACHE_HOME=$PWD/cache
+            ./linked standalone --only-create-the-archive
+            until find . -name 'tally-*.jsa' | grep -q .; do sleep 0.1; done
+            export TALLY_JAVA_OPTS='-Xmx400m -XX:TieredStopAtLevel=1 -XX:StartFlightRecording'
+            exec ./linked standalone --port "$PORT" --data recorded
+            """,
+            Map.of("PORT", Integer.toString(recordedPort)));
+    recorded.awaitOutput("tallyring is ready", LIMIT);
+
+    assertThat(new Tally(processes, "127.0.0.1:" + recordedPort).run("top").exitCode()).isZero();
+    assertThat(recorded.terminate()).isZero();
+  }
+
   /** A class list that misses a common code path makes start-up slower without any error. */
   @Test
   void nearlyAllClassesThatAClusterLoadsAreListed() throws IOException {
