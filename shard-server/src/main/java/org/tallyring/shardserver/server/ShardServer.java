@@ -284,7 +284,7 @@ public final class ShardServer implements AutoCloseable {
         log.info("{}: all its ranges are writable again", settings.shardId());
       } else {
         log.warn(
-            "{}: cannot write to {} ranges. Unless they are still recovering, check the bookies and the heap",
+            "{}: cannot write to {} ranges; check the bookies and the heap",
             settings.shardId(),
             outages.unwritable().size());
       }

@@ -32,7 +32,9 @@ final class WriteOutages {
   boolean check(ClusterView view) {
     Map<Integer, Integer> failed = new TreeMap<>();
     for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {
-      if (view.ranges().get(rangeId).getOwner().equals(shardId) && !isWritable.test(rangeId)) {
+      RangeRecord record = view.ranges().get(rangeId);
+      // The record of a range that is still recovering says so, and recovery is no outage.
+      if (record.getOwner().equals(shardId) && record.getServing() && !isWritable.test(rangeId)) {
         failed.put(rangeId, failedChecks.getOrDefault(rangeId, 0) + 1);
       }
     }

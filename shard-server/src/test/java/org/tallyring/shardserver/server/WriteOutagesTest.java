@@ -22,12 +22,16 @@ final class WriteOutagesTest {
 
   /** Shard a owns the ranges 0 and 1, and shard b the range 2. */
   private static ClusterView view(Member other) {
+    return view(other, servedBy("a"));
+  }
+
+  private static ClusterView view(Member other, RangeRecord first) {
     return new ClusterView(
         ClusterConfig.getDefaultInstance(),
         new TreeMap<>(Map.of("a", Member.getDefaultInstance(), "b", other)),
         "a",
         new Versioned<>(0, AssignmentTarget.getDefaultInstance()),
-        List.of(servedBy("a"), servedBy("a"), servedBy("b")),
+        List.of(first, servedBy("a"), servedBy("b")),
         new TreeMap<>());
   }
 
@@ -48,6 +52,17 @@ final class WriteOutagesTest {
     failing.clear();
     assertThat(outages.check(view)).isTrue();
     assertThat(outages.inCluster(view)).isZero();
+  }
+
+  @Test
+  void aRecoveringRangeIsUnservedButNoOutage() {
+    ClusterView view =
+        view(Member.getDefaultInstance(), RangeRecord.newBuilder().setOwner("a").build());
+    failing.add(0);
+
+    assertThat(List.of(outages.check(view), outages.check(view), outages.check(view)))
+        .containsOnly(false);
+    assertThat(outages.inCluster(view)).isEqualTo(1);
   }
 
   @Test
