@@ -169,6 +169,10 @@
     <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
     <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
 
+    <!-- Failsafe 3.6 ignores -DskipTests, so `mvn install -DskipTests` would run the system tests. -->
+    <skipTests>false</skipTests>
+    <skipITs>${skipTests}</skipITs>
+
     <!--
       java.io: BookKeeper's journal thread dies without it when assertions are on, as they are in tests.
       sun.nio.ch: the manifest of the launchable jar opens it too; tests run with what users run with.
