@@ -12,16 +12,10 @@ import org.tallyring.shardserver.history.HistoryFiles;
  * The event ids of a namespace at one journal position, for a snapshot. Used by one thread at a
  * time.
  *
- * <p>A flush writes the runs that are still on the heap as one file. Whenever {@value #FAN_IN} runs
- * of one level end the list, they are merged into one of the next level. Only neighbours in time
- * are merged, so that whole runs expire.
+ * <p>A flush writes the runs that are still on the heap as one file, together with the stored runs
+ * that {@link RunMerge} chooses.
  */
 public final class FrozenEventIds {
-
-  private static final int FAN_IN = 8;
-
-  /** Bounds the time of a merge, and its filter, which is built on the heap. */
-  private static final long MAX_MERGED_IDS = 12_000_000;
 
   private final EventIds owner;
   private final FrozenRun head;
@@ -73,39 +67,23 @@ public final class FrozenEventIds {
 
   /** Writes the runs that are on the heap to a file. Blocks. */
   public void flush(HistoryFiles files, Supplier<HistoryFileWriter> newFile) {
-    int first = references().size();
-    if (first == runs.size()) {
+    List<EventIdRunReference> stored = references();
+    if (stored.size() == runs.size()) {
       return;
     }
-    int level = 0;
-    while (endsWithFullLevel(first, level)) {
-      first -= FAN_IN - 1;
-      level++;
-    }
-    inputs = runs.subList(first, runs.size());
+    long newIds = runs.stream().skip(stored.size()).mapToLong(EventIdRun::count).sum();
+    RunMerge merge = RunMerge.of(stored, newIds);
+    inputs = runs.subList(merge.first(), runs.size());
     EventIdCursor ids = EventIdCursor.union(inputs, forgottenBefore());
     if (ids.next()) {
       EventIdRunReference reference =
-          StoredRun.write(ids, countFrom(first), newFile.get())
-              .setLevel(level)
+          StoredRun.write(ids, merge.maxCount(), newFile.get())
+              .setLevel(merge.level())
               .setKeyless(keyless)
               .build();
       output = new StoredRun(files, reference, runs.get(runs.size() - 1).generation());
     }
     runs = replaced(runs);
-  }
-
-  /** Whether the runs before an index complete a level together with the merge of the rest. */
-  private boolean endsWithFullLevel(int end, int level) {
-    int start = end - (FAN_IN - 1);
-    return start >= 0
-        && countFrom(start) <= MAX_MERGED_IDS
-        && runs.subList(start, end).stream()
-            .allMatch(run -> ((StoredRun) run).reference().getLevel() <= level);
-  }
-
-  private long countFrom(int first) {
-    return runs.subList(first, runs.size()).stream().mapToLong(EventIdRun::count).sum();
   }
 
   /** Gives the result of {@link #flush} to the live ids. On the range's writer. */
