@@ -85,7 +85,6 @@ public final class PausesRun implements Callable<Integer> {
       cluster.awaitBalanced();
       for (int restart = 0; restart < restarts; restart++) {
         cluster.restart(restart % AgedCluster.SHARDS + 1);
-
         progress.step();
       }
     }
