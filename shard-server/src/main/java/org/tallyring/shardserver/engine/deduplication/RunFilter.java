@@ -3,8 +3,8 @@ package org.tallyring.shardserver.engine.deduplication;
 import java.nio.ByteBuffer;
 
 /**
- * A split block Bloom filter over the hashes of a run, with 16 bits per id and about 0.1% false
- * positives. Part of the storage format.
+ * A split block Bloom filter over the hashes of a run. Part of the storage format, except for its
+ * size, which is stored with each run.
  *
  * <p>A hash sets one bit in each of the eight words of one 64-byte block, so a probe costs one
  * cache miss. The filters of Guava and Parquet live on the heap; this one is probed in place in a
@@ -14,7 +14,11 @@ final class RunFilter {
 
   static final int BLOCK_BYTES = 64;
 
-  private static final int IDS_PER_BLOCK = 32;
+  /**
+   * Gives 21 bits per id and 0.02% false positives. A new id is probed in every run, and a false
+   * positive outside the cache is a read from a bookie.
+   */
+  private static final int IDS_PER_BLOCK = 24;
 
   /** Decouples the bits within a block from the bits that chose the block. */
   private static final long REMIX = 0x9E3779B97F4A7C15L;
