@@ -284,7 +284,8 @@ public final class ShardServer implements AutoCloseable {
         log.info("{}: all its ranges are writable again", settings.shardId());
       } else {
         log.warn(
-            "{}: cannot write to {} ranges; check the bookies and the heap",
+            "{}: cannot write to {} ranges; check the bookies, the heap, and whether writes"
+                + " arrive faster than they are flushed",
             settings.shardId(),
             outages.unwritable().size());
       }

@@ -49,7 +49,7 @@ final class ClusterPageIT {
 
     tab.open(site.url("/cluster"));
 
-    assertThat(tab.find("#warning")).containsText("Write outage: 1 of 8 ranges cannot write");
+    assertThat(tab.find("#warning")).containsText("Write outage: 1 of 8 ranges reject writes");
     assertThat(tab.find("#range-rows tr").nth(2)).containsText("read-only");
   }
 }

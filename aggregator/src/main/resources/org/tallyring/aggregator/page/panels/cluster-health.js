@@ -16,8 +16,8 @@ export function describeOutages(cluster, statistics) {
   const unwritable = cluster.ranges.filter((range) => range.unwritable && isServed(range, cluster));
   const degraded = statistics.filter((range) => range.degraded);
   return [
-    unwritable.length > 0 && `Write outage: ${share(unwritable)} cannot write to their journal. Reads work, and clients retry`
-      + " their increments. Check that enough bookies are up and have free disk space.",
+    unwritable.length > 0 && `Write outage: ${share(unwritable)} reject writes. Reads work, and clients retry their increments.`
+      + " Check that enough bookies are up and have free disk space, and that the shards are not overloaded.",
     unserved.length > 0 && `Outage: ${share(unserved)} have no serving shard, so their keys cannot be read or written.`,
     cluster.out_of_touch && "The shards are disconnected from ZooKeeper. Results may be stale, and ranges cannot fail over.",
     degraded.length > 0 && `${share(degraded)} write fewer replicas than configured. Check the bookies.`,
