@@ -20,7 +20,7 @@ import org.tallyring.load.process.FreePorts;
 /** A {@code tally standalone} process with default settings, which can be killed and restarted. */
 final class AgedServer {
 
-  private static final Duration START_LIMIT = Duration.ofMinutes(5);
+  private static final Duration START_LIMIT = Duration.ofMinutes(15);
   private static final long POLL_MILLIS = 50;
   private static final Pattern HEAP_USED = Pattern.compile("used (\\d+)K");
 
@@ -29,6 +29,7 @@ final class AgedServer {
   private final Path log;
   private final int port = FreePorts.find(20);
   private @Nullable Process process;
+  private volatile boolean failed;
 
   AgedServer(Path tally, Path directory, String heap) {
     this.directory = directory;
@@ -120,7 +121,12 @@ final class AgedServer {
 
   /** Adds a shutdown hook, so that an interrupted run leaves no server and no gigabytes behind. */
   void cleanUpAtExit(boolean keepData) {
-    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(keepData)));
+    Runtime.getRuntime().addShutdownHook(new Thread(() -> cleanUp(keepData || failed)));
+  }
+
+  /** Keeps the data and the logs at exit, so that a failure can be examined. */
+  void keepAfterFailure() {
+    failed = true;
   }
 
   private void cleanUp(boolean keepData) {

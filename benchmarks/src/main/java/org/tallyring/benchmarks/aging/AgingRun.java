@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
     description = {
       "Ages a standalone with events of the past on 1,000,000 Zipf keys, kills it with SIGKILL,",
       "restarts it, fails a shard over, and compares its counts with those sent and with DuckDB.",
-      "Exits with 1 on any rejection or difference."
+      "On any rejection or difference, keeps the data and the logs, and exits with 1."
     })
 public final class AgingRun implements Callable<Integer> {
 
@@ -97,6 +97,20 @@ public final class AgingRun implements Callable<Integer> {
     Path directory = ServerProcess.directory(data);
     AgedServer server = new AgedServer(launcher.tally(), directory, heap);
     server.cleanUpAtExit(keep);
+    boolean passed = false;
+    try {
+      passed = run(server, directory);
+    } finally {
+      if (!passed) {
+        server.keepAfterFailure();
+      }
+    }
+    return passed ? 0 : 1;
+  }
+
+  /** Returns whether there was no rejection and no difference. */
+  private boolean run(AgedServer server, Path directory)
+      throws IOException, InterruptedException, SQLException {
     server.start();
     SentCounts counts = new SentCounts(endMillis, days);
     List<String> differences = new ArrayList<>();
@@ -121,7 +135,7 @@ public final class AgingRun implements Callable<Integer> {
     }
     report("rejected: %d, differences: %d", rejected.get(), differences.size());
     differences.stream().limit(SHOWN).forEach(System.out::println);
-    return rejected.get() == 0 && differences.isEmpty() ? 0 : 1;
+    return rejected.get() == 0 && differences.isEmpty();
   }
 
   private void age(AgedServer server, SentCounts counts, DailyTable table)
