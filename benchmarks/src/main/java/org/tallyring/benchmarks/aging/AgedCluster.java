@@ -30,7 +30,7 @@ final class AgedCluster implements AutoCloseable {
   /** The default of {@code zookeeper.session-timeout}. */
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(6);
 
-  private static final Duration LIMIT = Duration.ofMinutes(15);
+  private static final Duration LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 50;
   private static final int PROBES = 1_000;
   private static final Pattern PAUSE =

@@ -20,7 +20,7 @@ import org.tallyring.load.process.FreePorts;
 /** A {@code tally standalone} process with default settings, which can be killed and restarted. */
 final class AgedServer {
 
-  private static final Duration START_LIMIT = Duration.ofMinutes(15);
+  private static final Duration START_LIMIT = Duration.ofMinutes(5);
   private static final long POLL_MILLIS = 50;
   private static final Pattern HEAP_USED = Pattern.compile("used (\\d+)K");
 
