@@ -11,6 +11,7 @@ import org.tallyring.proto.internal.v1.Drain;
 import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Everything the coordination service holds about a cluster, as last seen. Immutable. It can be
@@ -89,9 +90,17 @@ public record ClusterView(
     return serves;
   }
 
-  /** Whether every live shard reads storage format 3. */
-  public boolean allReadHistoryFiles() {
+  /** The newest storage format that every live shard reads, and this release too. */
+  public int readableFormat() {
     // A view without members says nothing about those that are about to register again.
-    return !members.isEmpty() && members.values().stream().allMatch(Member::getReadsHistoryFiles);
+    return members.values().stream()
+        .mapToInt(ClusterView::formatOf)
+        .min()
+        .orElse(StorageFormat.INITIAL);
+  }
+
+  private static int formatOf(Member member) {
+    int implied = member.getReadsHistoryFiles() ? StorageFormat.V3 : StorageFormat.INITIAL;
+    return Math.min(Math.max(implied, member.getStorageFormat()), StorageFormat.LATEST);
   }
 }

@@ -9,7 +9,6 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.EventIdColumn;
-import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
@@ -18,6 +17,7 @@ import org.tallyring.shardserver.engine.state.EngineState;
 import org.tallyring.shardserver.engine.state.Head;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * What the owner of a range does with an engine's history: it flushes the head, and it moves file
@@ -25,9 +25,6 @@ import org.tallyring.shardserver.history.HistoryFileWriter;
  * see. Belongs to the range's writer.
  */
 public final class EngineHistory {
-
-  /** The value of {@code JournalEntry.storage_format} that switches a range to history files. */
-  public static final int FORMAT = SnapshotFormat.WITH_HISTORY;
 
   private final EngineState state;
   private final Head head;
@@ -40,18 +37,17 @@ public final class EngineHistory {
     this.head = new Head(state);
   }
 
-  /** Whether the journal has switched the range to history files. */
-  public boolean isEnabled() {
-    return state.history.isEnabled();
+  /** The storage format that the journal has switched the range to. */
+  public int format() {
+    return state.history.format();
   }
 
   void useFormat(int format) {
-    if (format == FORMAT) {
-      state.history.enable();
-    } else if (format != 0) {
+    if (format > StorageFormat.LATEST) {
       throw new IllegalStateException(
           "the journal is in storage format " + format + ", which needs a newer release");
     }
+    state.history.upgrade(format);
   }
 
   /** The heap that {@link #freeze} and a checkpoint would free. It visits every bucket. */

@@ -146,7 +146,7 @@ final class ShardServices implements AutoCloseable {
                 name -> Optional.ofNullable(coordination.watch().view().namespaces().get(name)),
                 clock,
                 security.audit());
-    FormatGate formats = new FormatGate(() -> coordination.watch().view().allReadHistoryFiles());
+    FormatGate formats = new FormatGate(() -> coordination.watch().view().readableFormat());
     NamespaceEditor editor = new NamespaceEditor(coordination.namespaces(), formats);
     services =
         List.of(

@@ -5,6 +5,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * The journal of one range, open for one owner at one epoch. Appends come from one thread; the
@@ -61,9 +62,9 @@ public interface RangeJournal {
     return snapshot(upTo, chunks, SnapshotFootprint.NONE);
   }
 
-  /** Whether every live shard can read the storage format that has history files. */
-  default boolean allowsHistory() {
-    return false;
+  /** The newest storage format that every live shard reads. */
+  default int allowedFormat() {
+    return StorageFormat.INITIAL;
   }
 
   /** Reads history files. */

@@ -46,8 +46,8 @@ public interface RangeJournals extends AutoCloseable {
    */
   default void shareLedgers(boolean understoodByAll) {}
 
-  /** Says whether every live shard can read the storage format that has history files. */
-  default void allowHistory(boolean readableByAll) {}
+  /** Sets the newest storage format that every live shard reads. */
+  default void allowFormat(int format) {}
 
   /** Reads the history files of all ranges. */
   default HistoryStore history() {

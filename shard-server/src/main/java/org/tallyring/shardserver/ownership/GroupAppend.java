@@ -9,7 +9,6 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.JournalEntry;
-import org.tallyring.shardserver.engine.EngineHistory;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.Position;
@@ -126,11 +125,12 @@ final class GroupAppend {
     }
   }
 
-  /** The first entry after every live shard can read history files switches the range to them. */
+  /** The first entry after every live shard can read a newer format switches the range to it. */
   private JournalEntry withFormat(JournalEntry entry) {
-    return engine.history().isEnabled() || !journal.allowsHistory()
-        ? entry
-        : entry.toBuilder().setStorageFormat(EngineHistory.FORMAT).build();
+    int allowed = journal.allowedFormat();
+    return allowed > Math.max(engine.history().format(), entry.getStorageFormat())
+        ? entry.toBuilder().setStorageFormat(allowed).build()
+        : entry;
   }
 
   private void append(Appended appended) {

@@ -29,6 +29,7 @@ import org.tallyring.shardserver.engine.batch.Format2Limits;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
@@ -276,7 +277,7 @@ final class RangeIntake {
     if (violation == null) {
       violation = engine.sourcesViolation(namespace.getUid(), columns);
     }
-    if (violation == null && !engine.history().isEnabled() && !journal.allowsHistory()) {
+    if (violation == null && format() < StorageFormat.V3) {
       violation = Format2Limits.violation(columns);
     }
     if (violation != null) {
@@ -295,6 +296,11 @@ final class RangeIntake {
       return;
     }
     accept(submission, now, lookup);
+  }
+
+  /** The storage format in which an entry that is queued now will be applied. */
+  private int format() {
+    return Math.max(engine.history().format(), journal.allowedFormat());
   }
 
   /** Reads history files on another thread, then admits the batch from the start. */

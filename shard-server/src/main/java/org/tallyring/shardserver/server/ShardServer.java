@@ -35,6 +35,7 @@ import org.tallyring.shardserver.grpc.RangeListing;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.EventSource;
@@ -245,6 +246,7 @@ public final class ShardServer implements AutoCloseable {
                         .setIncarnation(new SecureRandom().nextLong())
                         .setReadsSharedLedgers(true)
                         .setReadsHistoryFiles(true)
+                        .setStorageFormat(StorageFormat.LATEST)
                         .setReadsCompactBatches(true)
                         .setWarning(settings.security().warning(settings.host()).orElse(""))
                         .build()),
@@ -336,7 +338,7 @@ public final class ShardServer implements AutoCloseable {
 
   private void changed(ClusterView view) {
     journals.shareLedgers(view.members().values().stream().allMatch(Member::getReadsSharedLedgers));
-    journals.allowHistory(view.allReadHistoryFiles());
+    journals.allowFormat(view.readableFormat());
     ranges.reconcile(view);
     endpoint.healthy(servesItsShare(view));
     alerts.follow(view);

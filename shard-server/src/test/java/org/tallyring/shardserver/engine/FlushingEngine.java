@@ -12,6 +12,7 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 
 /**
@@ -36,7 +37,7 @@ final class FlushingEngine {
   }
 
   static JournalEntry withHistory(JournalEntry entry) {
-    return entry.toBuilder().setStorageFormat(EngineHistory.FORMAT).build();
+    return entry.toBuilder().setStorageFormat(StorageFormat.LATEST).build();
   }
 
   void apply(JournalEntry entry) {

@@ -29,6 +29,7 @@ import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 import org.tallyring.shardserver.engine.batch.IdentifiedRow;
 import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.state.MetricStats;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
@@ -108,7 +109,7 @@ final class ModelQueries {
     for (String name : METRICS) {
       askCounters(uid, name);
       MetricStats stats = engine.stats(uid, name);
-      if (engine.history().isEnabled()) {
+      if (engine.history().format() >= StorageFormat.V3) {
         // Like the bytes, this describes storage: a count in several layers is held several times.
         assertThat(stats.entries()).isGreaterThanOrEqualTo(model.entries(uid, name)[1]);
       } else {

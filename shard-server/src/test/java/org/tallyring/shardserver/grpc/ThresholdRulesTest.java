@@ -25,12 +25,15 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.grpc.namespace.FormatGate;
 import org.tallyring.shardserver.grpc.namespace.MapStore;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
+import org.tallyring.shardserver.history.StorageFormat;
 
 class ThresholdRulesTest {
 
   private final MapStore store = new MapStore();
   private boolean upgraded = true;
-  private final NamespaceEditor editor = new NamespaceEditor(store, new FormatGate(() -> upgraded));
+  private final NamespaceEditor editor =
+      new NamespaceEditor(
+          store, new FormatGate(() -> upgraded ? StorageFormat.LATEST : StorageFormat.INITIAL));
 
   private static ThresholdRule.Builder rule(String name) {
     return ThresholdRule.newBuilder()

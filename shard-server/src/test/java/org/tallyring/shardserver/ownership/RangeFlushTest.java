@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.topology.window.Interval;
@@ -28,7 +29,7 @@ final class RangeFlushTest {
 
   RangeFlushTest() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, Long.MAX_VALUE, 16);
-    harness.journals.allowHistory(true);
+    harness.journals.allowFormat(StorageFormat.LATEST);
   }
 
   private static RecordBatch event(int id) {
@@ -53,13 +54,14 @@ final class RangeFlushTest {
 
   @Test
   void nothingIsWrittenInTheNewFormatUntilEveryShardReadsIt() {
-    harness.journals.allowHistory(false);
+    harness.journals.allowFormat(StorageFormat.INITIAL);
     OwnedRange range = harness.open();
     sendEvents(range, 1, 3);
-    assertThat(harness.<Boolean>ask(range, engine -> engine.history().isEnabled())).isFalse();
+    assertThat(harness.<Integer>ask(range, engine -> engine.history().format()))
+        .isEqualTo(StorageFormat.INITIAL);
     assertThat(files.files()).isEmpty();
 
-    harness.journals.allowHistory(true);
+    harness.journals.allowFormat(StorageFormat.LATEST);
     sendEvents(range, 4, 4);
 
     assertThat(files.files()).hasSize(1);

@@ -6,11 +6,8 @@ import org.tallyring.topology.window.WindowLevel;
 /** What writer and reader of snapshots must agree on besides the messages. */
 public final class SnapshotFormat {
 
-  /** The number in the snapshots of storage formats 1 and 2. */
+  /** The number in the snapshots of storage formats 1 and 2. Later ones have their own. */
   public static final int NUMBER = 1;
-
-  /** The storage format that has history files, and the number in its snapshots. */
-  public static final int WITH_HISTORY = 3;
 
   private SnapshotFormat() {}
 

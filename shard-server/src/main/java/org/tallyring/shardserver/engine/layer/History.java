@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine.layer;
 
 import java.util.function.Supplier;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** An engine's access to its history files. Belongs to the range's writer. */
 public final class History {
@@ -9,9 +10,9 @@ public final class History {
   private final HistoryFiles files;
   private final HistoryReads blocking = new BlockingReads();
   private HistoryReads reads = blocking;
-  private boolean enabled;
+  private int format = StorageFormat.INITIAL;
 
-  /** Not enabled yet. */
+  /** Starts in the initial storage format. */
   public History(HistoryFiles files) {
     this.files = files;
   }
@@ -23,12 +24,17 @@ public final class History {
 
   /** Whether the journal has switched the range to the storage format that has history files. */
   public boolean isEnabled() {
-    return enabled;
+    return format >= StorageFormat.V3;
   }
 
-  /** Switches to that format, for good. */
-  public void enable() {
-    enabled = true;
+  /** The range's storage format. */
+  public int format() {
+    return format;
+  }
+
+  /** Switches to a storage format, unless the range already uses a newer one. */
+  public void upgrade(int newFormat) {
+    format = Math.max(format, newFormat);
   }
 
   /** How layers are read now: deferred inside {@link #attempt}, blocking otherwise. */

@@ -36,6 +36,7 @@ import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
@@ -106,8 +107,8 @@ public final class SnapshotReader {
   }
 
   private void readHead(SnapshotHead head) {
-    if (head.getFormat() == SnapshotFormat.WITH_HISTORY) {
-      state.history.enable();
+    if (head.getFormat() >= StorageFormat.V3 && head.getFormat() <= StorageFormat.LATEST) {
+      state.history.upgrade(head.getFormat());
     } else {
       requireEqual("format", head.getFormat(), SnapshotFormat.NUMBER);
     }

@@ -118,9 +118,7 @@ public final class SnapshotWriter {
             .setHead(
                 SnapshotHead.newBuilder()
                     .setFormat(
-                        state.history.isEnabled()
-                            ? SnapshotFormat.WITH_HISTORY
-                            : SnapshotFormat.NUMBER)
+                        state.history.isEnabled() ? state.history.format() : SnapshotFormat.NUMBER)
                     .setRangeId(state.rangeId)
                     .setJournalTimeMillis(state.journalTimeMillis)
                     .setSessionsSweptAtMillis(state.sessions.sweptAtMillis())

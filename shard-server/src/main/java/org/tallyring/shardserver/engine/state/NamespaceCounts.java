@@ -30,6 +30,7 @@ import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.strategy.Strategy;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
@@ -204,7 +205,7 @@ public final class NamespaceCounts {
     LabelledCounts counts = labelled(metric.name());
     if (labels.size() > (counts == null ? 0 : counts.labels().size())) {
       // Labels can be added only when every shard reads this format.
-      history.enable();
+      history.upgrade(StorageFormat.V3);
       metric.invalidateResults();
       if (counts == null) {
         countByLabels(metric).adopt(metric);

@@ -13,10 +13,10 @@ import org.tallyring.proto.internal.v1.ResetRangeSourceRequest;
 import org.tallyring.proto.internal.v1.ResetRangeSourceResponse;
 import org.tallyring.proto.v1.CountedRows;
 import org.tallyring.proto.v1.DeleteKeysResponse;
-import org.tallyring.shardserver.engine.EngineHistory;
 import org.tallyring.shardserver.engine.KeyMatches;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
@@ -46,10 +46,7 @@ public final class RangeCorrections {
             .setAcceptedAtMillis(clock.millis())
             .build();
     JournalEntry entry =
-        JournalEntry.newBuilder()
-            .setKeysDeleted(keys)
-            .setStorageFormat(EngineHistory.FORMAT)
-            .build();
+        JournalEntry.newBuilder().setKeysDeleted(keys).setStorageFormat(StorageFormat.V3).build();
     CompletableFuture<@Nullable KeyMatches> result =
         request.getKeys().getDryRun()
             ? range.read(engine -> engine.matches(keys))
@@ -75,7 +72,7 @@ public final class RangeCorrections {
     JournalEntry entry =
         JournalEntry.newBuilder()
             .setSourceReset(request.getReset())
-            .setStorageFormat(EngineHistory.FORMAT)
+            .setStorageFormat(StorageFormat.V3)
             .build();
     Function<RangeEngine, List<CountedRows>> positions =
         engine -> engine.countedRows(request.getReset());

@@ -1,12 +1,13 @@
 package org.tallyring.shardserver.grpc.namespace;
 
 import io.grpc.Status.Code;
-import java.util.function.BooleanSupplier;
+import java.util.function.IntSupplier;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.ThresholdRule;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Rejects definitions that need storage format 3 while some live shard cannot read it. Such a shard
@@ -15,11 +16,11 @@ import org.tallyring.proto.v1.ThresholdRule;
  */
 public final class FormatGate {
 
-  private final BooleanSupplier readableByAll;
+  private final IntSupplier readableFormat;
 
-  /** A gate that opens when every live shard reads the format. */
-  public FormatGate(BooleanSupplier readableByAll) {
-    this.readableByAll = readableByAll;
+  /** A gate that follows the newest storage format that every live shard reads. */
+  public FormatGate(IntSupplier readableFormat) {
+    this.readableFormat = readableFormat;
   }
 
   /**
@@ -28,7 +29,7 @@ public final class FormatGate {
    * @param stored the default instance for a new namespace
    */
   public void check(NamespaceDefinition stored, NamespaceDefinition changed) {
-    if (readableByAll.getAsBoolean()) {
+    if (readableFormat.getAsInt() >= StorageFormat.V3) {
       return;
     }
     if (changed.hasKeyTtlMillis() && !stored.hasKeyTtlMillis()) {
@@ -65,14 +66,21 @@ public final class FormatGate {
     }
   }
 
-  /** Rejects an operation unless every live shard reads the format. */
+  /** Rejects an operation unless every live shard reads storage format 3. */
   public void require(String operation) {
-    if (!readableByAll.getAsBoolean()) {
+    require(StorageFormat.V3, operation);
+  }
+
+  /** Rejects an operation unless every live shard reads a storage format. */
+  public void require(int format, String operation) {
+    if (readableFormat.getAsInt() < format) {
       throw Errors.of(
           Code.FAILED_PRECONDITION,
           ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
           operation
-              + " needs storage format 3, which some live shard cannot read. Upgrade every shard, then retry");
+              + " needs storage format "
+              + format
+              + ", which some live shard cannot read. Upgrade every shard, then retry");
     }
   }
 

@@ -20,6 +20,7 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.EntryBytes;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalFollower;
@@ -61,7 +62,7 @@ public final class InMemoryJournals implements RangeJournals {
   private final Map<Integer, Range> ranges = new HashMap<>();
   private final Map<Long, List<byte[]>> snapshots = new HashMap<>();
   private final InMemoryHistory history = new InMemoryHistory();
-  private volatile boolean historyAllowed;
+  private volatile int allowedFormat = StorageFormat.INITIAL;
   private final RangeStore store;
   private final Executor acks;
   private long lastLedgerId;
@@ -127,8 +128,8 @@ public final class InMemoryJournals implements RangeJournals {
   }
 
   @Override
-  public void allowHistory(boolean readableByAll) {
-    historyAllowed = readableByAll;
+  public void allowFormat(int format) {
+    allowedFormat = format;
   }
 
   @Override
@@ -538,8 +539,8 @@ public final class InMemoryJournals implements RangeJournals {
     }
 
     @Override
-    public boolean allowsHistory() {
-      return historyAllowed;
+    public int allowedFormat() {
+      return allowedFormat;
     }
 
     @Override

@@ -297,8 +297,8 @@ final class BookKeeperJournal implements RangeJournal {
   }
 
   @Override
-  public boolean allowsHistory() {
-    return history.isAllowed();
+  public int allowedFormat() {
+    return history.allowedFormat();
   }
 
   @Override

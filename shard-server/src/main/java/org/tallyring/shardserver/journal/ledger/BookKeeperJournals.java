@@ -113,8 +113,8 @@ public final class BookKeeperJournals implements RangeJournals {
   }
 
   @Override
-  public void allowHistory(boolean readableByAll) {
-    history.allow(readableByAll);
+  public void allowFormat(int format) {
+    history.allowFormat(format);
   }
 
   @Override

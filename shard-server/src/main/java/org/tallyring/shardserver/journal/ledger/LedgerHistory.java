@@ -29,6 +29,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.shardserver.journal.HistoryStore;
 import org.tallyring.shardserver.journal.JournalSettings;
@@ -67,7 +68,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
               })
           .build();
 
-  private volatile boolean allowed;
+  private volatile int allowedFormat = StorageFormat.INITIAL;
   private @Nullable BookKeeper client;
   private boolean closed;
 
@@ -83,13 +84,13 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
         new ThreadFactoryBuilder().setNameFormat(name + "%d").setDaemon(true).build());
   }
 
-  /** See {@link org.tallyring.shardserver.journal.RangeJournals#allowHistory}. */
-  void allow(boolean readableByAll) {
-    allowed = readableByAll;
+  /** See {@link org.tallyring.shardserver.journal.RangeJournals#allowFormat}. */
+  void allowFormat(int format) {
+    allowedFormat = format;
   }
 
-  boolean isAllowed() {
-    return allowed;
+  int allowedFormat() {
+    return allowedFormat;
   }
 
   @Override

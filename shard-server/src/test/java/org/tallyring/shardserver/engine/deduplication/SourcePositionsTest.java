@@ -18,12 +18,12 @@ import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.Batches;
-import org.tallyring.shardserver.engine.EngineHistory;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplitTest;
 import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
@@ -90,7 +90,7 @@ class SourcePositionsTest {
   }
 
   private static JournalEntry inFormat3(JournalEntry entry) {
-    return entry.toBuilder().setStorageFormat(EngineHistory.FORMAT).build();
+    return entry.toBuilder().setStorageFormat(StorageFormat.LATEST).build();
   }
 
   private static JournalEntry defining(String... metrics) {

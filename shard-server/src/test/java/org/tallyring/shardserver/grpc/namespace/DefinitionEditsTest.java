@@ -12,6 +12,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Retention;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
+import org.tallyring.shardserver.history.StorageFormat;
 
 class DefinitionEditsTest {
 
@@ -71,7 +72,7 @@ class DefinitionEditsTest {
 
   @Test
   void correctionsWaitUntilEveryShardReadsTheFormat() {
-    FormatGate closed = new FormatGate(() -> false);
+    FormatGate closed = new FormatGate(() -> StorageFormat.INITIAL);
     NamespaceDefinition labelled = DefinitionEdits.addLabel(VIEWS, "views", "country");
 
     assertThat(DefinitionEdits.addLabel(labelled, "views", "country")).isEqualTo(labelled);

@@ -20,6 +20,7 @@ import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.Webhook;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Calendar;
 
 class NamespaceEditorTest {
@@ -28,7 +29,9 @@ class NamespaceEditorTest {
 
   private final MapStore store = new MapStore();
   private boolean upgraded = true;
-  private final NamespaceEditor editor = new NamespaceEditor(store, new FormatGate(() -> upgraded));
+  private final NamespaceEditor editor =
+      new NamespaceEditor(
+          store, new FormatGate(() -> upgraded ? StorageFormat.LATEST : StorageFormat.INITIAL));
 
   private static NamespaceDefinition.Builder shop() {
     return NamespaceDefinition.newBuilder().setName("shop");

@@ -1,0 +1,23 @@
+package org.tallyring.shardserver.history;
+
+/**
+ * The numbers of the storage formats. A format fixes both what a range stores and what applying a
+ * journal entry does, so a range changes its format only through a journal entry, and only once
+ * every live shard reads the new one.
+ */
+public final class StorageFormat {
+
+  /** The format of a range that no entry has switched. */
+  public static final int INITIAL = 2;
+
+  /** Adds history files, corrections and decimals. */
+  public static final int V3 = 3;
+
+  /** Changes how deletions, key TTLs and strategy swaps apply, and journals final rejections. */
+  public static final int V4 = 4;
+
+  /** The newest format that this release reads. */
+  public static final int LATEST = V4;
+
+  private StorageFormat() {}
+}
