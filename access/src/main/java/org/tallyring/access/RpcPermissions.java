@@ -92,6 +92,7 @@ public final class RpcPermissions {
     // They read whole journals, everybody's keys and users among them.
     put(AdminServiceGrpc.getVerifyRangesMethod(), CHANGE_CLUSTER);
     put(AdminServiceGrpc.getReadLogMethod(), CHANGE_CLUSTER);
+    put(AdminServiceGrpc.getRepairHistoryMethod(), CHANGE_CLUSTER);
 
     RangeServiceGrpc.getServiceDescriptor()
         .getMethods()

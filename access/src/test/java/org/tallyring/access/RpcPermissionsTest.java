@@ -77,6 +77,7 @@ final class RpcPermissionsTest {
       AdminService/ReadLog: admin:* peer
       AdminService/Rebalance: admin:* peer
       AdminService/RemoveBookie: admin:* peer
+      AdminService/RepairHistory: admin:* peer
       AdminService/ResetUndoneSource: admin:shop admin:* peer
       AdminService/RestoreSnapshot: admin:* peer
       AdminService/SetNamespaceLimits: admin:* peer

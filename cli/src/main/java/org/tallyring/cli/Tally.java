@@ -17,6 +17,7 @@ import org.tallyring.cli.alert.EventsCommand;
 import org.tallyring.cli.alert.ThresholdCommand;
 import org.tallyring.cli.alert.WebhookCommand;
 import org.tallyring.cli.audit.LogCommand;
+import org.tallyring.cli.audit.RepairCommand;
 import org.tallyring.cli.audit.VerifyCommand;
 import org.tallyring.cli.backup.BackupCommand;
 import org.tallyring.cli.backup.RestoreCommand;
@@ -214,6 +215,7 @@ public final class Tally {
     commands.put("bookies", () -> new BookiesCommand(console));
     commands.put("rebalance", () -> new RebalanceCommand(console));
     commands.put("verify", () -> new VerifyCommand(console));
+    commands.put("repair", () -> new RepairCommand(console));
     commands.put("log", () -> new LogCommand(console));
     commands.put("bench", () -> new BenchCommand(console));
     commands.put("token", () -> TokenCommand.commandLine(console));

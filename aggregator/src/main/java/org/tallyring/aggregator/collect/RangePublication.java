@@ -4,6 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.stream.Collectors;
 import org.tallyring.aggregator.merge.RangePart;
 import org.tallyring.aggregator.merge.Ranking;
 import org.tallyring.proto.internal.v1.CollectedRange;
@@ -55,7 +56,7 @@ record RangePublication(
             Ranking.EMPTY,
             RangePart.NO_FLOOR,
             OptionalLong.of(0)),
-        corrections(Map.of(), collected.getLateCorrectionsList()));
+        corrections(collected));
   }
 
   /** This, with what the same owner says has changed since. */
@@ -68,7 +69,7 @@ record RangePublication(
         completeAtNanos,
         with(rankings, collected),
         nothing,
-        corrections(lateCorrections, collected.getLateCorrectionsList()));
+        corrections(collected));
   }
 
   /** This, when its owner has given the range away. */
@@ -142,15 +143,12 @@ record RangePublication(
     return ranking.with(QualityMessages.of(received.getQuality()));
   }
 
-  private static Map<Metric, Long> corrections(
-      Map<Metric, Long> corrections, List<LateCorrections> changes) {
-    if (changes.isEmpty()) {
-      return corrections;
-    }
-    Map<Metric, Long> merged = new HashMap<>(corrections);
-    for (LateCorrections change : changes) {
-      merged.put(new Metric(change.getNamespaceUid(), change.getMetric()), change.getBatches());
-    }
-    return Map.copyOf(merged);
+  /** Every publication has all counters. That of a deleted metric must not outlive it. */
+  private static Map<Metric, Long> corrections(CollectedRange collected) {
+    return collected.getLateCorrectionsList().stream()
+        .collect(
+            Collectors.toUnmodifiableMap(
+                late -> new Metric(late.getNamespaceUid(), late.getMetric()),
+                LateCorrections::getBatches));
   }
 }

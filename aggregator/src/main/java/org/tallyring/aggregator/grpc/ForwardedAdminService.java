@@ -64,6 +64,8 @@ import org.tallyring.proto.v1.RebalanceRequest;
 import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.RemoveBookieResponse;
+import org.tallyring.proto.v1.RepairHistoryRequest;
+import org.tallyring.proto.v1.RepairHistoryResponse;
 import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
@@ -273,6 +275,12 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
   public void verifyRanges(
       VerifyRangesRequest request, StreamObserver<VerifyRangesResponse> observer) {
     answers(observer, (shard, answers) -> shard.verifyRanges(request, answers));
+  }
+
+  @Override
+  public void repairHistory(
+      RepairHistoryRequest request, StreamObserver<RepairHistoryResponse> observer) {
+    answers(observer, (shard, answers) -> shard.repairHistory(request, answers));
   }
 
   @Override

@@ -133,7 +133,7 @@ public final class LogCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  private static List<Integer> allRanges(ServerConnection connection) {
+  static List<Integer> allRanges(ServerConnection connection) {
     return connection
         .call(
             TopologyServiceGrpc.newBlockingStub(connection.channel()),

@@ -1,5 +1,6 @@
 package org.tallyring.cli.audit;
 
+import com.google.common.collect.ImmutableMap;
 import com.google.protobuf.ByteString;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -92,6 +93,27 @@ final class LogPrinter {
       case NAMESPACE_RESTORED -> List.of(line(entry.getNamespaceRestored()));
       case KEYS_DELETED -> List.of(line(entry.getKeysDeleted()));
       case SOURCE_RESET -> List.of(line(entry.getSourceReset()));
+      case BATCH_REJECTED ->
+          List.of(
+              line(
+                  "batch_rejected",
+                  "",
+                  ImmutableMap.of(
+                      "session",
+                      HexFormat.of()
+                          .formatHex(entry.getBatchRejected().getSessionId().toByteArray()),
+                      "sequence",
+                      entry.getBatchRejected().getSequence())));
+      case HISTORY_DISCARDED ->
+          List.of(
+              line(
+                  "history_discarded",
+                  "",
+                  ImmutableMap.of(
+                      "buckets",
+                      entry.getHistoryDiscarded().getBuckets(),
+                      "event_ids",
+                      entry.getHistoryDiscarded().getEventIds())));
       // Of a later version: place and owner still tell something.
       case CONTENT_NOT_SET -> List.of(line("unknown", "", Map.of()));
     };

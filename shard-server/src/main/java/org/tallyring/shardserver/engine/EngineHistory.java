@@ -2,6 +2,7 @@ package org.tallyring.shardserver.engine;
 
 import java.util.HashMap;
 import java.util.IdentityHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
@@ -14,8 +15,9 @@ import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.DeferredReads;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.state.EngineState;
-import org.tallyring.shardserver.engine.state.Head;
+import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.engine.state.StoredPart;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.StorageFormat;
 
@@ -27,14 +29,12 @@ import org.tallyring.shardserver.history.StorageFormat;
 public final class EngineHistory {
 
   private final EngineState state;
-  private final Head head;
 
   /** The lookups of batches that are admitted and not yet applied. */
   private final IdentityHashMap<AcceptedBatch, EventIdLookup> lookups = new IdentityHashMap<>();
 
   EngineHistory(EngineState state) {
     this.state = state;
-    this.head = new Head(state);
   }
 
   /** The storage format that the journal has switched the range to. */
@@ -52,12 +52,12 @@ public final class EngineHistory {
 
   /** The heap that {@link #freeze} and a checkpoint would free. It visits every bucket. */
   public long headBytes() {
-    return head.bytes();
+    return state.head.bytes();
   }
 
   /** Marks the head for the next checkpoint to write to files. */
   public void freeze() {
-    head.freeze();
+    state.head.freeze();
   }
 
   /**
@@ -77,6 +77,11 @@ public final class EngineHistory {
   /** The files that the state needs. */
   public Set<Long> files() {
     return state.historyFiles();
+  }
+
+  /** What is in those files. */
+  public List<StoredPart> storedParts() {
+    return HistoryDiscards.storedParts(state);
   }
 
   /** By namespace, the size of its event ids in history files. */

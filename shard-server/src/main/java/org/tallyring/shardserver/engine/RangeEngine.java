@@ -47,6 +47,7 @@ import org.tallyring.shardserver.engine.snapshot.SnapshotWriter;
 import org.tallyring.shardserver.engine.snapshot.StateComparison;
 import org.tallyring.shardserver.engine.snapshot.StateDifferences;
 import org.tallyring.shardserver.engine.state.EngineState;
+import org.tallyring.shardserver.engine.state.HistoryDiscards;
 import org.tallyring.shardserver.engine.state.KeyRemoval;
 import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.LabelledCounts;
@@ -55,6 +56,7 @@ import org.tallyring.shardserver.engine.state.MetricStats;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.NamespaceRestores;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
@@ -146,6 +148,9 @@ public final class RangeEngine {
   public void apply(JournalEntry entry) {
     duplicateRows.clear();
     history.useFormat(entry.getStorageFormat());
+    if (entry.getAcceptedAtMillis() != 0 && state.history.isAtLeast(StorageFormat.V4)) {
+      advanceTime(entry.getAcceptedAtMillis());
+    }
     switch (entry.getContentCase()) {
       case HEADER -> {}
       case BATCHES -> entry.getBatches().getBatchesList().forEach(this::apply);
@@ -160,12 +165,22 @@ public final class RangeEngine {
         if (!state.namespaces.containsKey(entry.getNamespaceRestored().getNamespaceUid())) {
           long added =
               state.restores.apply(
-                  entry.getNamespaceRestored(), state.history, NamespaceMerge::merge);
+                  entry.getNamespaceRestored(),
+                  state.history,
+                  (namespace, pieces) ->
+                      NamespaceMerge.merge(namespace, pieces, state.ttlStartMillis()));
           state.absoluteSum = AbsoluteSum.add(state.absoluteSum, added);
         }
       }
       case KEYS_DELETED -> delete(entry.getKeysDeleted());
       case SOURCE_RESET -> reset(entry.getSourceReset());
+      case BATCH_REJECTED ->
+          state.rejections.add(
+              entry.getBatchRejected().toBuilder()
+                  .setRejectedAtMillis(state.journalTimeMillis)
+                  .build());
+      case HISTORY_DISCARDED ->
+          HistoryDiscards.apply(state, entry.getHistoryDiscarded(), ++batches);
       case CONTENT_NOT_SET ->
           throw new IllegalStateException("the journal has an entry of an unknown type");
     }
@@ -179,7 +194,7 @@ public final class RangeEngine {
           state.namespaces.computeIfAbsent(
               uid, absent -> new NamespaceCounts(absent, definition.getName(), state.history));
       int expiryDay = KeyRemoval.expiryDay(namespace);
-      if (namespace.define(definition, state.events)) {
+      if (namespace.define(definition, state.ttlStartMillis(), state.events)) {
         state.events.metricsUpdated(namespace.name(), definition.getRevision());
         removal.expire(namespace, expiryDay);
         nextSealMillis = Long.MIN_VALUE;
@@ -187,10 +202,15 @@ public final class RangeEngine {
     }
   }
 
-  private void delete(KeysDeleted entry) {
-    state.journalTimeMillis = Math.max(state.journalTimeMillis, entry.getAcceptedAtMillis());
+  private void advanceTime(long acceptedAtMillis) {
+    state.journalTimeMillis = Math.max(state.journalTimeMillis, acceptedAtMillis);
     state.events.journalTime(state.journalTimeMillis);
+    state.rejections.expire(state.journalTimeMillis);
     logSealed();
+  }
+
+  private void delete(KeysDeleted entry) {
+    advanceTime(entry.getAcceptedAtMillis());
     lastDeleted = KeyMatches.NONE;
     NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
     if (namespace != null) {
@@ -258,6 +278,7 @@ public final class RangeEngine {
     state.journalTimeMillis = Math.max(state.journalTimeMillis, accepted.getAcceptedAtMillis());
     state.events.journalTime(state.journalTimeMillis);
     state.sessions.sweep(state.journalTimeMillis);
+    state.rejections.expire(state.journalTimeMillis);
     if (!accepted.getSessionId().isEmpty()) {
       state.sessions.advance(
           accepted.getSessionId(),
@@ -458,6 +479,11 @@ public final class RangeEngine {
   /** The last sequence applied in a session, or -1 for a session that is unknown or forgotten. */
   public long lastSequence(ByteString sessionId) {
     return state.sessions.lastSequence(sessionId);
+  }
+
+  /** The encoded response of a batch whose rejection is final; null for any other batch. */
+  public @Nullable ByteString finalRejection(ByteString sessionId, long sequence) {
+    return state.rejections.response(sessionId, sequence);
   }
 
   /** The request that a session was; null if the session is unknown or a producer's. */
@@ -707,7 +733,7 @@ public final class RangeEngine {
    * millisecond for a state of 20 MB.
    */
   public StateSize size() {
-    StateSize size = new StateSize(state.sessions.bytes(), 0);
+    StateSize size = new StateSize(state.sessions.bytes() + state.rejections.bytes(), 0);
     for (NamespaceCounts namespace : state.namespaces.values()) {
       size = size.plus(namespace.size());
     }

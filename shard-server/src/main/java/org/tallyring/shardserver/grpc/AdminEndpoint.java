@@ -56,6 +56,8 @@ import org.tallyring.proto.v1.RebalanceRequest;
 import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 import org.tallyring.proto.v1.RemoveBookieResponse;
+import org.tallyring.proto.v1.RepairHistoryRequest;
+import org.tallyring.proto.v1.RepairHistoryResponse;
 import org.tallyring.proto.v1.ResetUndoneSourceRequest;
 import org.tallyring.proto.v1.ResetUndoneSourceResponse;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
@@ -75,6 +77,7 @@ import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.shardserver.coordination.ClusterWatch;
+import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.audit.JournalLogs;
 import org.tallyring.shardserver.grpc.audit.RangeVerifications;
 import org.tallyring.shardserver.grpc.correction.Corrections;
@@ -106,6 +109,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
   private final EventWatches events;
   private final RangeVerifications verifications;
   private final JournalLogs logs;
+  private final HistoryRepairs repairs;
   private final SnapshotCalls snapshots;
   private final RegisteredBookies bookies;
 
@@ -124,6 +128,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
       EventWatches events,
       RangeListing listing,
       PlacementEndpoint placement,
+      HistoryRepairs repairs,
       SnapshotCalls snapshots,
       RegisteredBookies bookies,
       ReadGuard guard,
@@ -139,6 +144,7 @@ final class AdminEndpoint extends AdminServiceImplBase {
     this.placement = placement;
     this.verifications = new RangeVerifications(shardId, watch, ranges, peers);
     this.logs = new JournalLogs(new RangeOwners(shardId, watch), watch, ranges, peers);
+    this.repairs = repairs;
     this.snapshots = snapshots;
     this.bookies = bookies;
     this.uses = new NamespaceUsageReader(shardId, watch, namespaces, ranges, peers);
@@ -324,6 +330,12 @@ final class AdminEndpoint extends AdminServiceImplBase {
   @Override
   public void verifyRanges(VerifyRangesRequest request, StreamObserver<VerifyRangesResponse> call) {
     verifications.begin(request, (ServerCallStreamObserver<VerifyRangesResponse>) call);
+  }
+
+  @Override
+  public void repairHistory(
+      RepairHistoryRequest request, StreamObserver<RepairHistoryResponse> call) {
+    repairs.begin(request, (ServerCallStreamObserver<RepairHistoryResponse>) call);
   }
 
   @Override

@@ -26,6 +26,7 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.shardserver.controller.Drains;
 import org.tallyring.shardserver.controller.Rebalancer;
 import org.tallyring.shardserver.coordination.Coordination;
+import org.tallyring.shardserver.grpc.audit.HistoryRepairs;
 import org.tallyring.shardserver.grpc.correction.Corrections;
 import org.tallyring.shardserver.grpc.correction.RangeCorrections;
 import org.tallyring.shardserver.grpc.event.EventWatches;
@@ -174,6 +175,8 @@ final class ShardServices implements AutoCloseable {
                 listing,
                 new PlacementEndpoint(
                     shardId, coordination.watch(), new Drains(coordination), rebalancer, peers),
+                new HistoryRepairs(
+                    shardId, coordination.watch(), ranges.repair(), formats, peers, snapshotCalls),
                 new SnapshotCalls(
                     snapshots,
                     new SnapshotCreation(table, snapshots, namespaces, ownerCalls, clock),

@@ -25,6 +25,11 @@ public interface HistoryStore extends HistoryFiles {
    * @throws org.tallyring.shardserver.history.HistoryException if a part cannot be read
    */
   default void check(long file) {
-    read(file, 0, 1);
+    check(file, 0, 1);
+  }
+
+  /** Like {@link #check(long)}, for a part of a file. */
+  default void check(long file, long offset, long length) {
+    read(file, offset, Math.toIntExact(length));
   }
 }

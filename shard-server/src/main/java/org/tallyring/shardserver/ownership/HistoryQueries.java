@@ -90,7 +90,7 @@ final class HistoryQueries {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
-        cause + ". Retry, and check the bookies if this persists",
+        cause + ". Retry. If this persists, check the bookies and run `tally repair`",
         RETRY_DELAY);
   }
 }

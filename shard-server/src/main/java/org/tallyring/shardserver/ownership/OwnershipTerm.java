@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import java.time.InstantSource;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -169,9 +170,11 @@ final class OwnershipTerm {
   /**
    * Takes the journal and serves. Completes when serving, or exceptionally when lost; if released
    * meanwhile, when the journal is closed again.
+   *
+   * @param discards see {@link HistoryRepair#pending}
    */
-  CompletableFuture<Void> open(RangeJournals journals) {
-    whenOpen = serveWhenOpen(opening.open(journals), Optional.empty());
+  CompletableFuture<Void> open(RangeJournals journals, List<JournalEntry> discards) {
+    whenOpen = serveWhenOpen(opening.open(journals, discards), Optional.empty());
     return whenOpen;
   }
 

@@ -88,7 +88,7 @@ final class RangeIntake {
   private final RangeLimits limits;
   private final ArrayDeque<Submission> waitingForQuiet = new ArrayDeque<>();
   private final AdmittedSessions admitted;
-  private final FinalRejections finalRejections = new FinalRejections();
+  private final FinalRejections finalRejections;
   private final AdmittedEventIds admittedEventIds = new AdmittedEventIds();
   private final AdmittedDecrements admittedDecrements = new AdmittedDecrements();
 
@@ -141,6 +141,8 @@ final class RangeIntake {
             this::becomeQuiet,
             this::lose);
     this.admitted = new AdmittedSessions(engine);
+    this.finalRejections =
+        new FinalRejections(engine, () -> format() >= StorageFormat.V4, this::append);
     this.definitions = new PendingDefinitions(engine);
     this.limits = new RangeLimits(engine, quotas);
   }
@@ -171,7 +173,7 @@ final class RangeIntake {
       // Later batches are validated by it, even if they come with an older definition.
       definitions.takeIfNewer(control.getNamespaceDefined().getDefinition());
     }
-    enqueue(PendingWrite.control(control, applied));
+    enqueue(PendingWrite.control(stamped(control.toBuilder()), applied));
     flush();
     return applied;
   }
@@ -224,10 +226,15 @@ final class RangeIntake {
     if (definitions.takeIfNewer(namespace)) {
       enqueue(
           PendingWrite.control(
-              JournalEntry.newBuilder()
-                  .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(namespace))
-                  .build()));
+              stamped(
+                  JournalEntry.newBuilder()
+                      .setNamespaceDefined(
+                          NamespaceDefined.newBuilder().setDefinition(namespace)))));
     }
+  }
+
+  private JournalEntry stamped(JournalEntry.Builder control) {
+    return control.setAcceptedAtMillis(clock.millis()).build();
   }
 
   /** Completes when nothing is queued or in flight, or the journal is lost. */
@@ -246,9 +253,7 @@ final class RangeIntake {
       received.answer(BatchResponses.invalid(malformed));
       return;
     }
-    RecordStreamResponse rejected = finalRejections.of(received);
-    if (rejected != null) {
-      received.answer(rejected.toBuilder());
+    if (finalRejections.repeat(received)) {
       return;
     }
     Submission submission = admitted.scoped(finalRejections.watched(received));

@@ -64,15 +64,16 @@ final class RangeOpening {
   }
 
   /** Takes the journal, whoever has it. */
-  CompletableFuture<Opened> open(RangeJournals journals) {
+  CompletableFuture<Opened> open(RangeJournals journals, List<JournalEntry> discards) {
     return opened(
         rankedBeforehand(
-            journals.open(rangeId, shardId, new Rebuild(journals.history()), replayer)));
+            journals.open(rangeId, shardId, new Rebuild(journals.history(), discards), replayer)));
   }
 
   /** Begins to read the journal while its owner still writes it; in place of {@link #open}. */
   void follow(RangeJournals journals) {
-    follower = journals.follow(rangeId, shardId, new Rebuild(journals.history()), replayer);
+    follower =
+        journals.follow(rangeId, shardId, new Rebuild(journals.history(), List.of()), replayer);
   }
 
   /** Replays what the owner has appended since; completes with how many entries that were. */
@@ -121,15 +122,18 @@ final class RangeOpening {
   private final class Rebuild implements JournalReplay {
 
     private final HistoryFiles files;
+    private final List<JournalEntry> discards;
 
-    Rebuild(HistoryFiles files) {
+    Rebuild(HistoryFiles files, List<JournalEntry> discards) {
       this.files = files;
+      this.discards = discards;
       engine = new RangeEngine(rangeId, files);
     }
 
     @Override
     public void restore(List<byte[]> chunks) {
       engine = RangeEngine.restore(rangeId, chunks, files);
+      discards.forEach(engine::apply);
       snapshots.restored(chunks);
       held.look(engine, clock.millis());
     }

@@ -68,6 +68,7 @@ public final class ShardRanges {
   private final ChangeNotifier news = new ChangeNotifier(System::nanoTime);
   private final NamespaceCleaner namespaceEndings;
   private final RangeAudit audit;
+  private final HistoryRepair repair;
 
   private final Map<Integer, OwnedRange> held = new ConcurrentHashMap<>();
 
@@ -144,6 +145,7 @@ public final class ShardRanges {
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
     this.namespaceEndings = new NamespaceCleaner(namespaces, this::all);
     this.audit = new RangeAudit(journals, loops.scanner(), scheduler, meters);
+    this.repair = new HistoryRepair(journals, this::find);
     meters.ranges(this::countIn);
   }
 
@@ -235,7 +237,7 @@ public final class ShardRanges {
       OwnedRange range = newRange(rangeId);
       if (hasRoom(range, record)) {
         held.put(rangeId, range);
-        range.tenure().open(journals).thenRun(() -> opened(range));
+        range.tenure().open(journals, repair.pending(rangeId)).thenRun(() -> opened(range));
       }
     } else if (incoming.size() + arriving.size() < HAND_OFFS_AT_ONCE) {
       OwnedRange range = newRange(rangeId);
@@ -453,6 +455,11 @@ public final class ShardRanges {
   /** What reads the journals of the ranges held here beside them. */
   public RangeAudit audit() {
     return audit;
+  }
+
+  /** Finds and discards damaged history. */
+  public HistoryRepair repair() {
+    return repair;
   }
 
   /** What namespaces ask of the shard. */

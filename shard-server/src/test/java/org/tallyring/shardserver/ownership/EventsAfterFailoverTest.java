@@ -80,7 +80,7 @@ final class EventsAfterFailoverTest {
             new ShardMeters(new SimpleMeterRegistry(), owner),
             new ChangeNotifier(System::nanoTime),
             lost -> {});
-    assertThat(range.tenure().open(journals)).succeedsWithin(LIMIT);
+    assertThat(range.tenure().open(journals, List.of())).succeedsWithin(LIMIT);
     return range;
   }
 

@@ -92,7 +92,7 @@ final class OwnedRangeTest {
     ManualExecutor replayer = new ManualExecutor();
     harness.replayer = replayer;
     OwnedRange next = harness.newRange();
-    next.tenure().open(harness.journals);
+    next.tenure().open(harness.journals, List.of());
 
     // Whatever the loop does, it is neither rebuilt there nor, when it is, ranked there.
     harness.loop.runAll();
@@ -299,7 +299,7 @@ final class OwnedRangeTest {
     ShownJournals journals = new ShownJournals();
     OwnedRange range = harness.newRange();
     CompletableFuture<?> released = range.tenure().release();
-    CompletableFuture<Void> open = range.tenure().open(journals);
+    CompletableFuture<Void> open = range.tenure().open(journals, List.of());
     harness.settle();
 
     assertThat(released).isCompleted();
@@ -315,7 +315,7 @@ final class OwnedRangeTest {
   @Test
   void aRangeWhoseJournalDoesNotOpenIsLost() {
     OwnedRange range = harness.newRange();
-    CompletableFuture<Void> open = range.tenure().open(new ClosedJournals());
+    CompletableFuture<Void> open = range.tenure().open(new ClosedJournals(), List.of());
     harness.settle();
 
     assertThat(open).isCompletedExceptionally();
@@ -368,7 +368,7 @@ final class OwnedRangeTest {
   void aSnapshotThatCannotBeWrittenIsTriedAgainLaterAndTheRangeServesOn() {
     harness.settings = new RangeSettings(1, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.newRange();
-    range.tenure().open(new NoRoomForSnapshots());
+    range.tenure().open(new NoRoomForSnapshots(), List.of());
     harness.settle();
     harness.submit(range, A, batch(1, "x"));
     harness.settle();

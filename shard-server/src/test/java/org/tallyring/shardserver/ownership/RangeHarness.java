@@ -96,7 +96,7 @@ final class RangeHarness {
   /** The range, serving. */
   OwnedRange open() {
     OwnedRange range = newRange();
-    range.tenure().open(journals);
+    range.tenure().open(journals, List.of());
     loop.runAll();
     return range;
   }

@@ -105,7 +105,7 @@ final class ThresholdsAcrossFailoverTest {
     OwnedRange fail(long snapshotBytes) {
       OwnedRange before = owner;
       owner = newOwner(snapshotBytes);
-      CompletableFuture<Void> open = owner.tenure().open(journals);
+      CompletableFuture<Void> open = owner.tenure().open(journals, List.of());
       settle();
       assertThat(open).isCompleted();
       return before;

@@ -356,6 +356,18 @@ public final class BucketCounts {
     }
   }
 
+  /**
+   * Drops the counts if they are exact, which all layers are. No cursor may point to this bucket.
+   */
+  public void discardExact() {
+    if (counts instanceof ExactCounts && frequent == null) {
+      counts = CompressedCounts.EMPTY;
+      layers = List.of();
+      sealing = null;
+      total = 0;
+    }
+  }
+
   /** Removes heavy hitters. */
   public void removeFrequent(Predicate<ByteString> keys) {
     if (frequent != null) {

@@ -221,6 +221,13 @@ public final class MetricBuckets {
     return bytes[0];
   }
 
+  /** Whether {@link #freeze} would move a compressed head, which cannot be changed in place. */
+  public boolean hasCompressedHead(ToLongFunction<WindowLevel> cutoffs) {
+    boolean[] found = {false};
+    forEachUpTo(cutoffs, bucket -> found[0] |= bucket.isSealed() && bucket.freezableBytes() > 0);
+    return found[0];
+  }
+
   /**
    * Turns the exact heads of buckets into layers. The caller must drop its cursor.
    *

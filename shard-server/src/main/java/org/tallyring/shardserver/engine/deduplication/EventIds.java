@@ -6,7 +6,6 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
-import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
@@ -77,13 +76,30 @@ public final class EventIds {
     return head.forgottenBefore(journalTimeMillis, horizonMillis);
   }
 
+  /** No id has a later tick. The result does not depend on flushes or on swept ids. */
+  public int latestTick() {
+    return runs.stream()
+        .mapToInt(EventIdRun::newestTick)
+        .reduce(Math.max(newestTick, forgottenBefore()), Math::max);
+  }
+
   /** Expires ids at the start of a batch, as {@link EventIdTable#advance} does. */
   public void advance(long journalTimeMillis, long horizonMillis, int ids) {
     int before = forgottenBefore();
     head.advance(journalTimeMillis, horizonMillis, ids);
     if (forgottenBefore() != before) {
-      runs = runs.stream().filter(run -> run.newestTick() >= forgottenBefore()).toList();
+      dropExpiredRuns();
     }
+  }
+
+  /** Expires all ids up to a tick, regardless of the horizon. */
+  public void expireUntil(int tick) {
+    head.restoreForgottenBefore(Math.max(forgottenBefore(), tick + 1));
+    dropExpiredRuns();
+  }
+
+  private void dropExpiredRuns() {
+    runs = runs.stream().filter(run -> run.newestTick() >= forgottenBefore()).toList();
   }
 
   /** See {@link EventIdTable#sweepOn}. */
@@ -221,9 +237,9 @@ public final class EventIds {
     runs = change.apply(runs);
   }
 
-  /** The files of the runs. */
-  public LongStream files() {
-    return storedRuns().mapToLong(run -> run.reference().getFile());
+  /** The runs in files. */
+  public Stream<EventIdRunReference> references() {
+    return storedRuns().map(StoredRun::reference);
   }
 
   /** The size of those files. */

@@ -1,10 +1,12 @@
 package org.tallyring.shardserver.engine.deduplication;
 
+import com.google.common.collect.Iterables;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
+import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 
@@ -71,9 +73,28 @@ public final class FrozenEventIds {
     if (stored.size() == runs.size()) {
       return;
     }
+    int mergeable = 0;
+    while (true) {
+      try {
+        merge(stored, mergeable, files, newFile);
+        return;
+      } catch (HistoryException e) {
+        // An unreadable run stays as it is. Only newer ones can be merged, to preserve their order.
+        long file = e.unreadableFile().orElseThrow(() -> e);
+        mergeable = 1 + Iterables.indexOf(stored, run -> run.getFile() == file);
+      }
+    }
+  }
+
+  /** Merges the runs on the heap with stored runs from an index on. */
+  private void merge(
+      List<EventIdRunReference> stored,
+      int mergeable,
+      HistoryFiles files,
+      Supplier<HistoryFileWriter> newFile) {
     long newIds = runs.stream().skip(stored.size()).mapToLong(EventIdRun::count).sum();
-    RunMerge merge = RunMerge.of(stored, newIds);
-    inputs = runs.subList(merge.first(), runs.size());
+    RunMerge merge = RunMerge.of(stored.subList(mergeable, stored.size()), newIds);
+    inputs = runs.subList(mergeable + merge.first(), runs.size());
     EventIdCursor ids = EventIdCursor.union(inputs, forgottenBefore());
     if (ids.next()) {
       EventIdRunReference reference =

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.engine.layer;
 
 import java.util.stream.IntStream;
+import org.tallyring.shardserver.engine.key.SlotInts;
 
 /**
  * The deletions of keys in a namespace up to some moment, numbered from 1. Immutable.
@@ -11,14 +12,14 @@ import java.util.stream.IntStream;
 public final class Deletions {
 
   private final int count;
-  private final int[] bySlot;
+  private final SlotInts bySlot;
 
   /**
-   * Takes over the array.
+   * Wraps a frozen view.
    *
-   * @param bySlot the number of each slot's last deletion; 0, or no element, for none
+   * @param bySlot the number of each slot's last deletion; 0 for none
    */
-  public Deletions(int count, int[] bySlot) {
+  public Deletions(int count, SlotInts bySlot) {
     this.count = count;
     this.bySlot = bySlot;
   }
@@ -30,11 +31,11 @@ public final class Deletions {
 
   /** The number of a slot's last deletion; 0 for none. */
   public int of(int slot) {
-    return slot < bySlot.length ? bySlot[slot] : 0;
+    return bySlot.get(slot);
   }
 
   /** The slots that were deleted after some number of deletions. */
   int[] slotsAfter(int before) {
-    return IntStream.range(0, bySlot.length).filter(slot -> bySlot[slot] > before).toArray();
+    return IntStream.range(0, bySlot.limit()).filter(slot -> of(slot) > before).toArray();
   }
 }

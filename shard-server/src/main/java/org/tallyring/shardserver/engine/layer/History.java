@@ -24,12 +24,17 @@ public final class History {
 
   /** Whether the journal has switched the range to the storage format that has history files. */
   public boolean isEnabled() {
-    return format >= StorageFormat.V3;
+    return isAtLeast(StorageFormat.V3);
   }
 
   /** The range's storage format. */
   public int format() {
     return format;
+  }
+
+  /** Whether the range uses a storage format or a newer one. */
+  public boolean isAtLeast(int other) {
+    return format >= other;
   }
 
   /** Switches to a storage format, unless the range already uses a newer one. */

@@ -13,6 +13,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.topology.window.WindowLevel;
@@ -24,6 +25,8 @@ import org.tallyring.topology.window.WindowLevel;
  * has a logarithmic number of layers. A file is rewritten when half of it is dead, or when enough
  * files of its size exist. Buckets of similar lifetime share files, so that retention mostly frees
  * whole files. A layer with cells of deleted keys is rewritten without them.
+ *
+ * <p>Layers that cannot be read stay as they are, so that a damaged file never blocks a flush.
  *
  * <p>The writer calls {@link #add}, another thread calls {@link #write}, and then either may call
  * {@link #apply}.
@@ -53,6 +56,9 @@ public final class LayerFlush {
   /** Thousands of layers hide the same slots. */
   private final Map<Hidden, int[]> hiddenSlots = new HashMap<>();
 
+  /** A failed read can take seconds, so each file gets one per flush. */
+  private final Set<Long> unreadableFiles = new HashSet<>();
+
   /** Adds the layers of a bucket. */
   public void add(WindowLevel level, List<Layer> layers) {
     if (!layers.isEmpty()) {
@@ -68,8 +74,7 @@ public final class LayerFlush {
       List<StoredLayer> unmerged = new ArrayList<>();
       for (List<Layer> ofBucket : group) {
         List<Layer> layers = ofBucket.stream().map(this::unwrappedIfClean).toList();
-        List<Layer> inputs = toMerge(layers);
-        output.merge(inputs);
+        List<Layer> inputs = mergeReadable(layers, output);
         for (Layer layer : layers) {
           if (layer instanceof StoredLayer stored && !inputs.contains(layer)) {
             unmerged.add(stored);
@@ -79,22 +84,64 @@ public final class LayerFlush {
       Set<Long> rewritten = toRewrite(unmerged);
       unmerged.stream()
           .filter(layer -> rewritten.contains(layer.reference().getFile()))
-          .forEach(output::copy);
+          .forEach(layer -> tryReading(List.of(layer), () -> output.copy(layer)));
       output.finish();
     }
   }
 
-  /** Most layers have no cell of a deleted key, and need no rewrite. */
-  private Layer unwrappedIfClean(Layer layer) {
-    if (!(layer instanceof PrunedLayer pruned)) {
-      return layer;
+  /** Merges some layers of a bucket, and returns which. */
+  private List<Layer> mergeReadable(List<Layer> layers, Output output) {
+    while (true) {
+      List<Layer> inputs = toMerge(layers.stream().filter(this::isReadable).toList());
+      if (tryReading(inputs, () -> output.merge(inputs))) {
+        return inputs;
+      }
     }
-    reflected.put(pruned.base(), pruned.deletions().count());
-    int[] slots =
-        hiddenSlots.computeIfAbsent(
-            new Hidden(pruned.deletions(), pruned.before()),
-            hidden -> hidden.deletions.slotsAfter(hidden.before));
-    return pruned.hidesAny(slots) ? pruned : pruned.base();
+  }
+
+  /**
+   * Runs a step that reads layers, and returns false if one of their files is unreadable. The bytes
+   * that the step has written by then stay unreferenced.
+   */
+  private boolean tryReading(List<? extends Layer> layers, Runnable step) {
+    if (!layers.stream().allMatch(this::isReadable)) {
+      return false;
+    }
+    try {
+      step.run();
+      return true;
+    } catch (HistoryException e) {
+      unreadableFiles.add(e.unreadableFile().orElseThrow(() -> e));
+      return false;
+    }
+  }
+
+  private boolean isReadable(Layer layer) {
+    LayerReference reference = baseOf(layer).reference();
+    return reference == null || !unreadableFiles.contains(reference.getFile());
+  }
+
+  /** Most stored layers have no cell of a deleted key, and need no rewrite. */
+  private Layer unwrappedIfClean(Layer layer) {
+    if (layer instanceof PrunedLayer pruned && pruned.base() instanceof StoredLayer) {
+      int[] slots =
+          hiddenSlots.computeIfAbsent(
+              new Hidden(pruned.deletions(), pruned.before()),
+              hidden -> hidden.deletions.slotsAfter(hidden.before));
+      boolean[] dirty = {true};
+      tryReading(List.of(pruned), () -> dirty[0] = pruned.hidesAny(slots));
+      if (!dirty[0]) {
+        noteReflected(pruned);
+        return pruned.base();
+      }
+    }
+    return layer;
+  }
+
+  private void noteReflected(Layer layer) {
+    if (layer instanceof PrunedLayer pruned) {
+      reflected.put(pruned.base(), pruned.deletions().count());
+    }
   }
 
   private static Layer baseOf(Layer layer) {
@@ -187,11 +234,14 @@ public final class LayerFlush {
     }
 
     void merge(List<Layer> inputs) {
-      inputs.forEach(input -> replacements.put(baseOf(input), List.of()));
       CellCursor cells = CellCursor.sumOf(inputs);
       if (cells.next()) {
         HistoryFileWriter open = open();
         written.put(baseOf(inputs.get(0)), StoredLayer.write(cells, block, open));
+      }
+      for (Layer input : inputs) {
+        replacements.put(baseOf(input), List.of());
+        noteReflected(input);
       }
     }
 

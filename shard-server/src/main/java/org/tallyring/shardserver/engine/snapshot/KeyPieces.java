@@ -102,7 +102,7 @@ final class KeyPieces {
    *
    * @throws IllegalArgumentException if the piece is damaged
    */
-  static void read(NamespaceCounts namespace, SnapshotKeys piece) {
+  static void read(NamespaceCounts namespace, SnapshotKeys piece, long ttlStartMillis) {
     checkColumns(piece);
     byte[] bytes = piece.getKeys().toByteArray();
     KeyActivity activity = namespace.activity();
@@ -132,7 +132,7 @@ final class KeyPieces {
         activity.note(
             slot,
             piece.getLastDaysCount() == 0
-                ? KeyActivity.dayOf(namespace.watermarkMillis())
+                ? KeyActivity.dayOf(Math.max(namespace.watermarkMillis(), ttlStartMillis))
                 : piece.getLastDays(i));
       }
       start += length;

@@ -37,16 +37,18 @@ public final class NamespaceMerge {
   private static final long DAY_MILLIS = 24 * 3_600_000L;
 
   private final NamespaceCounts namespace;
+  private final long ttlStartMillis;
   private long absoluteSum;
 
   /** Adds to a namespace. */
-  NamespaceMerge(NamespaceCounts namespace) {
+  NamespaceMerge(NamespaceCounts namespace, long ttlStartMillis) {
     this.namespace = namespace;
+    this.ttlStartMillis = ttlStartMillis;
   }
 
   /** Adds encoded pieces to a namespace and returns the sum of their absolute counts. */
-  public static long merge(NamespaceCounts namespace, ByteString pieces) {
-    NamespaceMerge merge = new NamespaceMerge(namespace);
+  public static long merge(NamespaceCounts namespace, ByteString pieces, long ttlStartMillis) {
+    NamespaceMerge merge = new NamespaceMerge(namespace, ttlStartMillis);
     SnapshotPieces.read(pieces, merge::add);
     return merge.absoluteSum();
   }
@@ -64,7 +66,7 @@ public final class NamespaceMerge {
   void add(SnapshotPiece piece) {
     switch (piece.getContentCase()) {
       case NAMESPACE -> addHead(piece.getNamespace());
-      case KEYS -> KeyPieces.read(namespace, piece.getKeys());
+      case KEYS -> KeyPieces.read(namespace, piece.getKeys(), ttlStartMillis);
       case EVENT_IDS -> addEventIds(piece.getEventIds());
       case SOURCES -> piece.getSources().getPositionsList().forEach(namespace.sources()::restore);
       case BUCKET -> addBucket(piece.getBucket());
@@ -84,7 +86,14 @@ public final class NamespaceMerge {
           absoluteSum =
               AbsoluteSum.add(
                   absoluteSum, LabelPieces.readCells(namespace, piece.getLabelledCells()));
-      case HEAD, SESSIONS, EVENTS, LAYERS, EVENT_ID_RUN, LABEL_DICTIONARY, CONTENT_NOT_SET ->
+      case HEAD,
+          SESSIONS,
+          REJECTION,
+          EVENTS,
+          LAYERS,
+          EVENT_ID_RUN,
+          LABEL_DICTIONARY,
+          CONTENT_NOT_SET ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());
     }

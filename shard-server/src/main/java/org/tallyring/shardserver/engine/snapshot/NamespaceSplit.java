@@ -141,7 +141,14 @@ public final class NamespaceSplit {
       case LABELLED_CELLS ->
           labels.addCells(
               piece.getLabelledCells(), metricIndex(piece.getLabelledCells().getMetricIndex()));
-      case HEAD, SESSIONS, EVENTS, LAYERS, EVENT_ID_RUN, LABEL_DICTIONARY, CONTENT_NOT_SET ->
+      case HEAD,
+          SESSIONS,
+          REJECTION,
+          EVENTS,
+          LAYERS,
+          EVENT_ID_RUN,
+          LABEL_DICTIONARY,
+          CONTENT_NOT_SET ->
           throw new IllegalArgumentException(
               "the snapshot has a piece that belongs to no namespace: " + piece.getContentCase());
     }
@@ -239,6 +246,11 @@ public final class NamespaceSplit {
       int length = piece.getIdLengths(i);
       require(length >= 0 && length <= bytes.length - start, "the snapshot's ids are truncated");
       int slot = piece.getSlots(i);
+      if (targets.isFree(slot)) {
+        // Storage format 3 could free the slot of an expired key before its ids had expired.
+        start += length;
+        continue;
+      }
       // Without its key, an id could belong to any range.
       boolean keyless = slot == EventIds.KEYLESS;
       int first = keyless ? 0 : targets.range(slot);

@@ -29,6 +29,11 @@ final class SlotTargets {
     add(NOWHERE, 0);
   }
 
+  /** Whether a slot exists and has no key. */
+  boolean isFree(int slot) {
+    return slot >= 0 && slot < size && ranges[slot] == NOWHERE;
+  }
+
   /**
    * The range.
    *

@@ -87,8 +87,9 @@ public final class SnapshotReader {
     switch (piece.getContentCase()) {
       case HEAD -> readHead(piece.getHead());
       case SESSIONS -> readSessions(piece.getSessions());
+      case REJECTION -> state.rejections.add(piece.getRejection());
       case NAMESPACE -> namespace = readNamespace(piece.getNamespace());
-      case KEYS -> KeyPieces.read(begun(), piece.getKeys());
+      case KEYS -> KeyPieces.read(begun(), piece.getKeys(), state.ttlStartMillis());
       case EVENT_IDS -> readEventIds(begun(), piece.getEventIds());
       case SOURCES -> piece.getSources().getPositionsList().forEach(begun().sources()::restore);
       case BUCKET -> readBucket(begun(), piece.getBucket());

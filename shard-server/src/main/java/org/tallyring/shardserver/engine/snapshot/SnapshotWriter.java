@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.List;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.BatchRejected;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.proto.internal.v1.SnapshotEventIds;
 import org.tallyring.proto.internal.v1.SnapshotEvents;
@@ -92,6 +93,9 @@ public final class SnapshotWriter {
     writer.writeHead(state);
     SessionTable sessions = state.sessions.frozen();
     writer.parts.later(pieces -> writer.writeSessions(sessions, pieces));
+    for (BatchRejected rejection : state.rejections.all()) {
+      writer.parts.now(SnapshotPiece.newBuilder().setRejection(rejection).build());
+    }
     state.namespaces.values().forEach(each -> writer.writeNamespace(each, null));
     state
         .restores

@@ -61,6 +61,9 @@ final class StrategyMerge {
     MetricBuckets buckets = metric.buckets();
     buckets.restoreFinestFrom(Math.max(buckets.finestFromMillis(), state.getFinestFromMillis()));
     buckets.retire();
+    if (state.getHasGaps()) {
+      metric.noteGaps();
+    }
   }
 
   private void addHits(HitState state) {

@@ -62,6 +62,9 @@ final class StrategyReader {
         state.getHits(),
         state.getPruned());
     metric.buckets().restoreFinestFrom(state.getFinestFromMillis());
+    if (state.getHasGaps()) {
+      metric.noteGaps();
+    }
   }
 
   private void readHits(HitState state) {

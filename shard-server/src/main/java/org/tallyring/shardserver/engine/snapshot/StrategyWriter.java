@@ -56,6 +56,7 @@ final class StrategyWriter {
                 .setMetric(
                     MetricState.newBuilder()
                         .setHits(metric.hits())
+                        .setHasGaps(metric.hasGaps())
                         .setPruned(metric.prunedBesideLog())
                         .setTotalSinceMillis(metric.since().totalMillis())
                         .setSinceMillis(metric.since().windowsMillis())

@@ -12,6 +12,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** Drops the rows of one batch that were counted before, and finds the slots of the others. */
 final class Deduplicator {
@@ -24,8 +25,13 @@ final class Deduplicator {
   private final int tick;
   private final @Nullable EventIdLookup lookup;
 
-  /** Resolving a whole block is faster, but would let a duplicate bring a deleted key back. */
+  /**
+   * Resolving a whole block is faster, but would let a duplicate add a key or revive a deleted one.
+   */
   private final boolean oneByOne;
+
+  /** Whether rows of heavy hitters are also compared with the ids under their keys' slots. */
+  private final boolean slotlessChecksSlots;
 
   /**
    * Starts before the first row.
@@ -51,8 +57,11 @@ final class Deduplicator {
     this.slotless = ids == null || withHistory ? slotless : new boolean[0];
     this.tick = EventIdTable.tickOf(journalTimeMillis);
     this.lookup = lookup;
+    boolean format4 = namespace.history().isAtLeast(StorageFormat.V4);
+    this.slotlessChecksSlots = format4;
     this.oneByOne =
-        namespace.deletedKeys().count() > 0
+        (format4 && positions != null)
+            || namespace.deletedKeys().count() > 0
             || (known != null && known.hasKeyless())
             || PositionColumn.hasUndo(columns);
   }
@@ -97,6 +106,13 @@ final class Deduplicator {
     if (oneByOne && !findSlot(rows, i, id, payload)) {
       return false;
     }
+    if (id != null && slotlessChecksSlots && rows.slots[i] == KeyTable.NO_SLOT) {
+      // The first attempt may have counted before a swap to heavy hitters.
+      int slot = slotOfEventIds(rows, i);
+      if (slot != KeyTable.NO_SLOT && isRetry(rows, i, id, slot, payload)) {
+        return false;
+      }
+    }
     if (id != null
         && !namespace
             .eventIdsForWriting()
@@ -117,30 +133,30 @@ final class Deduplicator {
     }
     rows.slots[i] = keys.slotOf(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
     if (rows.slots[i] == KeyTable.NO_SLOT) {
-      byte[] key = rows.key(i).toByteArray();
-      EventIds known = namespace.eventIds();
-      if (id != null
-          && known != null
-          && known.verdict(
-                  id,
-                  keys.slotOfEventIds(key, 0, key.length),
-                  key,
-                  payload,
-                  known.forgottenBefore(),
-                  lookup)
-              == EventIdTable.Verdict.REPEAT) {
+      if (id != null && isRetry(rows, i, id, slotOfEventIds(rows, i), payload)) {
         return false;
       }
-      rows.slots[i] = keys.slotOfAdded(key, 0, key.length);
+      rows.slots[i] = keys.slotOfAdded(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
     }
     return true;
+  }
+
+  private boolean isRetry(RowBlock rows, int i, EventId id, int slot, long payload) {
+    EventIds known = namespace.eventIdsForWriting();
+    return known.verdict(
+            id, slot, rows.key(i).toByteArray(), payload, known.forgottenBefore(), lookup)
+        == EventIdTable.Verdict.REPEAT;
+  }
+
+  private int slotOfEventIds(RowBlock rows, int i) {
+    return keys.slotOfEventIds(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
   }
 
   /**
    * Whether the row that this one takes back still counts. A deletion of its key has ended that.
    */
   private boolean takesBack(RowBlock rows, int i, @Nullable EventId id, int deletionsBefore) {
-    int slot = keys.slotOfEventIds(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i));
+    int slot = slotOfEventIds(rows, i);
     if (slot == KeyTable.NO_SLOT) {
       return false;
     }

@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.engine.state;
 
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.IntUnaryOperator;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.key.SlotInts;
 import org.tallyring.shardserver.engine.layer.Deletions;
 
 /**
@@ -13,16 +13,12 @@ import org.tallyring.shardserver.engine.layer.Deletions;
  */
 public final class DeletedKeys {
 
-  private static final int[] NONE = {};
-
   private final KeyTable keys;
   private int count;
 
-  // Both are copied at each deletion, so that other threads can read the earlier arrays.
-  private int[] numbers = NONE;
-  private int[] ticks = NONE;
-
-  private int[] addedAfter = NONE;
+  private final SlotInts numbers = new SlotInts();
+  private final SlotInts ticks = new SlotInts();
+  private final SlotInts addedAfter = new SlotInts();
 
   /** No reserved slot was deleted before this tick. */
   private int oldestTick = Integer.MAX_VALUE;
@@ -38,22 +34,18 @@ public final class DeletedKeys {
   /** Notes the number of deletions before a slot got its key. */
   public void noteAdded(int slot, int deletions) {
     if (deletions > 0) {
-      if (slot >= addedAfter.length) {
-        addedAfter = Arrays.copyOf(addedAfter, slot + slot / 4 + 1);
-      }
-      addedAfter[slot] = deletions;
+      addedAfter.set(slot, deletions);
     }
   }
 
   /** The number of deletions before a slot got its key. */
   int addedAfter(int slot) {
-    return slot < addedAfter.length ? addedAfter[slot] : 0;
+    return addedAfter.get(slot);
   }
 
   /** The same of all slots as they are now, to be read on any thread. */
   public IntUnaryOperator frozenAddedAfter() {
-    int[] copy = addedAfter.clone();
-    return slot -> slot < copy.length ? copy[slot] : 0;
+    return addedAfter.frozen()::get;
   }
 
   /** The number of deletions so far. */
@@ -63,31 +55,24 @@ public final class DeletedKeys {
 
   /** The deletions up to now, to be read on any thread. */
   public Frozen frozen() {
-    int[] bySlot = ticks;
-    return new Frozen(new Deletions(count, numbers), slot -> bySlot[slot]);
+    return new Frozen(new Deletions(count, numbers.frozen()), ticks.frozen()::get);
   }
 
   /**
    * Takes keys out of the key table.
    *
    * @param reserve whether they may have event ids
-   * @param tick the present time, as event ids have it
+   * @param tick no event id of these keys has a later one
    */
   Deletions delete(BitSet slots, boolean reserve, int tick) {
     count++;
-    grow(Math.max(numbers.length, slots.length()));
-    slots.stream().forEach(slot -> numbers[slot] = count);
+    slots.stream().forEach(slot -> numbers.set(slot, count));
     if (reserve) {
-      slots.stream().forEach(slot -> ticks[slot] = tick);
+      slots.stream().forEach(slot -> ticks.set(slot, tick));
       oldestTick = Math.min(oldestTick, tick);
     }
     keys.remove(slots, reserve);
-    return new Deletions(count, numbers);
-  }
-
-  private void grow(int length) {
-    numbers = Arrays.copyOf(numbers, length);
-    ticks = Arrays.copyOf(ticks, length);
+    return new Deletions(count, numbers.frozen());
   }
 
   /** Frees the reserved slots whose event ids have all expired. */
@@ -97,30 +82,27 @@ public final class DeletedKeys {
     }
     oldestTick = Integer.MAX_VALUE;
     for (int slot : keys.reservedSlots()) {
-      if (ticks[slot] < forgottenBefore) {
+      if (ticks.get(slot) < forgottenBefore) {
         keys.free(slot);
       } else {
-        oldestTick = Math.min(oldestTick, ticks[slot]);
+        oldestTick = Math.min(oldestTick, ticks.get(slot));
       }
     }
   }
 
   /** Sets the number of a slot's last deletion, as a snapshot has it. */
   public void restore(int slot, int number) {
-    if (slot >= numbers.length) {
-      grow(slot + slot / 4 + 1);
-    }
-    numbers[slot] = number;
+    numbers.set(slot, number);
     count = Math.max(count, number);
   }
 
   /** Sets the time of that deletion, for a reserved slot. */
   public void restoreTick(int slot, int tick) {
-    ticks[slot] = tick;
+    ticks.set(slot, tick);
     oldestTick = Math.min(oldestTick, tick);
   }
 
   long bytes() {
-    return Integer.BYTES * (2L * numbers.length + addedAfter.length);
+    return numbers.bytes() + ticks.bytes() + addedAfter.bytes();
   }
 }

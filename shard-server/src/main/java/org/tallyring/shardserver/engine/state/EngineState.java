@@ -11,10 +11,12 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.counts.MetricBuckets;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.deduplication.RejectionTable;
 import org.tallyring.shardserver.engine.deduplication.SessionTable;
 import org.tallyring.shardserver.engine.event.EventLog;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.history.HistoryFiles;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /** Everything that a snapshot of a range holds. */
 public final class EngineState {
@@ -22,8 +24,10 @@ public final class EngineState {
   public final int rangeId;
   public final SessionTable sessions = new SessionTable();
 
+  public final RejectionTable rejections = new RejectionTable();
   public final EventLog events;
   public final History history;
+  public final Head head = new Head(this);
 
   /** By uid, in the order of their first entries. */
   public final Map<Long, NamespaceCounts> namespaces = new LinkedHashMap<>();
@@ -48,6 +52,14 @@ public final class EngineState {
     this.history = new History(files);
     this.rangeId = rangeId;
     this.events = new EventLog(rangeId);
+  }
+
+  /**
+   * The earliest time from which a key TTL runs for keys whose last activity is unknown. Before
+   * storage format 4, only the watermark counts.
+   */
+  public long ttlStartMillis() {
+    return history.isAtLeast(StorageFormat.V4) ? journalTimeMillis : Long.MIN_VALUE;
   }
 
   /** The namespaces that are served, then those that are being restored. */
@@ -79,7 +91,7 @@ public final class EngineState {
     for (NamespaceCounts namespace : all()) {
       EventIds ids = namespace.eventIds();
       if (ids != null) {
-        ids.files().forEach(files::add);
+        ids.references().forEach(run -> files.add(run.getFile()));
       }
     }
     return files;

@@ -16,8 +16,10 @@ public final class Head {
 
   private final EngineState state;
 
-  /** The head of a state. */
-  public Head(EngineState state) {
+  /** The heap that deletions have frozen since the last flush began. It is not on disk yet. */
+  private long frozenEarlyBytes;
+
+  Head(EngineState state) {
     this.state = state;
   }
 
@@ -26,7 +28,7 @@ public final class Head {
     if (!state.history.isEnabled()) {
       return 0;
     }
-    long bytes = 0;
+    long bytes = frozenEarlyBytes;
     for (NamespaceCounts namespace : state.all()) {
       EventIds ids = namespace.eventIds();
       bytes += ids == null ? 0 : ids.freezableBytes();
@@ -44,21 +46,39 @@ public final class Head {
     if (!state.history.isEnabled()) {
       return;
     }
+    frozenEarlyBytes = 0;
     for (NamespaceCounts namespace : state.all()) {
       EventIds ids = namespace.eventIds();
       if (ids != null) {
         ids.freeze();
       }
-      freezeCounts(namespace);
+      for (MetricCounts metric : namespace.metrics()) {
+        metric.freeze(cutoffs(namespace, metric), state.history, null);
+        LabelledCounts labelled = freezableLabels(namespace, metric);
+        if (labelled != null) {
+          labelled.freeze();
+        }
+      }
+      namespace.frozen();
     }
   }
 
-  /** The same for the counts of one namespace. */
-  void freezeCounts(NamespaceCounts namespace) {
+  /**
+   * Freezes the metrics that have a compressed head, before keys are deleted. A layer only has to
+   * hide the keys, while such a head would have to be decompressed. Other heads are changed in
+   * place, or each deletion would add a layer.
+   */
+  void freezeCompressed(NamespaceCounts namespace) {
     for (MetricCounts metric : namespace.metrics()) {
-      metric.freeze(cutoffs(namespace, metric), state.history, null);
+      ToLongFunction<WindowLevel> cutoffs = cutoffs(namespace, metric);
+      if (metric.buckets().hasCompressedHead(cutoffs)) {
+        frozenEarlyBytes += metric.buckets().freezableBytes(cutoffs);
+        metric.freeze(cutoffs, state.history, null);
+      }
       LabelledCounts labelled = freezableLabels(namespace, metric);
-      if (labelled != null) {
+      if (labelled != null
+          && labelled.counts().buckets().hasCompressedHead(level -> Long.MAX_VALUE)) {
+        frozenEarlyBytes += labelled.freezableBytes();
         labelled.freeze();
       }
     }

@@ -11,7 +11,7 @@ public final class KeyActivity {
 
   static final long DAY_MILLIS = 86_400_000;
 
-  private static final int NEVER = Integer.MIN_VALUE;
+  static final int NEVER = Integer.MIN_VALUE;
 
   private int[] days = {};
 
@@ -32,15 +32,32 @@ public final class KeyActivity {
     days[slot] = Math.max(days[slot], day);
   }
 
-  /** Notes the rows of a block. Those of heavy hitters keep a key alive, too. */
-  void note(RowBlock rows, KeyTable keys) {
+  /** Sets the day of all keys that have none. */
+  void noteUntracked(KeyTable keys, int day) {
+    for (int slot = 0; slot < keys.size(); slot++) {
+      if (isUntracked(slot) && keys.isLive(slot)) {
+        note(slot, day);
+      }
+    }
+  }
+
+  private boolean isUntracked(int slot) {
+    return slot >= days.length || days[slot] == NEVER;
+  }
+
+  /**
+   * Notes the rows of a block. Those of heavy hitters keep a key alive, too.
+   *
+   * @param firstDay the earliest day for keys that have none yet
+   */
+  void note(RowBlock rows, KeyTable keys, int firstDay) {
     for (int row = 0; row < rows.size; row++) {
       int slot =
           rows.slots[row] == KeyTable.NO_SLOT
               ? keys.slotOf(rows.key(row).toByteArray())
               : rows.slots[row];
       if (slot != KeyTable.NO_SLOT) {
-        note(slot, dayOf(rows.timesMillis[row]));
+        note(slot, Math.max(dayOf(rows.timesMillis[row]), isUntracked(slot) ? firstDay : NEVER));
       }
     }
   }

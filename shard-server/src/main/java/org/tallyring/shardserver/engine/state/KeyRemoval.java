@@ -4,7 +4,9 @@ import java.util.BitSet;
 import java.util.function.LongSupplier;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.layer.Deletions;
+import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Deletes keys from everything that a namespace has counted, on request or when their TTL ends. It
@@ -73,13 +75,14 @@ public final class KeyRemoval {
   }
 
   private void free(NamespaceCounts namespace, BitSet slots) {
-    // Layers only have to hide the keys, while a compressed head would have to be rewritten.
-    new Head(state).freezeCounts(namespace);
-    Deletions all =
-        namespace
-            .deletedKeys()
-            .delete(
-                slots, namespace.eventIds() != null, EventIdTable.tickOf(state.journalTimeMillis));
+    state.head.freezeCompressed(namespace);
+    EventIds ids = namespace.eventIds();
+    int tick = EventIdTable.tickOf(state.journalTimeMillis);
+    if (ids != null && state.history.isAtLeast(StorageFormat.V4)) {
+      // Restored ids carry the times of another journal, which can be ahead of this one.
+      tick = Math.max(tick, ids.latestTick());
+    }
+    Deletions all = namespace.deletedKeys().delete(slots, ids != null, tick);
     for (MetricCounts metric : namespace.metrics()) {
       metric.remove(slots, all);
       LabelledCounts labelled = namespace.labelled(metric.name());

@@ -7,6 +7,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
@@ -36,6 +37,8 @@ public final class LabelSets {
 
   /** How many sets a key has at most before storage format 3. */
   static final int MAX_OF_KEY = 1_000;
+
+  private static final int SPARSE_RATIO = 32;
 
   private final KeyTable keys;
 
@@ -249,20 +252,50 @@ public final class LabelSets {
     return positional;
   }
 
-  /** The heap that {@link #clear} frees. */
+  /** The heap that {@link #clear} hands over to frozen layers or frees. */
   long clearableBytes() {
-    return size == 0 ? 0 : store.bytes(size) + index.bytes();
+    return size == 0
+        ? 0
+        : store.bytes(size)
+            + index.bytes()
+            + Integer.BYTES * (isSparse() ? 2L * size : ofKeys.length);
   }
 
-  /** Forgets all sets, and returns what their slots stood for. */
+  /** Whether so few keys have sets that a cleared store must not retain the array of all keys. */
+  private boolean isSparse() {
+    return size < ofKeys.length / SPARSE_RATIO;
+  }
+
+  /** Removes all sets, and returns what their slots stood for. */
   LabelSetStore clear() {
-    int[] byKey = ofKeys;
-    LabelSetStore cleared = store.closed(keySlot -> latestOf(byKey, keySlot));
+    LabelSetStore cleared = store.closed(isSparse() ? takeSparseLatest() : takeLatest());
     store = new LabelSetStore();
     index = new LabelSetIndex(store);
     size = 0;
-    ofKeys = new int[byKey.length];
     return cleared;
+  }
+
+  private IntUnaryOperator takeLatest() {
+    int[] byKey = ofKeys;
+    ofKeys = new int[byKey.length];
+    return keySlot -> latestOf(byKey, keySlot);
+  }
+
+  private IntUnaryOperator takeSparseLatest() {
+    int[] keySlots =
+        IntStream.range(0, size)
+            .filter(set -> latestOf(keySlot(set)) == set)
+            .map(this::keySlot)
+            .sorted()
+            .toArray();
+    int[] latest = Arrays.stream(keySlots).map(this::latestOf).toArray();
+    for (int keySlot : keySlots) {
+      Arrays.fill(ofKeys, 2 * keySlot, 2 * keySlot + 2, 0);
+    }
+    return keySlot -> {
+      int found = Arrays.binarySearch(keySlots, keySlot);
+      return found < 0 ? KeyTable.NO_SLOT : latest[found];
+    };
   }
 
   /** The slot of a set, which is added if it is new, whatever the limits. */

@@ -80,6 +80,7 @@ public final class LabelledCounts {
 
     // Nobody asks for these by key: the slots are those of the sets.
     this.counts = new MetricCounts("", metric.name(), new KeyTable(""), buckets, metric.strategy());
+    counts.belongTo(metric);
   }
 
   /** The names of the labels. */
@@ -120,7 +121,7 @@ public final class LabelledCounts {
     counts.freeze(level -> Long.MAX_VALUE, history, sets.clear());
   }
 
-  /** Removes the counts of some keys. Exact counts must be frozen. */
+  /** Removes the counts of some keys. */
   void remove(BitSet keySlots, Deletions deletions) {
     BitSet ofKeys = new BitSet();
     keySlots.stream().flatMap(sets::setsOf).forEach(ofKeys::set);

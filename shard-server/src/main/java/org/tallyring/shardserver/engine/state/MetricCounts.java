@@ -80,6 +80,12 @@ public final class MetricCounts {
   private final BucketCursor cursor;
   private OpenWindows openWindows = new OpenWindows();
 
+  /** Whether buckets were discarded, here or in the counts by label. */
+  private boolean hasGaps;
+
+  /** The metric whose counts by label these are; otherwise this one. */
+  private MetricCounts primary = this;
+
   /** A metric without counts in a namespace. */
   MetricCounts(
       String namespace, String name, KeyTable keys, MetricBuckets buckets, Strategy strategy) {
@@ -225,12 +231,62 @@ public final class MetricCounts {
    */
   void revise(long batch, long beforeMillis, long nowMillis, long latenessMillis, EventLog events) {
     for (BucketCounts bucket : buckets.sorted()) {
-      if ((bucket.level() == WindowLevel.ALL || bucket.startMillis() < beforeMillis)
-          && bucket.touch(batch, nowMillis, latenessMillis)
-          && bucket.level().isWindow()) {
-        events.windowCorrected(namespace, name, bucket.interval(), bucket.revision());
+      if (bucket.level() == WindowLevel.ALL || bucket.startMillis() < beforeMillis) {
+        revise(bucket, batch, nowMillis, latenessMillis, events);
       }
     }
+    invalidateResults();
+  }
+
+  private void revise(
+      BucketCounts bucket, long batch, long nowMillis, long latenessMillis, EventLog events) {
+    if (bucket.touch(batch, nowMillis, latenessMillis) && bucket.level().isWindow()) {
+      events.windowCorrected(namespace, name, bucket.interval(), bucket.revision());
+    }
+  }
+
+  /** Makes these the counts by label of a metric. */
+  void belongTo(MetricCounts metric) {
+    primary = metric;
+  }
+
+  /** Whether a coarser bucket may differ from the sum of the finer ones in it. */
+  public boolean hasGaps() {
+    return primary.hasGaps;
+  }
+
+  /** Notes that buckets were discarded. */
+  public void noteGaps() {
+    hasGaps = true;
+  }
+
+  /** Empties a bucket whose layers cannot be read. */
+  void discard(WindowLevel level, long startMillis) {
+    BucketCounts bucket = buckets.find(level, startMillis);
+    if (bucket != null) {
+      bucket.discardExact();
+      cursor.drop();
+      openWindows = new OpenWindows();
+    }
+  }
+
+  /**
+   * Reports an error bound for a bucket from now on, because its counts or its counts by label were
+   * discarded.
+   *
+   * @param batch a new number among those of the batches
+   */
+  void markInexact(
+      BucketCounts bucket,
+      long maxError,
+      long batch,
+      long nowMillis,
+      long latenessMillis,
+      EventLog events) {
+    noteGaps();
+    bucket.restoreInheritedQuality(
+        bucket.inheritedQuality().or(new CountQuality(maxError, 0, NOTHING_MISSING)));
+    revise(bucket, batch, nowMillis, latenessMillis, events);
     invalidateResults();
   }
 
@@ -305,9 +361,8 @@ public final class MetricCounts {
     if (prunedEver() > prunedBefore) {
       events.pruned(namespace, name, prunedEver() - prunedBefore);
     }
-    if (corrects && lastLateBatch != batch) {
-      lastLateBatch = batch;
-      lateCorrections++;
+    if (corrects) {
+      noteCorrection(batch);
     }
     if (!complete) {
       beyondRetention += increments;
@@ -315,6 +370,24 @@ public final class MetricCounts {
     WindowLevel hour = WindowLevel.HOUR;
     if (cursor.endMillis(hour) + latenessMillis <= acceptedAtMillis) {
       lateIncrements += increments;
+    }
+  }
+
+  /**
+   * Counts a correction if hits fall into final spans. A sliding window has no bucket that would.
+   */
+  void noteLateHits(long batch, long finalBeforeMillis, RowBlock rows, int from, int to) {
+    for (int i = from; i < to; i++) {
+      if (rows.timesMillis[i] < finalBeforeMillis) {
+        noteCorrection(batch);
+      }
+    }
+  }
+
+  private void noteCorrection(long batch) {
+    if (lastLateBatch != batch) {
+      lastLateBatch = batch;
+      lateCorrections++;
     }
   }
 
@@ -401,7 +474,7 @@ public final class MetricCounts {
               log2Registers,
               covering.stream().map(bucket -> bucket.distinct(log2Registers)).toList()));
     }
-    if (strategy instanceof Strategy.FixedWindow && covering.size() > 1) {
+    if (strategy instanceof Strategy.FixedWindow && covering.size() > 1 && !hasGaps()) {
       List<SlotCounts> fewer = BucketSum.of(buckets, interval);
       if (fewer != null) {
         return LayeredCounts.combine(fewer);
@@ -438,6 +511,7 @@ public final class MetricCounts {
         new MetricCounts(namespace, name, keys, buckets.frozen(bounds, only, reader), strategy);
     copy.log = log == null ? null : log.frozen();
     copy.since = since;
+    copy.hasGaps = hasGaps();
     return copy;
   }
 

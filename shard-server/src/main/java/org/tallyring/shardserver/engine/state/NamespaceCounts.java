@@ -145,9 +145,10 @@ public final class NamespaceCounts {
    * Takes a definition, unless the one held is as new, retires what it no longer keeps, and swaps
    * the strategies that it changes.
    *
+   * @param ttlStartMillis see {@link EngineState#ttlStartMillis}
    * @return whether it was taken
    */
-  public boolean define(NamespaceDefinition candidate, EventLog events) {
+  public boolean define(NamespaceDefinition candidate, long ttlStartMillis, EventLog events) {
     if (candidate.getRevision() <= definitionRevision()) {
       return false;
     }
@@ -157,18 +158,28 @@ public final class NamespaceCounts {
     dropDeletedMetrics(candidate);
     definition = candidate;
     calendar = Namespaces.calendar(candidate);
-    trackActivity();
+    int today = KeyActivity.dayOf(Math.max(watermarkMillis, ttlStartMillis));
+    trackActivity(today);
     retire();
     for (MetricCounts metric : metrics) {
       Strategy strategy = strategyOf(metric.name());
       if (!strategy.name().equals(metric.strategy().name())) {
         sources.forbidUndo(metric.name());
       }
+      if (!strategy.equals(metric.strategy()) && history.isAtLeast(StorageFormat.V4)) {
+        // An aggregator may have cached a result under the new definition before this range applied
+        // it.
+        metric.invalidateResults();
+      }
       metric.swap(strategy, watermarkMillis, events);
       if (labelled != null) {
         labelled.swap(metric.name(), strategy, watermarkMillis);
       }
       addLabels(metric);
+    }
+    if (activity != null && history.isAtLeast(StorageFormat.V4)) {
+      // A swap from heavy hitters gives slots to keys whose activity was not tracked.
+      activity.noteUntracked(keys, today);
     }
     thresholds.define(candidate.getRulesList(), this);
     return true;
@@ -215,18 +226,25 @@ public final class NamespaceCounts {
     }
   }
 
-  /** When a TTL is set, the keys that exist count as active at the watermark. */
-  private void trackActivity() {
+  /** When a TTL is set, the keys that exist count as active on a day. */
+  private void trackActivity(int today) {
     if (!definition().hasKeyTtlMillis()) {
       activity = null;
     } else if (activity == null) {
       activity = new KeyActivity();
-      for (int slot = 0; slot < keys.size(); slot++) {
-        if (keys.isLive(slot)) {
-          activity.note(slot, KeyActivity.dayOf(watermarkMillis));
-        }
-      }
+      activity.noteUntracked(keys, today);
     }
+  }
+
+  /**
+   * The earliest day of activity for a key that gets a slot. Heavy hitters may have counted the key
+   * up to the watermark, without tracking it.
+   */
+  private int firstDayOfNewKeys() {
+    boolean untracked =
+        history.isAtLeast(StorageFormat.V4)
+            && definition().getMetricsList().stream().anyMatch(MetricDefinition::hasHeavyHitters);
+    return untracked ? KeyActivity.dayOf(watermarkMillis) : KeyActivity.NEVER;
   }
 
   /**
@@ -253,7 +271,7 @@ public final class NamespaceCounts {
   public void restore(@Nullable NamespaceDefinition restoredDefinition, long restoredWatermark) {
     definition = restoredDefinition;
     calendar = Namespaces.calendar(definition());
-    trackActivity();
+    trackActivity(KeyActivity.NEVER);
     thresholds.define(definition().getRulesList(), this);
     watermarkMillis = restoredWatermark;
   }
@@ -483,7 +501,7 @@ public final class NamespaceCounts {
         deduplicator.resolve(rows, row, duplicates);
       }
       if (activity != null) {
-        activity.note(rows, keys);
+        activity.note(rows, keys, firstDayOfNewKeys());
       }
       rows.firstIncrement = counted;
       counted += rows.size;
@@ -552,6 +570,10 @@ public final class NamespaceCounts {
         thresholds.readBefore(metric, columns, rows, from, keys);
       }
       metric.add(number, accepted.getAcceptedAtMillis(), latenessMillis, rows, from, to, events);
+      if (metric.log() != null && history.isAtLeast(StorageFormat.V4)) {
+        metric.noteLateHits(
+            number, accepted.getAcceptedAtMillis() - latenessMillis, rows, from, to);
+      }
       if (labelled != null) {
         labelled.add(metric, number, accepted.getAcceptedAtMillis(), columns, rows, from, to);
       }

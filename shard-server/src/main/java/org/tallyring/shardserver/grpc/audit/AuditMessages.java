@@ -111,6 +111,16 @@ final class AuditMessages {
                   .setNamespaceUid(entry.getSourceReset().getNamespaceUid())
                   .setSource(entry.getSourceReset().getSource())
                   .setPart(entry.getSourceReset().getPart()));
+      case BATCH_REJECTED ->
+          message
+              .getBatchRejectedBuilder()
+              .setSessionId(entry.getBatchRejected().getSessionId())
+              .setSequence(entry.getBatchRejected().getSequence());
+      case HISTORY_DISCARDED ->
+          message
+              .getHistoryDiscardedBuilder()
+              .setBuckets(entry.getHistoryDiscarded().getBucketsCount())
+              .setEventIds(entry.getHistoryDiscarded().getEventIdsUntilCount() > 0);
       // Of a later version: its place still tells something.
       case CONTENT_NOT_SET -> {}
     }

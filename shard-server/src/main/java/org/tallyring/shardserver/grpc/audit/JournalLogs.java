@@ -66,7 +66,7 @@ public final class JournalLogs {
             .peerServing(rangeId)
             .map(Member::getAddress)
             .orElseThrow(() -> RangeOwners.unavailable(rangeId));
-    peers.adminStreams(address).readLog(request, new LogRelay(call));
+    peers.adminStreams(address).readLog(request, new StreamRelay<>(call));
   }
 
   static StatusRuntimeException noSuchRange(int rangeId, int rangeCount) {

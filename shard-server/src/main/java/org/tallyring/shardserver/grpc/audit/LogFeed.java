@@ -231,7 +231,12 @@ final class LogFeed {
                   entry.getNamespaceRestored().getDefinition().getName(),
                   entry.getNamespaceRestored().getNamespaceUid())
               || uids.contains(entry.getNamespaceRestored().getNamespaceUid());
-      case HEADER, CONTENT_NOT_SET -> false;
+      case HISTORY_DISCARDED ->
+          entry.getHistoryDiscarded().getEventIdsUntilMap().keySet().stream()
+                  .anyMatch(uids::contains)
+              || entry.getHistoryDiscarded().getBucketsList().stream()
+                  .anyMatch(bucket -> uids.contains(bucket.getNamespaceUid()));
+      case HEADER, BATCH_REJECTED, CONTENT_NOT_SET -> false;
     };
   }
 

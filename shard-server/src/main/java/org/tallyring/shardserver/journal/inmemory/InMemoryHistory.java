@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.journal.inmemory;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.Set;
@@ -13,11 +14,17 @@ import org.tallyring.shardserver.journal.HistoryStore;
 public final class InMemoryHistory implements HistoryStore {
 
   private final Map<Long, byte[]> files = new ConcurrentHashMap<>();
+  private final Set<Long> damaged = ConcurrentHashMap.newKeySet();
   private volatile boolean unavailable;
 
   /** Makes all reads and writes fail, or work again. */
   public void setUnavailable(boolean failing) {
     unavailable = failing;
+  }
+
+  /** Makes all reads of a file fail. */
+  public void damage(long file) {
+    damaged.add(file);
   }
 
   /** The files that exist. */
@@ -62,8 +69,8 @@ public final class InMemoryHistory implements HistoryStore {
   @Override
   public byte[] read(long file, long offset, int length) {
     byte[] bytes = files.get(file);
-    if (unavailable || bytes == null || offset + length > bytes.length) {
-      throw new HistoryException("history file " + file + " cannot be read");
+    if (unavailable || damaged.contains(file) || bytes == null || offset + length > bytes.length) {
+      throw HistoryException.unreadable(file, new IOException("missing or damaged"));
     }
     return Arrays.copyOfRange(bytes, (int) offset, (int) offset + length);
   }

@@ -135,8 +135,13 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
 
   @Override
   public void check(long file) {
-    long last = withLedger(file, ReadHandle::getLastAddConfirmed);
-    for (long block = 0; block <= last; block += BLOCKS_PER_FETCH) {
+    check(file, 0, withLedger(file, ReadHandle::getLength));
+  }
+
+  @Override
+  public void check(long file, long offset, long length) {
+    long last = (offset + length - 1) / BLOCK_BYTES;
+    for (long block = offset / BLOCK_BYTES; block <= last; block += BLOCKS_PER_FETCH) {
       fetch(file, block, Math.min(last, block + BLOCKS_PER_FETCH - 1));
     }
   }
@@ -159,7 +164,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
 
   private HistoryException failed(long file, Throwable cause) {
     readFailures.increment();
-    return new HistoryException("history file " + file + " cannot be read from the bookies", cause);
+    return HistoryException.unreadable(file, cause);
   }
 
   private synchronized Ledgers ledgers() {

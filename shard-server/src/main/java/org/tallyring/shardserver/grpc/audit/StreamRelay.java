@@ -4,30 +4,27 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import io.grpc.stub.ServerCallStreamObserver;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.v1.ReadLogRequest;
-import org.tallyring.proto.v1.ReadLogResponse;
 import org.tallyring.shardserver.grpc.peer.Calls;
 
 /**
- * Hands on what the owner of a range tells of its journal. The owner is asked for one message at a
- * time, and for the next when the caller can take it. A caller that goes takes the call to the
- * owner along, since that is made in its context.
+ * Relays another shard's response stream to a caller, one message at a time for backpressure. The
+ * forwarded call runs in the caller's context, so cancellation propagates.
  */
-final class LogRelay implements ClientResponseObserver<ReadLogRequest, ReadLogResponse> {
+final class StreamRelay<Q, R> implements ClientResponseObserver<Q, R> {
 
-  private final ServerCallStreamObserver<ReadLogResponse> call;
-  private @Nullable ClientCallStreamObserver<ReadLogRequest> owner;
+  private final ServerCallStreamObserver<R> call;
+  private @Nullable ClientCallStreamObserver<Q> owner;
   private boolean asked = true;
 
   /** A relay to a call that is being accepted. */
-  LogRelay(ServerCallStreamObserver<ReadLogResponse> call) {
+  StreamRelay(ServerCallStreamObserver<R> call) {
     this.call = call;
     call.setOnReadyHandler(this::ask);
     call.setOnCancelHandler(() -> {});
   }
 
   @Override
-  public void beforeStart(ClientCallStreamObserver<ReadLogRequest> stream) {
+  public void beforeStart(ClientCallStreamObserver<Q> stream) {
     synchronized (this) {
       owner = stream;
     }
@@ -42,7 +39,7 @@ final class LogRelay implements ClientResponseObserver<ReadLogRequest, ReadLogRe
   }
 
   @Override
-  public void onNext(ReadLogResponse message) {
+  public void onNext(R message) {
     call.onNext(message);
     synchronized (this) {
       asked = false;

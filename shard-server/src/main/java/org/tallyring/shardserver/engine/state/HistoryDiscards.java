@@ -1,0 +1,149 @@
+package org.tallyring.shardserver.engine.state;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.tallyring.proto.internal.v1.DiscardedBucket;
+import org.tallyring.proto.internal.v1.HistoryDiscarded;
+import org.tallyring.proto.internal.v1.LayerReference;
+import org.tallyring.proto.namespace.Namespaces;
+import org.tallyring.shardserver.engine.counts.BucketCounts;
+import org.tallyring.shardserver.engine.counts.SnapshotFormat;
+import org.tallyring.shardserver.engine.deduplication.EventIds;
+import org.tallyring.shardserver.engine.layer.Layer;
+import org.tallyring.topology.window.Interval;
+import org.tallyring.topology.window.WindowLevel;
+
+/**
+ * Lists the state that is in history files, and discards the parts that an operator has given up.
+ *
+ * <p>A discard empties whole buckets, and expires all event ids up to a time. Dropping only the
+ * unreadable layers would lose less, but the result would depend on when the range was flushed, and
+ * a replay would reach another state.
+ */
+public final class HistoryDiscards {
+
+  private HistoryDiscards() {}
+
+  /** The stored parts of all namespaces. */
+  public static List<StoredPart> storedParts(EngineState state) {
+    List<StoredPart> parts = new ArrayList<>();
+    for (NamespaceCounts namespace : state.all()) {
+      for (MetricCounts metric : namespace.metrics()) {
+        addLayers(namespace, metric, false, parts);
+        LabelledCounts labelled = namespace.labelled(metric.name());
+        if (labelled != null) {
+          addLayers(namespace, labelled.counts(), true, parts);
+        }
+      }
+      EventIds ids = namespace.eventIds();
+      if (ids != null) {
+        ids.references()
+            .forEach(
+                run ->
+                    parts.add(
+                        new StoredPart(
+                            run.getFile(),
+                            0,
+                            0,
+                            namespace.uid(),
+                            namespace.name(),
+                            "",
+                            false,
+                            null,
+                            run.getNewestTick())));
+      }
+    }
+    return parts;
+  }
+
+  private static void addLayers(
+      NamespaceCounts namespace, MetricCounts counts, boolean labelled, List<StoredPart> parts) {
+    for (BucketCounts bucket : counts.buckets().sorted()) {
+      for (Layer layer : bucket.layers()) {
+        LayerReference stored = layer.reference();
+        if (stored != null) {
+          parts.add(
+              new StoredPart(
+                  stored.getFile(),
+                  stored.getOffset(),
+                  stored.getLength(),
+                  namespace.uid(),
+                  namespace.name(),
+                  counts.name(),
+                  labelled,
+                  bucket.interval(),
+                  0));
+        }
+      }
+    }
+  }
+
+  /** The journal entry that discards some parts. */
+  public static HistoryDiscarded entryFor(List<StoredPart> parts) {
+    HistoryDiscarded.Builder entry = HistoryDiscarded.newBuilder();
+    for (StoredPart part : parts) {
+      long uid = part.namespaceUid();
+      Interval bucket = part.bucket();
+      if (bucket == null) {
+        entry.putEventIdsUntil(
+            uid, Math.max(part.newestTick(), entry.getEventIdsUntilOrDefault(uid, 0)));
+      } else {
+        entry
+            .addBucketsBuilder()
+            .setNamespaceUid(uid)
+            .setMetric(part.metric())
+            .setLabelled(part.labelled())
+            .setWindow(SnapshotFormat.numberOf(bucket.level()))
+            .setStartMillis(bucket.startMillis());
+      }
+    }
+    return entry.build();
+  }
+
+  /**
+   * Applies a discard. It reads no file, and skips what has expired or was deleted.
+   *
+   * @param batch a new number among those of the batches
+   */
+  public static void apply(EngineState state, HistoryDiscarded entry, long batch) {
+    for (NamespaceCounts namespace : state.all()) {
+      EventIds ids = namespace.eventIds();
+      if (ids != null && entry.containsEventIdsUntil(namespace.uid())) {
+        ids.expireUntil(entry.getEventIdsUntilOrThrow(namespace.uid()));
+      }
+      for (DiscardedBucket bucket : entry.getBucketsList()) {
+        if (bucket.getNamespaceUid() == namespace.uid()) {
+          discard(state, namespace, bucket, batch);
+        }
+      }
+      namespace.frozen();
+    }
+  }
+
+  private static void discard(
+      EngineState state, NamespaceCounts namespace, DiscardedBucket lost, long batch) {
+    WindowLevel level = SnapshotFormat.levelOf(lost.getWindow());
+    MetricCounts metric = namespace.metric(lost.getMetric());
+    BucketCounts bucket =
+        metric == null ? null : metric.buckets().find(level, lost.getStartMillis());
+    if (metric == null || bucket == null) {
+      return;
+    }
+    LabelledCounts labelled = namespace.labelled(metric.name());
+    if (labelled != null) {
+      // Also if only the metric's own counts are lost: those by label must never exceed them.
+      labelled.counts().discard(level, lost.getStartMillis());
+    }
+    if (!lost.getLabelled()) {
+      metric.discard(level, lost.getStartMillis());
+    }
+    // No count of the range can exceed the sum of its absolute deltas.
+    metric.markInexact(
+        bucket,
+        Math.max(1, state.absoluteSum),
+        batch,
+        state.journalTimeMillis,
+        Namespaces.latenessMillis(namespace.definition()),
+        state.events);
+  }
+}

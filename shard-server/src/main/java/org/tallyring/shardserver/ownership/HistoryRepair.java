@@ -1,0 +1,138 @@
+package org.tallyring.shardserver.ownership;
+
+import com.google.common.base.Throwables;
+import com.google.common.collect.Lists;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.shardserver.engine.RangeEngine;
+import org.tallyring.shardserver.engine.state.HistoryDiscards;
+import org.tallyring.shardserver.engine.state.StoredPart;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.StorageFormat;
+import org.tallyring.shardserver.journal.RangeJournals;
+import org.tallyring.shardserver.journal.StoredJournal;
+
+/**
+ * Finds the damaged history of the ranges assigned to this shard, and discards it. Methods block,
+ * and are thread-safe.
+ *
+ * <p>A replay can need a damaged file too, and then the range cannot open. Its newest snapshot is
+ * inspected instead, and a discard is applied before the replay as well as journaled after it.
+ */
+public final class HistoryRepair {
+
+  /** A part of a history file that the bookies cannot return. */
+  public record Damage(StoredPart part, String problem) {}
+
+  private static final int PARTS_PER_ENTRY = 2_000;
+  private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  private final RangeJournals journals;
+  private final IntFunction<Optional<OwnedRange>> ranges;
+
+  /** By range, the discards that are not journaled yet. */
+  private final Map<Integer, List<JournalEntry>> pending = new ConcurrentHashMap<>();
+
+  HistoryRepair(RangeJournals journals, IntFunction<Optional<OwnedRange>> ranges) {
+    this.journals = journals;
+    this.ranges = ranges;
+  }
+
+  /** The contents of a range's history files, by file. */
+  public SortedMap<Long, List<StoredPart>> files(int rangeId) {
+    List<StoredPart> parts =
+        ranges
+            .apply(rangeId)
+            .map(range -> range.read(engine -> engine.history().storedParts()).join())
+            .orElseGet(() -> partsOfSnapshot(rangeId));
+    return parts.stream()
+        .collect(Collectors.groupingBy(StoredPart::file, TreeMap::new, Collectors.toList()));
+  }
+
+  private List<StoredPart> partsOfSnapshot(int rangeId) {
+    try (StoredJournal stored = journals.stored(rangeId).join()) {
+      return stored.snapshots().isEmpty()
+          ? List.of()
+          : RangeEngine.restore(
+                  rangeId, stored.snapshot(stored.snapshots().get(0)).join(), journals.history())
+              .history()
+              .storedParts();
+    }
+  }
+
+  /** Reads one file of a range from the bookies, and returns the parts that failed. */
+  public List<Damage> check(int rangeId, long file) {
+    String problem = problemOf(() -> journals.history().check(file));
+    if (problem == null) {
+      return List.of();
+    }
+    List<Damage> damage = new ArrayList<>();
+    // Listed again, because compaction may have replaced the file and deleted it.
+    for (StoredPart part : files(rangeId).getOrDefault(file, List.of())) {
+      String ofPart =
+          part.length() == 0
+              ? problem
+              : problemOf(() -> journals.history().check(file, part.offset(), part.length()));
+      if (ofPart != null) {
+        damage.add(new Damage(part, ofPart));
+      }
+    }
+    return damage;
+  }
+
+  private static @Nullable String problemOf(Runnable read) {
+    try {
+      read.run();
+      return null;
+    } catch (HistoryException e) {
+      return Throwables.getRootCause(e).toString();
+    }
+  }
+
+  /**
+   * Journals the loss of some parts, waiting for the range to open if necessary.
+   *
+   * @param beforeRetry throws to stop waiting
+   */
+  public void discard(int rangeId, List<StoredPart> parts, Runnable beforeRetry) {
+    List<JournalEntry> entries =
+        Lists.partition(parts, PARTS_PER_ENTRY).stream()
+            .map(
+                some ->
+                    JournalEntry.newBuilder()
+                        .setStorageFormat(StorageFormat.V4)
+                        .setHistoryDiscarded(HistoryDiscards.entryFor(some))
+                        .build())
+            .toList();
+    pending.put(rangeId, entries);
+    try {
+      for (JournalEntry entry : entries) {
+        while (ranges
+            .apply(rangeId)
+            .map(range -> range.append(entry, engine -> true).join())
+            .isEmpty()) {
+          beforeRetry.run();
+          LockSupport.parkNanos(RETRY_NANOS);
+        }
+      }
+    } finally {
+      pending.remove(rangeId, entries);
+    }
+  }
+
+  /** The discards to apply before a range's journal is replayed. */
+  List<JournalEntry> pending(int rangeId) {
+    return pending.getOrDefault(rangeId, List.of());
+  }
+}
