@@ -6,6 +6,8 @@ import static org.tallyring.shardserver.engine.Batches.bytes;
 import static org.tallyring.shardserver.engine.Rows.UID;
 
 import com.google.protobuf.ByteString;
+import com.sun.management.ThreadMXBean;
+import java.lang.management.ManagementFactory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -21,6 +23,8 @@ import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 import org.tallyring.proto.v1.Distinct;
@@ -242,6 +246,37 @@ class CorrectionsTest {
 
     assertThat(flushing.engine.revision(UID, "sales", month)).isEqualTo(1);
     assertThat(flushing.files.files()).isEmpty();
+  }
+
+  /** With a step, buckets are compressed between the deletions, and each deletion freezes them. */
+  @ParameterizedTest
+  @ValueSource(longs = {0, 20 * MINUTE})
+  void aDeletionBetweenWritesAllocatesNothingPerKey(long stepMillis) {
+    int keys = 300_000;
+    int deletions = 50;
+    FlushingEngine flushing = started(definition("country"), 1);
+    for (int first = 0; first < keys; first += 10_000) {
+      Batches batch = Batches.batch();
+      IntStream.range(first, first + 10_000).forEach(i -> batch.row("sales", "k" + i, 1, NOON));
+      flushing.apply(batch.entry());
+    }
+    flushing.flush();
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    long allocated = 0;
+
+    for (int i = 1; i <= deletions; i++) {
+      long now = NOON + i * stepMillis;
+      flushing.apply(Rows.entry(now, List.of(sale("k" + (keys - i), now, 0))));
+      long headBytes = flushing.engine.history().headBytes();
+      long before = threads.getCurrentThreadAllocatedBytes();
+      flushing.apply(Rows.deleted(now, "k" + (keys / 2 + i), false));
+      allocated += threads.getCurrentThreadAllocatedBytes() - before;
+      assertThat(flushing.engine.history().headBytes())
+          .as("frozen layers count until they are flushed")
+          .isGreaterThanOrEqualTo(headBytes);
+    }
+
+    assertThat(allocated / deletions).isLessThan(keys);
   }
 
   @Test

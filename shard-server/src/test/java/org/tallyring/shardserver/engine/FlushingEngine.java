@@ -16,16 +16,17 @@ import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 
 /**
- * An engine in storage format 3 whose checkpoints begin, fail, end and are restored from at random.
- * Files that the engine does not name are deleted at once, so a stale reference fails.
+ * An engine whose checkpoints begin, fail, end and are restored from at random. Files that the
+ * engine does not name are deleted at once, so a stale reference fails.
  */
 final class FlushingEngine {
 
   static final int RANGE = 3;
 
   final InMemoryHistory files = new InMemoryHistory();
-  RangeEngine engine = new RangeEngine(RANGE, files);
+  RangeEngine engine;
 
+  private final int rangeId;
   private final Random random;
   private long lastFile;
   private @Nullable Checkpoint open;
@@ -33,6 +34,12 @@ final class FlushingEngine {
   private final List<JournalEntry> sinceCut = new ArrayList<>();
 
   FlushingEngine(long seed) {
+    this(RANGE, seed);
+  }
+
+  FlushingEngine(int rangeId, long seed) {
+    this.rangeId = rangeId;
+    engine = new RangeEngine(rangeId, files);
     random = new Random(seed);
   }
 
@@ -89,7 +96,7 @@ final class FlushingEngine {
         .filter(file -> !checkpoint.files().contains(file))
         .forEach(files::delete);
     if (crash) {
-      engine = RangeEngine.restore(RANGE, chunks, files);
+      engine = RangeEngine.restore(rangeId, chunks, files);
       sinceCut.forEach(engine::apply);
     }
     open = null;

@@ -53,6 +53,22 @@ final class RangeFlushTest {
   }
 
   @Test
+  void aRangeStaysInFormat3UntilEveryShardReadsFormat4() {
+    harness.journals.allowFormat(StorageFormat.V3);
+    OwnedRange range = harness.open();
+    sendEvents(range, 1, 1);
+    assertThat(harness.<Integer>ask(range, engine -> engine.history().format()))
+        .isEqualTo(StorageFormat.V3);
+
+    harness.journals.allowFormat(StorageFormat.V4);
+    sendEvents(range, 2, 2);
+    harness.journals.allowFormat(StorageFormat.V3);
+
+    assertThat(harness.<Integer>ask(harness.open(), engine -> engine.history().format()))
+        .isEqualTo(StorageFormat.V4);
+  }
+
+  @Test
   void nothingIsWrittenInTheNewFormatUntilEveryShardReadsIt() {
     harness.journals.allowFormat(StorageFormat.INITIAL);
     OwnedRange range = harness.open();

@@ -18,6 +18,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIdTable;
 import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
@@ -71,10 +72,17 @@ public final class NamespaceMerge {
       case SOURCES -> piece.getSources().getPositionsList().forEach(namespace.sources()::restore);
       case BUCKET -> addBucket(piece.getBucket());
       case STRATEGY -> {
-        StrategyMerge merge =
-            new StrategyMerge(
-                metric(piece.getStrategy().getMetricIndex()), namespace.keys().size());
+        MetricCounts metric = metric(piece.getStrategy().getMetricIndex());
+        StrategyMerge merge = new StrategyMerge(metric, namespace.keys().size());
         merge.add(piece.getStrategy());
+        if (piece.getStrategy().hasMetric()) {
+          namespace.restoreLabelCutoff(metric);
+        } else if (piece.getStrategy().hasHits()
+            && namespace.history().isAtLeast(StorageFormat.V4)) {
+          // Only one range gets the number of pruned hits, but keys of any range may have lost
+          // some.
+          metric.noteOlderHitsMissing();
+        }
         absoluteSum = AbsoluteSum.add(absoluteSum, merge.absoluteSum());
       }
       case LABEL_SETS -> LabelPieces.readSets(namespace, piece.getLabelSets());

@@ -270,6 +270,9 @@ public final class SnapshotReader {
   private static void readStrategy(NamespaceCounts namespace, SnapshotStrategy piece) {
     MetricCounts metric = metric(namespace, piece.getMetricIndex());
     new StrategyReader(metric, namespace.keys().size()).read(piece);
+    if (piece.hasMetric()) {
+      namespace.restoreLabelCutoff(metric);
+    }
   }
 
   private static MetricCounts metric(NamespaceCounts namespace, int index) {

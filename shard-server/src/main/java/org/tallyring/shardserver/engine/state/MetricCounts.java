@@ -6,6 +6,7 @@ import com.google.protobuf.ByteString;
 import java.util.BitSet;
 import java.util.Collection;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -142,6 +143,11 @@ public final class MetricCounts {
     since = restoredSince;
     hits = restoredHits;
     pruned = restoredPruned;
+  }
+
+  /** Notes that hits before the horizon may be missing, which a later swap must report. */
+  public void noteOlderHitsMissing() {
+    since = since.with(NOTHING_MISSING, Objects.requireNonNull(log).floorMillis());
   }
 
   /** How many batches corrected final windows. */

@@ -430,6 +430,18 @@ public final class NamespaceCounts {
     return List.of();
   }
 
+  /**
+   * Copies the start of a metric's base resolution to its counts by label, for which a snapshot
+   * does not store it.
+   */
+  public void restoreLabelCutoff(MetricCounts metric) {
+    LabelledCounts counts = labelled(metric.name());
+    if (counts != null && history.isAtLeast(StorageFormat.V4)) {
+      counts.counts().buckets().restoreFinestFrom(metric.buckets().finestFromMillis());
+      counts.retire();
+    }
+  }
+
   /** The counts of a metric by its labels; null if it has none or was never counted. */
   public @Nullable LabelledCounts labelled(String metric) {
     return labelled == null ? null : labelled.of(metric);

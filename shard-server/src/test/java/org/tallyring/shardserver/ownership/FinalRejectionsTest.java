@@ -1,0 +1,88 @@
+package org.tallyring.shardserver.ownership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.proto.v1.MetricDefinition;
+import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.RecordBatch;
+import org.tallyring.shardserver.history.StorageFormat;
+
+/** A rejected retry, and the delayed first attempt that arrives after the stock was replenished. */
+final class FinalRejectionsTest {
+
+  private static final NamespaceDefinition SHOP =
+      RangeHarness.NAMESPACE.toBuilder()
+          .setRevision(1)
+          .setMetrics(0, MetricDefinition.newBuilder().setName("clicks").setMinimum(0))
+          .build();
+  private static final RecordBatch FIRST_ATTEMPT = RangeHarness.deltas(1, "lamp", -1);
+  private static final RecordBatch RETRY =
+      FIRST_ATTEMPT.toBuilder().setRejectionIsFinal(true).build();
+
+  private final RangeHarness harness = new RangeHarness();
+
+  FinalRejectionsTest() {
+    harness.journals.allowFormat(StorageFormat.LATEST);
+  }
+
+  private List<String> send(OwnedRange range, int session, RecordBatch batch) {
+    harness.submit(range, session, batch, SHOP);
+    harness.settle();
+    return harness.takeAnswers();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theNextOwnerRejectsTheDelayedAttempt(boolean fromSnapshot) {
+    if (fromSnapshot) {
+      harness.settings = new RangeSettings(1, 1, Long.MAX_VALUE, 0);
+    }
+    OwnedRange first = harness.open();
+    assertThat(send(first, 1, RETRY)).containsExactly("1:BELOW_MINIMUM");
+    send(first, 0, RangeHarness.large(0, 5_000));
+    send(first, 0, RangeHarness.deltas(0, "lamp", 10));
+
+    OwnedRange next = harness.open();
+
+    assertThat(send(next, 1, FIRST_ATTEMPT)).containsExactly("1:BELOW_MINIMUM");
+    assertThat(harness.count(next, "lamp")).isEqualTo(10);
+  }
+
+  @Test
+  void noAttemptIsRejectedBeforeTheRejectionIsDurable() {
+    OwnedRange range = harness.open();
+
+    harness.submit(range, 1, RETRY, SHOP);
+    harness.submit(range, 1, RETRY, SHOP);
+    assertThat(harness.takeAnswers()).isEmpty();
+
+    harness.settle();
+    assertThat(harness.takeAnswers()).containsExactly("1:BELOW_MINIMUM", "1:BELOW_MINIMUM");
+  }
+
+  @Test
+  void aFencedOwnerDoesNotRejectARetryThatCountedElsewhere() {
+    OwnedRange fenced = harness.open();
+    send(fenced, 0, RangeHarness.deltas(0, "desk", 1));
+    OwnedRange next = harness.open();
+    send(next, 0, RangeHarness.deltas(0, "lamp", 1));
+    assertThat(send(next, 1, FIRST_ATTEMPT)).containsExactly("1:APPLIED");
+
+    assertThat(send(fenced, 1, RETRY)).containsExactly("1:IN_DOUBT");
+  }
+
+  @Test
+  void aRejectionExpiresWithItsSession() {
+    OwnedRange range = harness.open();
+    send(range, 1, RETRY);
+
+    harness.now += 3_600_001;
+    send(range, 0, RangeHarness.deltas(0, "lamp", 1));
+
+    assertThat(send(range, 1, FIRST_ATTEMPT)).containsExactly("1:APPLIED");
+  }
+}
