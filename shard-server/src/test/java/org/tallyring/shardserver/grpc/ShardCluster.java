@@ -37,6 +37,7 @@ import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.PeerHandOffs;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.RegisteredBookies;
 import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
@@ -217,10 +218,7 @@ final class ShardCluster {
 
   /** Gives a range to a shard and waits until it serves, as everybody knows then. */
   void assign(int rangeId, String owner) {
-    owners[rangeId] = owner;
-    coordination.assign(AssignmentTarget.newBuilder().addAllOwners(List.of(owners)).build());
-    tell();
-    ranges.forEach((id, held) -> held.reconcile(connection(id).view()));
+    reassign(rangeId, owner);
     ShardRanges held = of(ranges, owner);
     await()
         .pollInterval(5, TimeUnit.MILLISECONDS)
@@ -230,12 +228,17 @@ final class ShardCluster {
     tell();
   }
 
-  /** Takes a range from its owner, and waits until nobody has it. */
-  void abandon(int rangeId) {
-    owners[rangeId] = "";
+  /** Changes the assignment of a range, without waiting for the shards. */
+  void reassign(int rangeId, String owner) {
+    owners[rangeId] = owner;
     coordination.assign(AssignmentTarget.newBuilder().addAllOwners(List.of(owners)).build());
     tell();
     ranges.forEach((id, held) -> held.reconcile(connection(id).view()));
+  }
+
+  /** Takes a range from its owner, and waits until nobody has it. */
+  void abandon(int rangeId) {
+    reassign(rangeId, "");
     await()
         .pollInterval(5, TimeUnit.MILLISECONDS)
         .until(() -> ranges.values().stream().allMatch(held -> held.find(rangeId).isEmpty()));
@@ -252,6 +255,14 @@ final class ShardCluster {
   /** Lets nobody reach a shard any more, though it is still a member. */
   void unplug(String id) {
     join(of(members, id).toBuilder().setAddress("nowhere").build());
+    tell();
+  }
+
+  /** Makes both shards announce the latest storage format. */
+  void upgrade() {
+    List.copyOf(members.values())
+        .forEach(member -> join(member.toBuilder().setStorageFormat(StorageFormat.LATEST).build()));
+    journals.allowFormat(StorageFormat.LATEST);
     tell();
   }
 
