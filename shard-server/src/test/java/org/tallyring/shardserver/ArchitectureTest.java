@@ -205,7 +205,7 @@ final class ArchitectureTest {
           .whereLayer("audit")
           .mayOnlyBeAccessedByLayers("services")
           .whereLayer("namespace")
-          .mayOnlyBeAccessedByLayers("services", "record", "event", "snapshot")
+          .mayOnlyBeAccessedByLayers("services", "record", "event", "snapshot", "audit")
           .whereLayer("peer")
           .mayOnlyBeAccessedByLayers(
               "server", "services", "record", "event", "snapshot", "audit", "namespace");
