@@ -59,11 +59,14 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TerminalText;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ExecutionException;
 import picocli.CommandLine.Help;
 import picocli.CommandLine.IHelpSectionRenderer;
 import picocli.CommandLine.Model.UsageMessageSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.RunLast;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /** Parses the command line and runs a server role or a client command. */
@@ -180,8 +183,22 @@ public final class Tally {
         .setErr(console.err())
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setUsageHelpLongOptionsMaxWidth(28)
+        .setExecutionStrategy(Tally::execute)
         .setParameterExceptionHandler((e, arguments) -> usageError(console, e))
         .setExecutionExceptionHandler((e, command, result) -> failed(console, e));
+  }
+
+  private static int execute(ParseResult parsed) {
+    Integer helped = CommandLine.executeHelpRequest(parsed);
+    if (helped != null) {
+      return helped;
+    }
+    try {
+      PathArguments.check(parsed);
+    } catch (CliException e) {
+      throw new ExecutionException(parsed.commandSpec().commandLine(), "invalid path", e);
+    }
+    return new RunLast().execute(parsed);
   }
 
   private static Map<String, Supplier<Object>> commands(Console console, Supplier<Roles> roles) {

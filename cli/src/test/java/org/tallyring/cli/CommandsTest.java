@@ -10,6 +10,9 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
@@ -406,5 +409,39 @@ final class CommandsTest {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--server", cluster.address()));
     return shell.run(all.toArray(String[]::new));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--to, backup --to s3://key:secret@bucket/x --server SERVER",
+    "DIR, restore s3://bucket/x --server SERVER",
+    "--to, snapshot export s --to gs://bucket/x --server SERVER",
+    "NAME|FILE, snapshot restore file:///x --server SERVER",
+    "--to, export --format csv --to hdfs:/x --server SERVER",
+    "FILE, replay - S3A://bucket/x --key a --server SERVER",
+    "--from, count --from s3://bucket/x --server SERVER",
+    "--token-file, top --token-file s3://bucket/x --server SERVER",
+    "--data, standalone --data s3://bucket/x",
+    "DIR, init cluster s3://bucket/x",
+    "--file, token create --role read:* --file s3://bucket/x",
+    "--config, bookie --config s3://bucket/x",
+    "bookie.data-dir, bookie --set bookie.data-dir=s3://bucket/x",
+    "history.cache-dir, shard-server --set history.cache-dir=s3://bucket/x",
+    "audit.file, aggregator --set audit.file=s3://bucket/x",
+  })
+  void aUrlIsNotAPath(String name, String commandLine) {
+    Shell.Outcome outcome = shell.run(commandLine.replace("SERVER", cluster.address()).split(" "));
+
+    assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.WRONG_USAGE);
+    assertThat(outcome.err())
+        .startsWith("tally: " + name + ": ")
+        .contains("(expected: a local path, not a URL)")
+        .doesNotContain("secret");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"12:00", "s3:/bucket"})
+  void aPathMayContainAColon(String name) {
+    assertThat(shell.run("standalone", "--data", directory + "/" + name).exitCode()).isZero();
   }
 }

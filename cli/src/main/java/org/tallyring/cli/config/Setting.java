@@ -1,6 +1,5 @@
 package org.tallyring.cli.config;
 
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
@@ -142,29 +141,20 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         key,
         defaultText,
         (name, value) -> {
-          try {
-            if (!value.isEmpty()) {
-              return Path.of(value);
-            }
-          } catch (InvalidPathException e) {
-            throw CliException.usage(name, value, "a directory: " + e.getReason());
+          if (value.isEmpty()) {
+            throw CliException.usage(name, value, "a directory");
           }
-          throw CliException.usage(name, value, "a directory");
+          return PathText.parse(name, value);
         });
   }
 
-  /** A file that is there already; none unless given. */
+  /** A file or directory; none unless given. */
   static Setting<Optional<Path>> file(String key) {
     return new Setting<>(
         key,
         "",
-        (name, value) -> {
-          try {
-            return value.isEmpty() ? Optional.empty() : Optional.of(Path.of(value));
-          } catch (InvalidPathException e) {
-            throw CliException.usage(name, value, "a file: " + e.getReason());
-          }
-        });
+        (name, value) ->
+            value.isEmpty() ? Optional.empty() : Optional.of(PathText.parse(name, value)));
   }
 
   /** One or more addresses, separated by commas. */

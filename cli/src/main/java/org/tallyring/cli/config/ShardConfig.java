@@ -1,13 +1,12 @@
 package org.tallyring.cli.config;
 
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.access.ServerLimits;
 import org.tallyring.console.connection.HostPort;
-import org.tallyring.console.failure.CliException;
 import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.topology.range.RangeTable;
 
@@ -96,7 +95,7 @@ public record ShardConfig(
       Setting.duration("journal.retention", Duration.ZERO, Duration.ZERO);
 
   private static final Setting<Long> HEAD_BYTES = Setting.bytes("history.head-bytes", 0, 0);
-  private static final Setting<String> CACHE_DIR = Setting.text("history.cache-dir", "");
+  private static final Setting<Optional<Path>> CACHE_DIR = Setting.file("history.cache-dir");
   private static final Setting<Long> CACHE_BYTES =
       Setting.bytes("history.cache-bytes", HistoryCacheSettings.DEFAULT.maxBytes(), 0);
   private static final Setting<Integer> ENGINE_LOOPS = Setting.integer("engine.loops", 0, 0, 1_024);
@@ -184,13 +183,10 @@ public record ShardConfig(
   }
 
   private static HistoryCacheSettings historyCache(Configuration given) {
-    String directory = given.get(CACHE_DIR);
-    try {
-      return directory.isEmpty()
-          ? HistoryCacheSettings.inDefaultDirectory(given.get(CACHE_BYTES))
-          : new HistoryCacheSettings(Path.of(directory), given.get(CACHE_BYTES));
-    } catch (InvalidPathException e) {
-      throw CliException.usage("history.cache-dir", directory, "a directory: " + e.getReason());
-    }
+    long bytes = given.get(CACHE_BYTES);
+    return given
+        .get(CACHE_DIR)
+        .map(directory -> new HistoryCacheSettings(directory, bytes))
+        .orElseGet(() -> HistoryCacheSettings.inDefaultDirectory(bytes));
   }
 }

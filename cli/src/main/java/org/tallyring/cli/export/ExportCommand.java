@@ -1,6 +1,5 @@
 package org.tallyring.cli.export;
 
-import java.nio.file.InvalidPathException;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.util.ArrayList;
@@ -10,6 +9,7 @@ import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.cli.config.PathText;
 import org.tallyring.cli.option.NameChecks;
 import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.OutputOption;
@@ -21,7 +21,6 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.export.CsvFormat;
 import org.tallyring.export.DirectoryTarget;
 import org.tallyring.export.ExportRun;
-import org.tallyring.export.FileFormat;
 import org.tallyring.export.JsonLinesFormat;
 import org.tallyring.export.ParquetFormat;
 import org.tallyring.export.PostgresTarget;
@@ -272,26 +271,20 @@ public final class ExportCommand implements Callable<Integer> {
         scope.describeRows(
             (k == null ? "all" : "top " + k) + (spreadsheet ? ", for spreadsheets" : ""));
     return switch (format) {
-      case CSV -> directory(new CsvFormat(spreadsheet), scope, rows);
-      case JSONL -> directory(new JsonLinesFormat(), scope, rows);
-      case PARQUET -> directory(new ParquetFormat(), scope, rows);
+      case CSV ->
+          DirectoryTarget.at(directory(), new CsvFormat(spreadsheet), scope.namespace(), rows);
+      case JSONL -> DirectoryTarget.at(directory(), new JsonLinesFormat(), scope.namespace(), rows);
+      case PARQUET ->
+          DirectoryTarget.at(
+              directory(), new ParquetFormat(), scope.namespace(), rows);
       case POSTGRES -> PostgresTarget.at(to, passwordFile, scope.namespace(), rows);
     };
   }
 
-  private Target.Opener directory(FileFormat files, Scope scope, String rows) {
-    if (to.contains("://")) {
-      // Without the text, which may have a password.
-      throw CliException.usage(
-          "--to is a URL, which needs --format postgres; the other formats"
-              + " write to a directory");
+  private Path directory() {
+    if (to.startsWith("postgres") && to.contains("://")) {
+      throw CliException.usage("--to is a PostgreSQL URL, which needs --format postgres");
     }
-    Path directory;
-    try {
-      directory = Path.of(to);
-    } catch (InvalidPathException e) {
-      throw CliException.usage("--to", to, "a directory");
-    }
-    return DirectoryTarget.at(directory, files, scope.namespace(), rows);
+    return PathText.parse("--to", to);
   }
 }
