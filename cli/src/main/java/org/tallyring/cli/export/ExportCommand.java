@@ -276,7 +276,7 @@ public final class ExportCommand implements Callable<Integer> {
       case JSONL -> DirectoryTarget.at(directory(), new JsonLinesFormat(), scope.namespace(), rows);
       case PARQUET ->
           DirectoryTarget.at(
-              directory(), new ParquetFormat(), scope.namespace(), rows);
+              directory(), new ParquetFormat(directory(), console::note), scope.namespace(), rows);
       case POSTGRES -> PostgresTarget.at(to, passwordFile, scope.namespace(), rows);
     };
   }

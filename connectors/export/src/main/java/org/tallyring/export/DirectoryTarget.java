@@ -66,13 +66,9 @@ public final class DirectoryTarget implements Target {
                   + " is locked by another export; run one at a time, and pass"
                   + " comma-separated lists to --window and --metric");
         }
-        Path manifest = manifestIn(directory, format);
-        return new DirectoryTarget(
-            directory,
-            subject.namespace(),
-            format,
-            lock,
-            Manifest.read(manifest, subject, calendar));
+        Manifest manifest = Manifest.read(manifestIn(directory, format), subject, calendar);
+        format.open();
+        return new DirectoryTarget(directory, subject.namespace(), format, lock, manifest);
       } catch (IOException | RuntimeException e) {
         lock.close();
         throw e;

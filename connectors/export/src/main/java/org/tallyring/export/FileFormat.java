@@ -10,6 +10,9 @@ public interface FileFormat {
   /** What the names of its files end in. */
   String extension();
 
+  /** Called when the directory is locked, before any file is begun. */
+  default void open() throws IOException {}
+
   /**
    * Begins a file.
    *

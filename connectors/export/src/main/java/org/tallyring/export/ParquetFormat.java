@@ -1,78 +1,70 @@
 package org.tallyring.export;
 
-import com.jerolba.carpet.CarpetWriter;
-import com.jerolba.carpet.TimeUnit;
-import com.jerolba.carpet.annotation.NotNull;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.math.BigDecimal;
-import java.time.Instant;
-import java.util.function.Function;
-import org.apache.parquet.conf.PlainParquetConfiguration;
-import org.apache.parquet.hadoop.metadata.CompressionCodecName;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RankedRow;
 
-/** Apache Parquet, for tools that analyse: columns have types, and times are times. */
+/**
+ * Writes a directory of Apache Parquet files as one dataset.
+ *
+ * <p>Readers take a dataset's schema from its first file. If {@code count} has another type in a
+ * later file, Arrow fails and DuckDB rounds. So all files have the narrowest type that holds every
+ * exported metric, and existing files are converted when it widens. The type is derived from the
+ * files, so the next export completes an interrupted conversion.
+ */
 public final class ParquetFormat implements FileFormat {
 
-  /** So much is in memory at a time. */
-  private static final long ROW_GROUP_BYTES = 16L << 20;
+  private final Path directory;
+  private final Consumer<String> notes;
 
-  private static final int DIGITS_OF_LONG = 19;
+  /** Null while the directory is empty. */
+  private @Nullable CountType type;
 
-  /** A row; the names of its components are those of the columns. */
-  record Columns(
-      @NotNull String namespace,
-      @NotNull String metric,
-      @NotNull String window,
-      @NotNull Instant start,
-      @NotNull Instant end,
-      long rank,
-      @NotNull String key,
-      long count,
-      long revision) {}
+  /**
+   * Creates the format of one directory.
+   *
+   * @param notes notified when existing files are converted
+   */
+  public ParquetFormat(Path directory, Consumer<String> notes) {
+    this.directory = directory;
+    this.notes = notes;
+  }
 
   @Override
   public String extension() {
     return "parquet";
   }
 
-  /** A row of a metric with a scale. */
-  record DecimalColumns(
-      @NotNull String namespace,
-      @NotNull String metric,
-      @NotNull String window,
-      @NotNull Instant start,
-      @NotNull Instant end,
-      long rank,
-      @NotNull String key,
-      @NotNull BigDecimal count,
-      long revision) {}
+  @Override
+  public void open() throws IOException {
+    Map<Path, CountType> files = storedTypes();
+    type = files.values().stream().reduce(CountType::union).orElse(null);
+    if (type != null) {
+      convert(files, type);
+    }
+  }
 
   @Override
   public Rows begin(
       OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException {
-    if (scale == 0) {
-      return rows(
-          new CarpetWriter.Builder<>(out, Columns.class),
-          row ->
-              new Columns(
-                  namespace,
-                  window.metric(),
-                  window.kind(),
-                  window.start(),
-                  window.end(),
-                  row.getRank(),
-                  row.getKey().toStringUtf8(),
-                  row.getCount(),
-                  revision));
+    CountType needed = type == null ? CountType.of(scale) : type.union(CountType.of(scale));
+    if (!needed.equals(type)) {
+      convert(storedTypes(), needed);
+      type = needed;
     }
-    return rows(
-        new CarpetWriter.Builder<>(out, DecimalColumns.class)
-            .withDefaultDecimal(DIGITS_OF_LONG, scale),
-        row ->
-            new DecimalColumns(
+    ParquetWriter<?> writer = ParquetWriter.of(out, needed);
+    return new Rows() {
+      @Override
+      public void write(RankedRow row) throws IOException {
+        writer.write(
+            new ParquetWriter.DecimalColumns(
                 namespace,
                 window.metric(),
                 window.kind(),
@@ -82,28 +74,32 @@ public final class ParquetFormat implements FileFormat {
                 row.getKey().toStringUtf8(),
                 BigDecimal.valueOf(row.getCount(), scale),
                 revision));
-  }
-
-  private static <T> Rows rows(CarpetWriter.Builder<T> writer, Function<RankedRow, T> columns)
-      throws IOException {
-    CarpetWriter<T> parquet =
-        writer
-            .withConf(new PlainParquetConfiguration())
-            .withCompressionCodec(CompressionCodecName.SNAPPY)
-            .withCodecFactory(new SnappyCodec())
-            .withDefaultTimeUnit(TimeUnit.MILLIS)
-            .withRowGroupSize(ROW_GROUP_BYTES)
-            .build();
-    return new Rows() {
-      @Override
-      public void write(RankedRow row) throws IOException {
-        parquet.write(columns.apply(row));
       }
 
       @Override
       public void close() throws IOException {
-        parquet.close();
+        writer.close();
       }
     };
+  }
+
+  private Map<Path, CountType> storedTypes() throws IOException {
+    Map<Path, CountType> types = new HashMap<>();
+    for (Path file : ExportedParquet.files(directory)) {
+      types.put(file, ExportedParquet.countType(file));
+    }
+    return types;
+  }
+
+  private void convert(Map<Path, CountType> files, CountType to) throws IOException {
+    files.values().removeIf(to::equals);
+    if (!files.isEmpty()) {
+      notes.accept(
+          "converting count to DECIMAL(%d,%d) in %d files of %s, so that metrics of different scales form one dataset"
+              .formatted(to.precision(), to.scale(), files.size(), directory));
+    }
+    for (Path file : files.keySet()) {
+      ExportedParquet.convert(file, to);
+    }
   }
 }

@@ -3,6 +3,7 @@ package org.tallyring.export;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,12 +12,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.CliException;
+import org.tallyring.files.parquet.ParquetFile;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
@@ -275,11 +278,113 @@ final class ExportRunTest {
 
     for (int run = 0; run < 2; run++) {
       try (Target target =
-          DirectoryTarget.at(folder, new ParquetFormat(), "shop", "all").open(1, Calendar.UTC)) {
+          DirectoryTarget.at(folder, new ParquetFormat(folder, told::add), "shop", "all")
+              .open(1, Calendar.UTC)) {
         assertThat(target.revisions().values()).containsExactly(7L);
       }
     }
 
     assertThat(folder.toFile().list()).containsOnly(".lock", "_manifest-parquet.json");
+  }
+
+  @Test
+  void aParquetDirectoryGetsOneTypeForMetricsOfAllScales() throws IOException {
+    try (Target target = parquet(folder)) {
+      write(target, "clicks", Long.MAX_VALUE, 0);
+      assertThat(parquetRows("clicks"))
+          .containsExactly(parquetRow("clicks", "9223372036854775807"));
+      write(target, "revenue", -1_999, 2);
+    }
+    try (Target target = parquet(folder)) {
+      write(target, "views", 5, 0);
+    }
+
+    assertThat(parquetRows("clicks", "revenue", "views"))
+        .containsExactly(
+            parquetRow("clicks", "9223372036854775807.00"),
+            parquetRow("revenue", "-19.99"),
+            parquetRow("views", "5.00"));
+    assertThat(ExportedParquet.files(folder))
+        .map(ExportedParquet::countType)
+        .containsOnly(new CountType(19, 2));
+    assertThat(told).singleElement().asString().contains("DECIMAL(21,2)");
+  }
+
+  @Test
+  void parquetFilesOfSeveralTypesAreConvertedWithoutTheCluster(@TempDir Path other)
+      throws IOException {
+    // Separate directories give each metric its own type, as earlier releases did in one.
+    for (int scale : List.of(0, 2, 6)) {
+      String metric = "m" + scale;
+      try (Target target = parquet(other.resolve(metric))) {
+        write(target, metric, 7, scale);
+      }
+      Files.move(other.resolve(metric).resolve(metric), folder.resolve(metric));
+    }
+    Files.writeString(folder.resolve("m0/hour/notes.parquet"), "not written by an export");
+
+    parquet(folder).close();
+
+    assertThat(parquetRows("m0", "m2", "m6"))
+        .containsExactly(
+            parquetRow("m0", "7.000000"),
+            parquetRow("m2", "0.070000"),
+            parquetRow("m6", "0.000007"));
+    assertThat(ExportedParquet.files(folder))
+        .map(ExportedParquet::countType)
+        .containsOnly(new CountType(19, 6));
+  }
+
+  @Test
+  void aTruncatedParquetFileIsNamed() throws IOException {
+    Files.createDirectories(parquetFile("clicks").getParent());
+    Files.writeString(parquetFile("clicks"), "PAR1 and half of a page");
+
+    assertThatThrownBy(() -> parquet(folder))
+        .hasMessageStartingWith("--to: cannot read " + parquetFile("clicks"));
+  }
+
+  private Target parquet(Path directory) {
+    return DirectoryTarget.at(directory, new ParquetFormat(directory, told::add), "shop", "all")
+        .open(1, Calendar.UTC);
+  }
+
+  private static void write(Target target, String metric, long count, int scale) {
+    MetricWindow window = new MetricWindow(metric, WindowLevel.HOUR, 0);
+    try (Target.Writing writing = Objects.requireNonNull(target.begin(window, 3, scale))) {
+      writing.write(
+          List.of(
+              RankedRow.newBuilder()
+                  .setRank(1)
+                  .setKey(ByteString.copyFromUtf8(" ä"))
+                  .setCount(count)
+                  .build()));
+      writing.finish();
+    }
+  }
+
+  private Path parquetFile(String metric) {
+    return folder.resolve(metric + "/hour/1970-01-01T00.parquet");
+  }
+
+  private static String parquetRow(String metric, String count) {
+    return "shop,"
+        + metric
+        + ",hour,1970-01-01T00:00:00Z,1970-01-01T01:00:00Z,1, ä,"
+        + count
+        + ",3";
+  }
+
+  private List<String> parquetRows(String... metrics) throws IOException {
+    List<String> rows = new ArrayList<>();
+    for (String metric : metrics) {
+      try (ParquetFile file = ParquetFile.open(parquetFile(metric))) {
+        String[] cells = new String[file.names().size()];
+        while (file.next(IntStream.range(0, cells.length).toArray(), cells)) {
+          rows.add(String.join(",", cells));
+        }
+      }
+    }
+    return rows;
   }
 }
