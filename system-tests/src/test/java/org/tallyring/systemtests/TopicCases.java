@@ -121,10 +121,11 @@ abstract class TopicCases {
                 topic,
                 "--namespace",
                 namespace,
-                "--create",
-                "--key",
-                "product"));
+                "--create"));
     options.addAll(List.of(more));
+    if (!options.contains("--key")) {
+      options.addAll(List.of("--key", "product"));
+    }
     return cluster().tally().begin("kafka", options.toArray(String[]::new));
   }
 
@@ -226,6 +227,24 @@ abstract class TopicCases {
     assertThat(units.stdout()).isEqualTo("counted 200, left out 1\n");
     assertThat(readers.values())
         .noneMatch(reader -> reader.stderr().contains("already used with another"));
+  }
+
+  @Test
+  void recordsThatAWrongKeyRejectedAreCountedByTheCorrectedRun() {
+    createTopic("typo", 1);
+    send("typo", 0, 1, i -> "{\"product\":\"p0\"}");
+    send("typo", 0, 3, i -> "{\"sku\":\"p1\"}");
+    TallyProcess wrong = command("typo", "typo", "--from", "beginning");
+    until(() -> wrong.stderr().contains("typo-0:3: rejected"));
+    wrong.terminate();
+
+    TallyProcess corrected = command("typo", "typo", "--key", "sku", "--from", "beginning");
+
+    awaitTotal("typo", "clicks", 4);
+    corrected.terminate();
+    assertThat(corrected.stdout()).isEqualTo("counted 3, left out 0\n");
+    assertThat(corrected.stderr()).contains("--from has no effect");
+    assertThat(wrong.stderr()).doesNotContain("--from");
   }
 
   @Test

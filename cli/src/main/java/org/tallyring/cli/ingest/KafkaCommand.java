@@ -87,10 +87,8 @@ public final class KafkaCommand implements Callable<Integer> {
   @Option(
       names = "--from",
       paramLabel = "POSITION",
-      defaultValue = "beginning",
-      description =
-          "The start position of a new group: " + FROM_RULE + ". Default: ${DEFAULT-VALUE}.")
-  private String from = "";
+      description = "The start position of a new group: " + FROM_RULE + ". Default: beginning.")
+  private @Nullable String from;
 
   @Mixin private ReplayColumns columns = new ReplayColumns();
 
@@ -200,6 +198,13 @@ public final class KafkaCommand implements Callable<Integer> {
                       message.value(),
                       message.timestamp()),
               options);
+      if (from != null && reader.isStartOverridden()) {
+        console.note(
+            "--from has no effect, because group "
+                + settings.group()
+                + " resumes at its committed offsets. To count from there instead, use a new"
+                + " --group, and a new --metric if this one has counted records of the topic");
+      }
       run(reader, settings.group(), parts);
       return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
     } catch (KafkaException | TallyringException | IOException failure) {
@@ -262,6 +267,9 @@ public final class KafkaCommand implements Callable<Integer> {
   }
 
   private TopicStart start() {
+    if (from == null) {
+      return TopicStart.BEGINNING;
+    }
     return switch (from) {
       case "beginning" -> TopicStart.BEGINNING;
       case "end" -> TopicStart.END;

@@ -23,6 +23,8 @@ final class GroupStart {
   /** Where to start if the group turns out to be new. */
   private final Map<TopicPartition, Checkpoint> initial = new HashMap<>();
 
+  private boolean overridden;
+
   /** For a topic that was recreated under the reader, all of which is new. */
   GroupStart(String topicId) {
     this.topicId = topicId;
@@ -46,6 +48,7 @@ final class GroupStart {
         consumer.partitionsFor(settings.topic()).stream()
             .map(partition -> new TopicPartition(partition.topic(), partition.partition()))
             .collect(Collectors.toSet());
+    Map<TopicPartition, OffsetAndMetadata> own = consumer.committed(partitions);
     offsets(consumer, partitions, settings.start())
         .forEach(
             (partition, offset) -> {
@@ -53,7 +56,14 @@ final class GroupStart {
               initial.put(
                   partition,
                   commit == null ? Checkpoint.startingAt(offset, topicId) : read(commit));
+              OffsetAndMetadata resumed = own.get(partition) == null ? commit : own.get(partition);
+              overridden |= resumed != null && read(resumed).next() != offset;
             });
+  }
+
+  /** Whether a commit differs from the configured start, and so takes its place. */
+  boolean isOverridden() {
+    return overridden;
   }
 
   private static Map<TopicPartition, Long> offsets(

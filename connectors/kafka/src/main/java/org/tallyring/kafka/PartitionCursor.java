@@ -22,6 +22,12 @@ final class PartitionCursor {
   /** Everything before it is counted. */
   private Checkpoint settled;
 
+  /**
+   * The end of the last record that yielded an increment. Commits stop here, so that a reader with
+   * a corrected mapping reads the records that this one has rejected since.
+   */
+  private Checkpoint recorded;
+
   private Checkpoint read;
   private boolean uncommitted;
 
@@ -40,6 +46,7 @@ final class PartitionCursor {
   PartitionCursor(int partition, Checkpoint start) {
     this.partition = partition;
     settled = start;
+    recorded = start;
     read = start;
     highestRead = start.next();
   }
@@ -48,10 +55,13 @@ final class PartitionCursor {
     return read;
   }
 
-  void advance(long offset, Optional<Integer> leaderEpoch) {
+  void advance(long offset, Optional<Integer> leaderEpoch, boolean isRecorded) {
     read = read.at(offset + 1, leaderEpoch);
     highestRead = Math.max(highestRead, offset + 1);
-    uncommitted = true;
+    if (isRecorded) {
+      recorded = read;
+      uncommitted = true;
+    }
   }
 
   /**
@@ -97,6 +107,7 @@ final class PartitionCursor {
   long skipTo(long offset) {
     long unread = Math.max(0, offset - highestRead);
     read = read.at(offset, Optional.empty());
+    recorded = read;
     highestRead = Math.max(highestRead, offset);
     uncommitted = true;
     return unread;
@@ -107,6 +118,7 @@ final class PartitionCursor {
     boolean again = read.isOfOtherCountsThan(countsId);
     if (read.countsId() != countsId) {
       read = read.in(countsId);
+      recorded = recorded.in(countsId);
       settled = settled.in(countsId);
       uncommitted = true;
     }
@@ -116,16 +128,17 @@ final class PartitionCursor {
   /** Goes back to what is certainly counted. */
   void rewind() {
     read = settled;
+    recorded = settled;
   }
 
-  /** Marks everything read as counted. Returns what to commit, or null if nothing is new. */
+  /** Marks everything recorded as counted. Returns what to commit, or null if nothing is new. */
   @Nullable Checkpoint settle() {
     // Until the cluster knows the new part, the old commit lets the next reader detect the
     // truncation.
     if (truncatedAfterEpoch != null) {
       return null;
     }
-    settled = read;
+    settled = recorded;
     return uncommitted ? settled : null;
   }
 

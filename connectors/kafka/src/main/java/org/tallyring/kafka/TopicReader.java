@@ -63,6 +63,7 @@ public final class TopicReader implements AutoCloseable {
   private final TopicAdmin admin;
   private final TopicSource source;
   private final Consumer<byte[], byte[]> consumer;
+  private final boolean startOverridden;
 
   /** The assigned partitions, except those whose position is yet to be decided. */
   private final Map<TopicPartition, PartitionCursor> cursors = new HashMap<>();
@@ -92,6 +93,7 @@ public final class TopicReader implements AutoCloseable {
             settings.consumer(), new ByteArrayDeserializer(), new ByteArrayDeserializer());
     try {
       start = new GroupStart(consumer, settings, source.topicId(), inherited);
+      startOverridden = start.isOverridden();
     } catch (RuntimeException failure) {
       consumer.close();
       throw failure;
@@ -277,12 +279,16 @@ public final class TopicReader implements AutoCloseable {
         if (increment != null && !source.isOpen() && rewindIfReplaced()) {
           return false;
         }
-        if (increment == null
-            || !source.record(
-                cursor.partOf(message.leaderEpoch(), source::parts), message.offset(), increment)) {
+        boolean isRecorded =
+            increment != null
+                && source.record(
+                    cursor.partOf(message.leaderEpoch(), source::parts),
+                    message.offset(),
+                    increment);
+        if (!isRecorded) {
           leftOut.increment();
         }
-        cursor.advance(message.offset(), message.leaderEpoch());
+        cursor.advance(message.offset(), message.leaderEpoch(), isRecorded);
       }
     }
     return true;
@@ -391,6 +397,11 @@ public final class TopicReader implements AutoCloseable {
       // A reader that resumes from an earlier commit only sends duplicates.
       logger.info("{}: not committed yet ({})", settings.topic(), later.toString());
     }
+  }
+
+  /** Whether the group resumes from commits that differ from {@link TopicSettings#start}. */
+  public boolean isStartOverridden() {
+    return startOverridden;
   }
 
   /** How far each assigned partition is read. */
