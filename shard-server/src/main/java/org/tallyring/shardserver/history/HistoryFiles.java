@@ -19,8 +19,10 @@ public interface HistoryFiles {
   byte[] read(long file, long offset, int length);
 
   /**
-   * Like {@link #read}, for bytes that stay in use and should not take heap.
+   * Like {@link #read}, for bytes that stay in use and should not take heap. If the buffer is not
+   * direct, it does take heap, and the caller must hold it by a soft reference.
    *
+   * @return an empty buffer if there is no memory for them; the caller then uses {@link #read}
    * @throws HistoryException if they cannot be read
    */
   default ByteBuffer map(long file, long offset, int length) {

@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.engine.deduplication;
 
+import java.lang.ref.SoftReference;
 import java.nio.ByteBuffer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.EventIdRunReference;
 import org.tallyring.shardserver.history.HistoryFileWriter;
@@ -10,7 +12,8 @@ import org.tallyring.shardserver.history.HistoryFiles;
  * A run of event ids in a history file. Part of the storage format.
  *
  * <p>The file has the entries, 32 bytes each and sorted by hash; then a {@link RunFilter}; then the
- * first hash of each 4 KiB block of entries. The filter and the index are mapped on first use. The
+ * first hash of each 4 KiB block of entries. The filter and the index are mapped on first use.
+ * While there is no memory for that, each lookup reads the parts that it needs from the file. The
  * ids are stored whole, so a lookup is exact.
  */
 final class StoredRun implements EventIdRun {
@@ -19,10 +22,19 @@ final class StoredRun implements EventIdRun {
   private static final int BLOCK_ENTRIES = 128;
   private static final int BUFFER_ENTRIES = 16 * BLOCK_ENTRIES;
 
+  /** The cost of a small read, between a page of the cache and a block from a bookie. */
+  private static final int BYTES_PER_SMALL_READ = 16 << 10;
+
+  /** An attempt to map reads the whole filter, so it must be rare compared with other reads. */
+  private static final int READS_BETWEEN_ATTEMPTS = 64;
+
   private final HistoryFiles files;
   private final EventIdRunReference reference;
   private final long generation;
-  private volatile @Nullable ByteBuffer filterAndIndex;
+  private volatile Supplier<@Nullable ByteBuffer> filterAndIndex = () -> null;
+
+  /** Not synchronized: a lost update only moves the next attempt. */
+  private int readsUntilNextAttempt;
 
   StoredRun(HistoryFiles files, EventIdRunReference reference, long generation) {
     if (reference.getCount() <= 0 || reference.getFilterBlocks() <= 0) {
@@ -96,15 +108,20 @@ final class StoredRun implements EventIdRun {
 
   /** Probes the filter for many hashes in one tight loop. */
   void probe(long[] hashes, int count, boolean[] candidates) {
-    ByteBuffer mapped = mapped();
+    ByteBuffer filter = mapped();
+    if (filter == null && count > filterBytes() / BYTES_PER_SMALL_READ) {
+      filter = readUnmapped(0, filterBytes());
+    }
     for (int i = 0; i < count; i++) {
-      candidates[i] = mayContain(mapped, hashes[i]);
+      candidates[i] = mayContain(filter, hashes[i]);
     }
   }
 
-  private boolean mayContain(ByteBuffer mapped, long hash) {
-    int block = RunFilter.blockOf(hash, reference.getFilterBlocks());
-    return RunFilter.mayContain(mapped, block * RunFilter.BLOCK_BYTES, hash);
+  private boolean mayContain(@Nullable ByteBuffer mapped, long hash) {
+    int offset = RunFilter.blockOf(hash, reference.getFilterBlocks()) * RunFilter.BLOCK_BYTES;
+    return mapped == null
+        ? RunFilter.mayContain(readUnmapped(offset, RunFilter.BLOCK_BYTES), 0, hash)
+        : RunFilter.mayContain(mapped, offset, hash);
   }
 
   @Override
@@ -151,7 +168,7 @@ final class StoredRun implements EventIdRun {
     };
   }
 
-  private int lastBlockBefore(ByteBuffer mapped, long hash) {
+  private int lastBlockBefore(@Nullable ByteBuffer mapped, long hash) {
     int low = 0;
     int high = blocks() - 1;
     while (low < high) {
@@ -165,8 +182,9 @@ final class StoredRun implements EventIdRun {
     return low;
   }
 
-  private long firstHash(ByteBuffer mapped, int block) {
-    return mapped.getLong(filterBytes() + block * Long.BYTES);
+  private long firstHash(@Nullable ByteBuffer mapped, int block) {
+    int offset = filterBytes() + block * Long.BYTES;
+    return mapped == null ? readUnmapped(offset, Long.BYTES).getLong() : mapped.getLong(offset);
   }
 
   private int blocks() {
@@ -182,14 +200,26 @@ final class StoredRun implements EventIdRun {
     return ByteBuffer.wrap(files.read(reference.getFile(), (long) first * ENTRY_BYTES, length));
   }
 
-  private ByteBuffer mapped() {
-    ByteBuffer mapped = filterAndIndex;
-    if (mapped == null) {
-      // Two threads may both map it; one mapping is then collected.
-      long offset = count() * ENTRY_BYTES;
-      mapped = files.map(reference.getFile(), offset, (int) (fileBytes() - offset));
-      filterAndIndex = mapped;
+  private ByteBuffer readUnmapped(int offset, int length) {
+    readsUntilNextAttempt -= 1 + length / BYTES_PER_SMALL_READ;
+    return ByteBuffer.wrap(files.read(reference.getFile(), count() * ENTRY_BYTES + offset, length));
+  }
+
+  /** The filter and the index; null while there is no memory for them. */
+  private @Nullable ByteBuffer mapped() {
+    ByteBuffer held = filterAndIndex.get();
+    if (held != null || readsUntilNextAttempt > 0) {
+      return held;
     }
+    // Two threads may both map it; one mapping is then collected.
+    long offset = count() * ENTRY_BYTES;
+    ByteBuffer mapped = files.map(reference.getFile(), offset, (int) (fileBytes() - offset));
+    readsUntilNextAttempt = READS_BETWEEN_ATTEMPTS * (1 + filterBytes() / BYTES_PER_SMALL_READ);
+    if (!mapped.hasRemaining()) {
+      return null;
+    }
+    // The memory budget does not count filters, so one on the heap must yield to the counts.
+    filterAndIndex = mapped.isDirect() ? () -> mapped : new SoftReference<>(mapped)::get;
     return mapped;
   }
 }

@@ -37,6 +37,12 @@ public final class BlockCache implements AutoCloseable {
 
   private static final int PAGE_BYTES = 4 << 10;
 
+  /** Fewer bytes are not worth a mapping, which takes a page and several heap objects. */
+  private static final int MIN_MAPPED_BYTES = 1 << 10;
+
+  /** The heap that a buffer and its entry in a budget take besides the bytes. */
+  private static final int BUFFER_OVERHEAD_BYTES = 160;
+
   /** Opens an empty file that only this process can reach. */
   public interface Disk {
 
@@ -73,6 +79,8 @@ public final class BlockCache implements AutoCloseable {
 
   private final Disk disk;
   private final long maxSlots;
+  private final BufferBudget mappings;
+  private final BufferBudget heap;
   private final Map<Key, Entry> entries = new LinkedHashMap<>(16, 0.75f, true);
   private final Deque<Integer> freeSlots = new ArrayDeque<>();
   private final AtomicLong failures = new AtomicLong();
@@ -82,7 +90,13 @@ public final class BlockCache implements AutoCloseable {
 
   /** An empty cache, which opens its file on first use. */
   public BlockCache(Disk disk, long maxBytes) {
+    this(disk, maxBytes, BufferBudget.MAPPINGS, BufferBudget.HEAP);
+  }
+
+  BlockCache(Disk disk, long maxBytes, BufferBudget mappings, BufferBudget heap) {
     this.disk = disk;
+    this.mappings = mappings;
+    this.heap = heap;
     this.maxSlots = Math.min(maxBytes / BLOCK_BYTES, Integer.MAX_VALUE);
   }
 
@@ -135,16 +149,61 @@ public final class BlockCache implements AutoCloseable {
   }
 
   /**
-   * Moves bytes off the heap, into a mapped file that lives as long as the buffer. If the disk does
-   * not take them, they stay on the heap.
+   * Holds bytes in memory for as long as the returned buffer lives: in a mapped file or, if that
+   * fails, on the heap. A few bytes prefer the heap. Both have a budget.
+   *
+   * @return an empty buffer if neither has room
    */
   public ByteBuffer map(byte[] bytes) {
+    ByteBuffer held = bytes.length < MIN_MAPPED_BYTES ? onHeap(bytes) : null;
+    if (held == null) {
+      held = mapped(bytes, true);
+    }
+    if (held == null) {
+      held = onHeap(bytes);
+    }
+    return held == null ? ByteBuffer.allocate(0) : held;
+  }
+
+  private @Nullable ByteBuffer onHeap(byte[] bytes) {
+    return heap.tryTake((long) bytes.length + BUFFER_OVERHEAD_BYTES, () -> ByteBuffer.wrap(bytes));
+  }
+
+  private @Nullable ByteBuffer mapped(byte[] bytes, boolean mayDropBlocks) {
+    try {
+      ByteBuffer mapped = mappings.tryTake(1, () -> writeAndMap(bytes));
+      if (mapped == null) {
+        failed(new IOException("event id filters use half of vm.max_map_count; raise it"));
+      }
+      return mapped;
+    } catch (IOException e) {
+      failed(e);
+      // A mapping saves far more reads than the blocks that may have filled the disk.
+      return mayDropBlocks && dropBlocks() ? mapped(bytes, false) : null;
+    }
+  }
+
+  /** Frees the disk space of all blocks. Returns whether there were any. */
+  private synchronized boolean dropBlocks() {
+    boolean any = !entries.isEmpty();
+    entries.clear();
+    freeSlots.clear();
+    slots = 0;
+    try {
+      if (channel != null) {
+        channel.close();
+      }
+    } catch (IOException e) {
+      failed(e);
+    }
+    channel = null;
+    return any;
+  }
+
+  private ByteBuffer writeAndMap(byte[] bytes) throws IOException {
     try (FileChannel own = disk.open()) {
       write(own, ByteBuffer.wrap(bytes), 0);
       return own.map(FileChannel.MapMode.READ_ONLY, 0, bytes.length);
-    } catch (IOException e) {
-      failed(e);
-      return ByteBuffer.wrap(bytes);
     }
   }
 
@@ -165,7 +224,7 @@ public final class BlockCache implements AutoCloseable {
     return position(slots);
   }
 
-  /** How often the disk has failed or returned other bytes than were written. */
+  /** How often the disk has failed or returned wrong bytes, or no mapping was left. */
   public long failures() {
     return failures.get();
   }
@@ -173,13 +232,7 @@ public final class BlockCache implements AutoCloseable {
   @Override
   public synchronized void close() {
     closed = true;
-    try {
-      if (channel != null) {
-        channel.close();
-      }
-    } catch (IOException e) {
-      failed(e);
-    }
+    dropBlocks();
   }
 
   private synchronized @Nullable Entry find(Key key) {
@@ -195,9 +248,7 @@ public final class BlockCache implements AutoCloseable {
       }
       // An interrupt closes a channel for all threads.
       if (channel == null || !channel.isOpen()) {
-        entries.clear();
-        freeSlots.clear();
-        slots = 0;
+        dropBlocks();
         channel = disk.open();
       }
       open = channel;

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.journal.cache;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -11,6 +12,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -24,10 +26,11 @@ final class BlockCacheTest {
 
   private final List<FileChannel> channels = new ArrayList<>();
   private boolean full;
+  private boolean fullOfBlocks;
   private final BlockCache cache = new BlockCache(this::open, 2L * BLOCK);
 
   private FileChannel open() throws IOException {
-    if (full) {
+    if (full || (fullOfBlocks && channels.get(0).isOpen())) {
       throw new IOException("No space left on device");
     }
     channels.add(BlockCache.Disk.in(directory).open());
@@ -120,5 +123,57 @@ final class BlockCacheTest {
 
     assertThat(mapped).isEqualTo(ByteBuffer.wrap(bytes)).matches(ByteBuffer::isDirect);
     assertThat(directory).isEmptyDirectory();
+  }
+
+  @Test
+  void aFullDiskPutsNoMoreOnTheHeapThanItsBudget() {
+    BlockCache bounded = bounded(10, 5L * BLOCK / 2);
+    full = true;
+
+    List<ByteBuffer> held = Stream.generate(() -> bounded.map(block(0))).limit(3).toList();
+
+    assertThat(held).extracting(ByteBuffer::capacity).containsExactly(BLOCK, BLOCK, 0);
+  }
+
+  @Test
+  void smallBuffersTakeTheHeapFirstAndMappingsAreBounded() {
+    BlockCache bounded = bounded(2, 1_500);
+
+    List<ByteBuffer> held = Stream.generate(() -> bounded.map(new byte[1_000])).limit(4).toList();
+
+    assertThat(held).extracting(ByteBuffer::isDirect).containsExactly(false, true, true, false);
+    assertThat(held).extracting(ByteBuffer::capacity).containsExactly(1_000, 1_000, 1_000, 0);
+    assertThat(bounded.failures()).isOne();
+  }
+
+  @Test
+  void aFailedMappingAndACollectedOneReturnTheirBudget() {
+    BlockCache bounded = bounded(1, 0);
+    full = true;
+    assertThat(bounded.map(block(0)).capacity()).isZero();
+    full = false;
+    assertThat(bounded.map(block(0)).capacity()).isEqualTo(BLOCK);
+
+    await()
+        .until(
+            () -> {
+              System.gc();
+              return bounded.map(block(0)).hasRemaining();
+            });
+  }
+
+  @Test
+  void blocksThatFillTheDiskMakeRoomForAMapping() {
+    cache.put(1, 0, block(1));
+    fullOfBlocks = true;
+
+    assertThat(cache.map(block(2))).matches(ByteBuffer::isDirect);
+
+    cache.put(3, 0, block(3));
+    assertThat(List.of(isCached(1), isCached(3))).containsExactly(false, true);
+  }
+
+  private BlockCache bounded(int mappings, long heapBytes) {
+    return new BlockCache(this::open, 0, new BufferBudget(mappings), new BufferBudget(heapBytes));
   }
 }
