@@ -272,7 +272,7 @@ final class ReplayRowsTest {
     assertThat(preview("k,t\na,2024-03-01\nb,2999-01-01\n", "--key k --time t").notes())
         .containsExactly(
             "f:3: rejected: time: 2999-01-01T00:00:00Z (expected: from the year 1 to 5 minutes after now)");
-    assertThat(preview("k\na\nunfinished", "--key k --source web").events()).containsExactly("a 1");
+    assertThat(preview("k\na\nb", "--key k --source web").events()).containsExactly("a 1", "b 1");
     assertThat(preview("[{\"k\":\"a\"}]\n", "--key k --source web").exitCode())
         .isEqualTo(ExitCode.FAILED);
     assertThat(preview(ORDERS, "--key item --metric A!").exitCode()).isEqualTo(ExitCode.FAILED);

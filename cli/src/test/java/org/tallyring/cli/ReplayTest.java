@@ -10,6 +10,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.LocalDate;
 import java.time.ZoneOffset;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -128,9 +129,9 @@ final class ReplayTest {
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
     assertThat(outcome.out()).isEqualTo("recorded 2, duplicate 0, rejected 0\n");
     assertThat(outcome.err())
-        .startsWith(
+        .contains(
             "tally: all event times are between 1970-01-01T07:30:00Z and 1970-01-01T08:00:00Z; ");
-    assertThat(replay(mixed, "--key k --time t").err()).isEmpty();
+    assertThat(replay(mixed, "--key k --time t").err()).doesNotContain("all event times");
   }
 
   @Test
@@ -281,16 +282,19 @@ final class ReplayTest {
             .setTimeZone(TimeZone.newBuilder().setName("Asia/Tokyo").addOffsetSeconds(32_400))
             .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
             .build());
+    LocalDate day = LocalDate.now(ZoneOffset.UTC).minusDays(1);
     Path file =
         Files.writeString(
             directory.resolve("f.csv"),
-            "k,local,utc\n" + "a,2024-03-01 08:00,2024-03-01T08:00:00Z\n".repeat(2));
+            "k,local,utc\n" + "a,%s 08:00,%sT08:00:00Z\n".formatted(day, day).repeat(2));
 
     assertThat(replay(file, "--key k --time local --namespace tokyo").errLines())
         .singleElement()
         .asString()
         .endsWith(
-            "f.csv: times without an offset, such as 2024-03-01 08:00, are read as UTC, but the namespace uses Asia/Tokyo; add --time-zone Asia/Tokyo for local times, or --time-zone UTC to confirm");
+            "f.csv: times without an offset, such as "
+                + day
+                + " 08:00, are read as UTC, but the namespace uses Asia/Tokyo; add --time-zone Asia/Tokyo for local times, or --time-zone UTC to confirm");
     assertThat(replay(file, "--key k --time local --namespace tokyo --time-zone UTC").err())
         .isEmpty();
     assertThat(replay(file, "--key k --time utc --namespace tokyo").err()).isEmpty();

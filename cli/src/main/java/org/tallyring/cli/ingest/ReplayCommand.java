@@ -87,7 +87,10 @@ public final class ReplayCommand implements Callable<Integer> {
               + " to a server.")
   private boolean preview;
 
-  @Option(names = "--create", description = "Create the namespace and metrics if they are missing.")
+  @Option(
+      names = "--create",
+      description =
+          "Create the namespace and metrics if they are missing, and retain the days of rows older than 400 days.")
   private boolean create;
 
   @Option(
@@ -95,8 +98,8 @@ public final class ReplayCommand implements Callable<Integer> {
       paramLabel = "NAME",
       description =
           "Make the import resumable under this name. Each file resumes where its last"
-              + " import ended, even if it was renamed or compressed. An incomplete last line"
-              + " is left for the next import.")
+              + " import ended, even if it was renamed or compressed. The import fails if"
+              + " the counted part of a file has changed.")
   private @Nullable String source;
 
   @Option(

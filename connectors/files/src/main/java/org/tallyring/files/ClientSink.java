@@ -3,12 +3,14 @@ package org.tallyring.files;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.HashSet;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.RecordFailure;
@@ -53,7 +55,8 @@ final class ClientSink implements IncrementSink {
   /** Opened with the first row, since the namespace may be made with its metric. */
   private @Nullable SourceRecorder log;
 
-  private final LogPositions positions = new LogPositions();
+  private final LogPositions positions;
+  private final LongSummaryStatistics times = new LongSummaryStatistics();
 
   /**
    * Connects.
@@ -66,6 +69,7 @@ final class ClientSink implements IncrementSink {
       Login login,
       String namespace,
       @Nullable String source,
+      LogPositions positions,
       Duration deadline,
       InstantSource clock,
       RefusalListener refusals,
@@ -84,6 +88,7 @@ final class ClientSink implements IncrementSink {
             .onFailure(this::failed)
             .build();
     this.source = source;
+    this.positions = positions;
   }
 
   @Override
@@ -92,8 +97,8 @@ final class ClientSink implements IncrementSink {
   }
 
   @Override
-  public boolean begin(byte[] beginning) {
-    return positions.begin(beginning);
+  public boolean begin(InputFile file, Supplier<byte[]> head) {
+    return positions.begin(file, head);
   }
 
   private void recordAsRead(String name, Row row, Increment increment) {
@@ -103,14 +108,24 @@ final class ClientSink implements IncrementSink {
       open = client.source(name);
       log = open;
     }
-    String known = positions.part(open::parts);
-    long position = positions.next(row);
-    if (open.isCoveredBySharedPosition(known, position, increment.metric())
+    LogPositions.Position position = positions.next(row);
+    if (open.isCoveredBySharedPosition(position.part(), position.value(), increment.metric())
         && warnedMetrics.add(increment.metric())) {
       notes.accept(
           "source " + name + ": " + SourceRecorder.sharedPositionsWarning(increment.metric()));
     }
-    open.record(known, position, increment);
+    open.record(position.part(), position.value(), increment);
+    if (position.isNew()) {
+      addTime(row);
+    }
+  }
+
+  private void addTime(Row row) {
+    Long time = row.timeMillis();
+    // A time far ahead is rejected, and so expires nothing.
+    if (time != null && (time <= times.getMax() || time <= clock.millis())) {
+      times.accept(time);
+    }
   }
 
   @Override
@@ -128,6 +143,7 @@ final class ClientSink implements IncrementSink {
     try {
       if (source == null) {
         client.record(increment);
+        addTime(row);
       } else {
         recordAsRead(source, row, increment);
       }
@@ -178,9 +194,9 @@ final class ClientSink implements IncrementSink {
         cause != null && cause.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT);
   }
 
-  /** See {@link LogPositions#matchesNoEarlierFile}. */
-  boolean matchesNoEarlierFile() {
-    return positions.matchesNoEarlierFile();
+  /** The event times of the rows, without those that an earlier import of the source had. */
+  LongSummaryStatistics times() {
+    return times;
   }
 
   private RecordTotals flush() {

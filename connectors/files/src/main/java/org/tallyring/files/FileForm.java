@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.nio.charset.Charset;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.time.DateOrder;
 
@@ -13,6 +14,7 @@ import org.tallyring.files.time.DateOrder;
  * @param hasMetrics whether its rows say which metric they add to
  * @param order in which order its dates have day and month; null if that does not matter
  * @param dateHours whether its times of ten digits are dates with an hour
+ * @param charset the encoding of its lines; null if its rows are not lines of text
  * @param opener makes its rows
  */
 record FileForm(
@@ -21,11 +23,12 @@ record FileForm(
     boolean hasMetrics,
     @Nullable DateOrder order,
     boolean dateHours,
+    @Nullable Charset charset,
     Opener opener) {
 
-  /** A file whose times have not been inspected yet. */
+  /** A file without lines, whose times have not been inspected yet. */
   FileForm(ReplayFormat format, String found, boolean hasMetrics, Opener opener) {
-    this(format, found, hasMetrics, null, false, opener);
+    this(format, found, hasMetrics, null, false, null, opener);
   }
 
   /** Makes the rows of a file, or of its beginning. */
@@ -35,6 +38,6 @@ record FileForm(
   }
 
   FileForm withTimes(@Nullable DateOrder known, boolean hours) {
-    return new FileForm(format, found, hasMetrics, known, hours, opener);
+    return new FileForm(format, found, hasMetrics, known, hours, charset, opener);
   }
 }

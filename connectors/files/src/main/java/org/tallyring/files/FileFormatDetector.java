@@ -222,6 +222,9 @@ final class FileFormatDetector {
         format,
         String.join(", ", found),
         hasMetrics,
+        /* order= */ null,
+        /* dateHours= */ false,
+        charset,
         in -> RowSource.of(maker.make(), lineSource(in, charset)));
   }
 

@@ -1,5 +1,6 @@
 package org.tallyring.files;
 
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Where rows are recorded. Used by one thread. */
@@ -28,7 +29,7 @@ public interface IncrementSink extends AutoCloseable {
     void refused(String where, String reason);
   }
 
-  /** Whether files are parts of a log, of which only whole lines are read. */
+  /** Whether files are parts of a source, which resumes where it ended. */
   default boolean isOfLog() {
     return false;
   }
@@ -36,10 +37,10 @@ public interface IncrementSink extends AutoCloseable {
   /**
    * Rows of another file follow.
    *
-   * @param head the beginning of the file
-   * @return false if there is nothing in it yet
+   * @param head supplies the start of the file, as far as it was read
+   * @return false to skip the file
    */
-  default boolean begin(byte[] head) {
+  default boolean begin(InputFile file, Supplier<byte[]> head) {
     return true;
   }
 

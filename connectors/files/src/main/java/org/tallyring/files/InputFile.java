@@ -1,12 +1,17 @@
 package org.tallyring.files;
 
+import java.io.BufferedInputStream;
 import java.io.FileInputStream;
 import java.io.FilterInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
@@ -21,15 +26,23 @@ public final class InputFile {
 
   private static final String STDIN = "-";
 
+  /** A file that has not changed for this long is taken to be complete. */
+  private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
+
   private final String name;
   private final @Nullable Path path;
   private final InputStream stdin;
+  private final boolean followed;
   private LongConsumer progress = bytes -> {};
+
+  /** The size when it was last opened. */
+  private long openedSize;
 
   /** What was opened to be looked at and cannot be opened again. */
   private @Nullable Content kept;
 
-  private InputFile(String name, @Nullable Path path, InputStream stdin) {
+  private InputFile(String name, @Nullable Path path, InputStream stdin, boolean followed) {
+    this.followed = followed;
     this.name = name;
     this.path = path;
     this.stdin = stdin;
@@ -42,7 +55,7 @@ public final class InputFile {
    */
   public static InputFile of(String name, InputStream stdin) {
     if (name.equals(STDIN)) {
-      return new InputFile(name, null, stdin);
+      return new InputFile(name, null, stdin, false);
     }
     try {
       Path path = Path.of(name);
@@ -55,15 +68,15 @@ public final class InputFile {
       if (!Files.isReadable(path)) {
         throw CliException.failed("cannot read " + name + ": permission denied");
       }
-      return new InputFile(name, path, stdin);
+      return new InputFile(name, path, stdin, false);
     } catch (InvalidPathException e) {
       throw CliException.failed("cannot read " + name + ": " + e.getReason(), e);
     }
   }
 
-  /** A file that is read while it grows. */
+  /** A file that is read while it grows; {@code name} is its path. */
   public static InputFile growing(String name, InputStream stream) {
-    return new InputFile(name, null, stream);
+    return new InputFile(name, null, stream, true);
   }
 
   /** What it begins with, unpacked. */
@@ -85,6 +98,55 @@ public final class InputFile {
     return path != null && Files.isRegularFile(path);
   }
 
+  boolean isFollowed() {
+    return followed;
+  }
+
+  /**
+   * Whether it is followed, or has grown since it was opened. For a file that was just modified,
+   * this waits until the quiet period is over.
+   */
+  boolean isBeingWritten() {
+    if (path == null || !isRegular()) {
+      return followed;
+    }
+    try {
+      Duration age = Duration.between(Files.getLastModifiedTime(path).toInstant(), Instant.now());
+      if (size() == openedSize && age.compareTo(QUIET_PERIOD) < 0) {
+        Thread.sleep(QUIET_PERIOD.toMillis() - Math.max(0, age.toMillis()));
+      }
+      return size() != openedSize;
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return true;
+    } catch (IOException rotated) {
+      return true;
+    }
+  }
+
+  /**
+   * Reads content from its start, for an inspection that leaves a stream intact for the import.
+   *
+   * @return null if a followed file was rotated since it was opened
+   */
+  @Nullable InputStream readAhead(Content content) throws IOException {
+    if (!followed) {
+      return isRegular() ? content.in() : content.spooled();
+    }
+    try {
+      InputStream again = new BufferedInputStream(Files.newInputStream(Path.of(name)));
+      again.mark(Content.HEAD_BYTES);
+      if (Arrays.equals(again.readNBytes(content.head().length), content.head())) {
+        again.reset();
+        return again;
+      }
+      again.close();
+      return null;
+    } catch (NoSuchFileException rotated) {
+      return null;
+    }
+  }
+
   /** Its size in bytes as it is stored; 0 if that is not known. */
   long size() throws IOException {
     return path != null && isRegular() ? Files.size(path) : 0;
@@ -102,6 +164,7 @@ public final class InputFile {
       kept = null;
       return again;
     }
+    openedSize = size();
     InputStream raw = raw();
     try {
       boolean regular = isRegular();

@@ -13,7 +13,9 @@ import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
+import org.tallyring.topology.source.RowFingerprint;
 
 /**
  * The lines of a text, in constant memory.
@@ -35,9 +37,9 @@ final class LineSource implements Closeable {
    *
    * @param number from 1
    * @param text without its end
-   * @param end how many bytes of the unpacked text there are up to the end of this line
+   * @param previous the span of the line before it
    */
-  record Line(long number, String text, long end) {}
+  record Line(long number, String text, LineSpan span, LineSpan previous) {}
 
   private final InputStream in;
   private final Charset charset;
@@ -55,14 +57,16 @@ final class LineSource implements Closeable {
   /** How many bytes there are before {@code buffer[0]}. */
   private long before;
 
-  /** Whether the last line ended with CR, so that an LF that follows belongs to it. */
-  private boolean afterReturn;
-
   /** Whether the line at hand has ASCII characters only. */
   private boolean ascii;
 
-  /** Where the last line that was returned ends. */
-  private long end;
+  /** The last line that was read from the file. */
+  private LineSpan last = LineSpan.NONE;
+
+  /** The last line that was returned and not put back. */
+  private LineSpan current = LineSpan.NONE;
+
+  private LongPredicate holdBack = line -> false;
 
   LineSource(InputStream in) {
     this(in, StandardCharsets.UTF_8);
@@ -83,9 +87,24 @@ final class LineSource implements Closeable {
             .onUnmappableCharacter(CodingErrorAction.REPORT);
   }
 
-  /** How many bytes of the unpacked text there are up to the end of the last line returned. */
-  long end() {
-    return end;
+  /** The last line that was returned and not put back. */
+  LineSpan span() {
+    return current;
+  }
+
+  /** The encoding of the bytes that spans refer to. */
+  Charset charset() {
+    return charset;
+  }
+
+  /** See {@link RowSource#holdBackLastLine}. */
+  void holdBackLastLine(LongPredicate decision) {
+    holdBack = decision;
+  }
+
+  /** The hash of a line. Stored positions depend on it. */
+  static long hash(byte[] bytes, int start, int length) {
+    return RowFingerprint.ofKey(bytes, start, length);
   }
 
   /**
@@ -95,7 +114,7 @@ final class LineSource implements Closeable {
   @Nullable Line next(RowHandler handler) throws IOException {
     Line again = putBack.poll();
     if (again != null) {
-      end = again.end();
+      current = again.span();
       return again;
     }
     while (true) {
@@ -106,22 +125,25 @@ final class LineSource implements Closeable {
       number++;
       int start = afterByteOrderMark(stop);
       boolean ended = stop < limit && isLineEnd(buffer[stop]);
-      afterReturn = ended && buffer[stop] == '\r';
-      next = ended ? stop + 1 : stop;
-      if (afterReturn && next < limit) {
-        skipLineFeed();
+      if (!ended && atEnd && holdBack.test(number)) {
+        next = limit;
+        return null;
       }
-      if (stop - start > MAX_LINE_BYTES) {
-        if (!ended) {
-          skipToEndOfLine();
-        }
+      long offset = before + next;
+      boolean tooLong = stop - start > MAX_LINE_BYTES;
+      String text = tooLong ? null : decode(start, stop);
+      long checksum = last.checksum() + (tooLong ? 0 : hash(buffer, start, stop - start));
+      next = stop;
+      skipToNextLine();
+      LineSpan previous = last;
+      last = new LineSpan(offset, before + next, checksum);
+      if (tooLong) {
         handler.rejected(number, "line: longer than " + MAX_LINE_BYTES + " bytes");
         continue;
       }
-      end = before + next;
-      String text = decode(start, stop);
       if (text != null) {
-        return new Line(number, text, end);
+        current = last;
+        return new Line(number, text, last, previous);
       }
       String name = charset.name();
       handler.rejected(
@@ -143,17 +165,12 @@ final class LineSource implements Closeable {
   void putBack(List<Line> lines) {
     for (int i = lines.size() - 1; i >= 0; i--) {
       putBack.addFirst(lines.get(i));
+      current = lines.get(i).previous();
     }
   }
 
   /** Where the line that begins at {@code next} ends, or -1 if there is none. */
   private int endOfLine() throws IOException {
-    if (afterReturn) {
-      if (next == limit && !atEnd) {
-        fill();
-      }
-      skipLineFeed();
-    }
     ascii = true;
     int scanned = next;
     while (true) {
@@ -179,13 +196,6 @@ final class LineSource implements Closeable {
     }
   }
 
-  private void skipLineFeed() {
-    if (next < limit && buffer[next] == '\n') {
-      next++;
-    }
-    afterReturn = false;
-  }
-
   private static boolean isLineEnd(byte b) {
     return b == '\n' || b == '\r';
   }
@@ -208,21 +218,24 @@ final class LineSource implements Closeable {
     }
   }
 
-  /** Drops the rest of a line whose beginning was too long. */
-  private void skipToEndOfLine() throws IOException {
-    while (true) {
-      while (next < limit) {
-        byte b = buffer[next++];
-        if (isLineEnd(b)) {
-          afterReturn = b == '\r';
-          return;
+  /** Skips the rest of a line and its ending, which must not depend on how reads are split. */
+  private void skipToNextLine() throws IOException {
+    while (hasByte()) {
+      byte b = buffer[next++];
+      if (isLineEnd(b)) {
+        if (b == '\r' && hasByte() && buffer[next] == '\n') {
+          next++;
         }
-      }
-      if (atEnd) {
         return;
       }
+    }
+  }
+
+  private boolean hasByte() throws IOException {
+    while (next == limit && !atEnd) {
       fill();
     }
+    return next < limit;
   }
 
   /** Where files were put together, each may have brought its mark: it is not only in line 1. */

@@ -1,62 +1,90 @@
 package org.tallyring.files;
 
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.follow.LogPart;
 
-/** Gives the rows of a log's files their parts and positions. Not thread-safe. */
+/** Gives the rows of a source's files their parts and positions. Not thread-safe. */
 final class LogPositions {
 
-  /** The low bits of a position, which number the rows of a line. */
-  private static final int ROW_BITS = 20;
+  /**
+   * Where a row is in its source.
+   *
+   * @param isNew whether it lies after all rows that were counted from its file
+   */
+  record Position(String part, long value, boolean isNew) {}
 
-  private byte[] head = {};
+  private final Map<String, Set<Long>> stored;
 
-  /** The part that the current file is; null before its first row. */
-  private @Nullable String part;
+  /** The files of earlier imports, and those that this one has started, by name. */
+  private final Map<String, CountedLines> files = new HashMap<>();
 
-  /** The parts that the source had before this import; null before the first row. */
-  private @Nullable Set<String> earlierParts;
+  private final Map<InputFile, String> added = new HashMap<>();
+  private final Set<InputFile> skipped = new HashSet<>();
+  private Supplier<byte[]> head = () -> new byte[0];
+  private @Nullable String addedName;
 
+  /** The current file; null before its first row. */
+  private @Nullable CountedLines current;
+
+  private boolean started;
   private boolean resumedEarlierPart;
-
-  private long lineEnd = -1;
+  private LineSpan line = LineSpan.NONE;
   private long rowOfLine;
 
-  /** See {@link IncrementSink#begin}. */
-  boolean begin(byte[] beginning) {
-    head = beginning;
-    part = null;
-    lineEnd = -1;
-    return LogPart.wholeLines(head) > 0;
+  /** Starts from the positions that the cluster has stored, by part. */
+  LogPositions(Map<String, Set<Long>> stored) {
+    this.stored = stored;
+    CountedLines.files(stored.keySet()).forEach(this::counted);
   }
 
-  /** The part of the current file: a known one that starts alike, or else a new one. */
-  String part(Supplier<Set<String>> known) {
-    if (part == null) {
-      Set<String> parts = known.get();
-      if (earlierParts == null) {
-        earlierParts = Set.copyOf(parts);
-      }
-      part =
-          LogPart.find(parts, head).orElseGet(() -> LogPart.name(head, LogPart.wholeLines(head)));
-      resumedEarlierPart |= earlierParts.contains(part);
-    }
-    return part;
+  CountedLines counted(String name) {
+    return files.computeIfAbsent(name, absent -> new CountedLines(name, stored));
+  }
+
+  /** Names a new file. By default, its name covers its whole head. */
+  void add(InputFile file, String name) {
+    added.put(file, name);
+  }
+
+  /** Excludes a file from the import. */
+  void skip(InputFile file) {
+    skipped.add(file);
+  }
+
+  /** See {@link IncrementSink#begin}. */
+  boolean begin(InputFile file, Supplier<byte[]> start) {
+    head = start;
+    addedName = added.get(file);
+    current = null;
+    line = LineSpan.NONE;
+    return !skipped.contains(file);
   }
 
   /** Whether the source had files, but none that was read now. An overlap cannot be ruled out. */
   boolean matchesNoEarlierFile() {
-    return earlierParts != null && !earlierParts.isEmpty() && !resumedEarlierPart;
+    return started && !stored.isEmpty() && !resumedEarlierPart;
   }
 
-  /**
-   * The position of the next row: the end of its line, and its index among the rows of the line.
-   */
-  long next(Row row) {
-    rowOfLine = row.end() == lineEnd ? rowOfLine + 1 : 0;
-    lineEnd = row.end();
-    return (lineEnd << ROW_BITS) + rowOfLine;
+  /** The position of the next row of the current file. */
+  Position next(Row row) {
+    if (current == null) {
+      String name = addedName == null ? nameOf(head.get(), row) : addedName;
+      started = true;
+      resumedEarlierPart |= stored.containsKey(name);
+      current = counted(name);
+    }
+    rowOfLine = row.span().equals(line) ? rowOfLine + 1 : 0;
+    line = row.span();
+    return new Position(current.part(line), current.position(line, rowOfLine), current.isNew(line));
+  }
+
+  private String nameOf(byte[] start, Row first) {
+    return LogPart.find(files.keySet(), start)
+        .orElseGet(() -> LogPart.nameOfHead(start, first.span().end()));
   }
 }

@@ -122,7 +122,7 @@ public final class MessageReader {
   private RowParser parser(String from) {
     return new RowParser(
         from,
-        () -> 0,
+        () -> LineSpan.NONE,
         plan.timeFormat() == null
             ? TimeFormat.any(plan.zone(), null)
             : TimeFormat.of(plan.timeFormat(), plan.zone()),

@@ -12,13 +12,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.zip.ZipException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.content.Content;
-import org.tallyring.files.follow.WholeLines;
 import org.tallyring.files.time.DateHours;
 import org.tallyring.topology.name.LabelRules;
 
@@ -143,7 +144,7 @@ public final class Replay {
           rows,
           new KeyInspector(look),
           content.isWhole() || content.workbook() != null,
-          content.parquet() == null ? Long.MAX_VALUE : PARQUET_SAMPLE);
+          read -> content.parquet() != null && read == PARQUET_SAMPLE);
     }
     boolean hasMore = content.parquet() != null || (file.isRegular() && !content.isWhole());
     if (!look.orders().isSettled() && hasMore) {
@@ -168,11 +169,11 @@ public final class Replay {
   }
 
   /** Reads rows to the end, which may be in the middle of one if it is not that of the file. */
-  private static void readAll(RowSource rows, RowHandler handler, boolean whole, long limit)
-      throws IOException {
+  private static void readAll(
+      RowSource rows, RowHandler handler, boolean whole, LongPredicate enough) throws IOException {
     try {
       rows.begin(handler);
-      for (long read = 0; read < limit && rows.readNext(handler); read++) {
+      for (long read = 0; !enough.test(read) && rows.readNext(handler); read++) {
         // Everything is told to the handler.
       }
     } catch (IOException e) {
@@ -207,30 +208,70 @@ public final class Replay {
     if (!scales.dependOnRows()) {
       return;
     }
+    forEachFile(
+        (file, form, content) -> {
+          long before = scales.fractions();
+          inspect(file, form, content, scales, () -> false);
+          if (!file.isRegular() && scales.fractions() > before) {
+            throw CliException.usage(
+                "--delta has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
+          }
+        });
+  }
+
+  /** Whether the rows of some file have event times. */
+  boolean mayHaveTimes() {
+    return plan.columns().time() != null
+        || forms.values().stream().anyMatch(form -> form.format().isLog());
+  }
+
+  /** Whether some file can be read only once, and ends. */
+  boolean readsPipe() {
+    return forms.keySet().stream().anyMatch(file -> !file.isRegular() && !file.isFollowed());
+  }
+
+  /** Whether a row is older than a time. Only the start of a stream is searched. */
+  boolean hasTimeBefore(long millis) {
+    OldRowFinder finder = new OldRowFinder(millis);
+    forEachFile(
+        (file, form, content) ->
+            inspect(file, form, content, finder.reading(plan.newTimeFormat(form)), finder::found));
+    return finder.found();
+  }
+
+  /** Reads a file before the import. It must not consume content that is a stream. */
+  interface Inspection {
+    void accept(InputFile file, FileForm form, Content content) throws IOException;
+  }
+
+  /** Inspects the checked files in order. */
+  void forEachFile(Inspection inspection) {
     forms.forEach(
         (file, form) -> {
-          long before = scales.fractions();
           try {
             Content content = file.content(bytes -> {});
-            try (RowSource rows =
-                form.opener()
-                    .open(
-                        file.isRegular()
-                            ? content.in()
-                            : new ByteArrayInputStream(FileFormatDetector.head(content)))) {
-              // The import reports a file that cannot be read to its end.
-              readAll(rows, scales, /* whole= */ false, Long.MAX_VALUE);
+            try {
+              inspection.accept(file, form, content);
             } finally {
               file.endLook(content);
             }
           } catch (IOException e) {
             throw unreadable(file, 0, e);
           }
-          if (!file.isRegular() && scales.fractions() > before) {
-            throw CliException.usage(
-                "--delta has decimals, and the scale of a new metric cannot be chosen from a stream. Add --scale, for example --scale 2");
-          }
         });
+  }
+
+  private static void inspect(
+      InputFile file, FileForm form, Content content, RowHandler handler, BooleanSupplier done)
+      throws IOException {
+    InputStream in =
+        file.isRegular()
+            ? content.in()
+            : new ByteArrayInputStream(FileFormatDetector.head(content));
+    try (RowSource rows = form.opener().open(in)) {
+      // The import reports a file that cannot be read to its end.
+      readAll(rows, handler, /* whole= */ false, read -> done.getAsBoolean());
+    }
   }
 
   /** Chooses the scales of new metrics. */
@@ -367,11 +408,14 @@ public final class Replay {
         throw CliException.usage(
             "--source needs a file with one event per line, and " + file.name() + " is not one");
       }
-      if (sink.isOfLog() && !sink.begin(content.head())) {
+      if (sink.isOfLog() && !sink.begin(file, content::headSoFar)) {
         return true;
       }
       boolean hasText = form.format().hasTypedCells() || content.head().length > 0;
-      try (RowSource rows = form.opener().open(linesOf(content, sink))) {
+      try (RowSource rows = form.opener().open(content.in())) {
+        if (sink.isOfLog()) {
+          rows.holdBackLastLine(line -> isIncomplete(file, line));
+        }
         TotalRow total =
             new TotalRow(
                 recording(form, sink), plan.columns().delta() != null && !sink.isOfLog(), notes);
@@ -424,7 +468,7 @@ public final class Replay {
       Predicate<Row> consumer) {
     return new RowParser(
         file.name(),
-        rows::end,
+        rows::span,
         plan.newTimeFormat(form),
         plan.defaultMetric(),
         metricNames,
@@ -445,8 +489,16 @@ public final class Replay {
     };
   }
 
-  private static InputStream linesOf(Content content, IncrementSink sink) {
-    return sink.isOfLog() ? new WholeLines(content.in()) : content.in();
+  private boolean isIncomplete(InputFile file, long line) {
+    boolean incomplete = file.isBeingWritten();
+    if (incomplete) {
+      notes.accept(
+          file.name()
+              + ":"
+              + line
+              + " has no line ending and may still be written, so it is left for the next import");
+    }
+    return incomplete;
   }
 
   private static CliException unreadable(InputFile file, long line, IOException e) {

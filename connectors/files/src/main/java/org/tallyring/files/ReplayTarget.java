@@ -1,19 +1,22 @@
 package org.tallyring.files;
 
 import io.grpc.StatusRuntimeException;
+import io.grpc.stub.AbstractBlockingStub;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.time.InstantSource;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.client.SourceRecorder;
 import org.tallyring.client.TallyringClient;
-import org.tallyring.client.TallyringException;
 import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.connection.Login;
 import org.tallyring.console.connection.ServerConnection;
@@ -24,12 +27,15 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.AdminServiceGrpc;
+import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.ErrorReason;
+import org.tallyring.proto.v1.GetSourcePositionsRequest;
 import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.SourcePosition;
 
 /**
  * Where a replay records.
@@ -71,13 +77,20 @@ public record ReplayTarget(
    */
   public Replay.Totals replay(Replay replay, Runnable givenUp) {
     // A followed file is new after every rotation.
-    return replay(replay, givenUp, sink -> {});
+    return replay(replay, givenUp, positions -> {});
   }
 
-  private Replay.Totals replay(Replay replay, Runnable givenUp, Consumer<ClientSink> finished) {
+  private Replay.Totals replay(Replay replay, Runnable givenUp, Consumer<LogPositions> finished) {
     try (ServerConnection connection = connection()) {
+      NamespaceDefinition existing = definition(connection);
+      LogPositions positions =
+          source == null
+              ? new LogPositions(Map.of())
+              : new SourceCheck(source, positions(connection, source), notes).check(replay);
+      ImportRetention retention = new ImportRetention(this, connection, Instant.now());
       NewScales scales = replay.newScales();
-      NamespaceMetrics metrics = metrics(connection, scales);
+      NamespaceMetrics metrics =
+          metrics(connection, scales, existing, retention.prepare(replay, existing));
       if (create && !(replay.hasOneMetric() && metrics.existed(replay.plan().defaultMetric()))) {
         replay.inspectDeltas(scales);
       }
@@ -89,20 +102,25 @@ public record ReplayTarget(
               login,
               namespace,
               source,
+              positions,
               deadline,
               InstantSource.system(),
               replay.rejections()::add,
               notes,
               givenUp)) {
         Replay.Totals totals = replay.run(metrics, sink);
-        finished.accept(sink);
+        finished.accept(positions);
+        // After a failure the cluster may be unreachable, and the totals must still be reported.
+        if (totals.failure() == null) {
+          retention.finish(sink.times());
+        }
         return totals;
       }
     }
   }
 
-  private void noteUnmatchedFiles(ClientSink sink) {
-    if (sink.matchesNoEarlierFile()) {
+  private void noteUnmatchedFiles(LogPositions positions) {
+    if (positions.matchesNoEarlierFile()) {
       notes.accept(
           "source "
               + source
@@ -137,7 +155,9 @@ public record ReplayTarget(
     if (source == null || earlier.isEmpty()) {
       return null;
     }
-    begun.addAll(partsOf(source));
+    try (ServerConnection connection = connection()) {
+      begun.addAll(positions(connection, source).keySet());
+    }
     for (Path path : earlier) {
       byte[] head = InputFile.of(path.toString(), InputStream.nullInputStream()).head();
       if (LogPart.find(begun, head).isPresent()) {
@@ -147,15 +167,35 @@ public record ReplayTarget(
     return null;
   }
 
-  private Set<String> partsOf(String log) {
-    try (TallyringClient client = client().build();
-        SourceRecorder known = client.source(log)) {
-      return known.parts();
-    } catch (TallyringException e) {
-      if (e.reason() == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
-        return Set.of();
+  /** The positions that the ranges have stored for a source, by part. */
+  Map<String, Set<Long>> positions(ServerConnection connection, String log) {
+    GetSourcePositionsRequest request =
+        GetSourcePositionsRequest.newBuilder().setNamespace(namespace).setSource(log).build();
+    Map<String, Set<Long>> parts = new HashMap<>();
+    for (SourcePosition stored :
+        patiently(
+            connection,
+            CounterServiceGrpc.newBlockingStub(connection.channel()),
+            stub -> positionsIfAny(stub, request))) {
+      Set<Long> ofPart = parts.computeIfAbsent(stored.getPart(), absent -> new HashSet<>());
+      if (stored.getPosition() >= 0) {
+        ofPart.add(stored.getPosition());
       }
-      throw CliException.failed(String.valueOf(e.getMessage()), e);
+      ofPart.addAll(stored.getRestoredPositionsList());
+      stored.getByMetricList().forEach(metric -> ofPart.add(metric.getPosition()));
+    }
+    return parts;
+  }
+
+  private static List<SourcePosition> positionsIfAny(
+      CounterServiceGrpc.CounterServiceBlockingStub stub, GetSourcePositionsRequest request) {
+    try {
+      return stub.getSourcePositions(request).getPositionsList();
+    } catch (StatusRuntimeException failure) {
+      if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND) {
+        return List.of();
+      }
+      throw failure;
     }
   }
 
@@ -171,16 +211,29 @@ public record ReplayTarget(
         .deadline(deadline);
   }
 
+  /** The namespace; null if it does not exist. */
+  @Nullable NamespaceDefinition definition(ServerConnection connection) {
+    ListNamespacesRequest all = ListNamespacesRequest.getDefaultInstance();
+    return patiently(connection, stub -> stub.listNamespaces(all)).getNamespacesList().stream()
+        .filter(other -> other.getName().equals(namespace))
+        .findFirst()
+        .orElse(null);
+  }
+
   /** The metrics of the namespace, made as they are asked for if that is wanted. */
   NamespaceMetrics metrics(ServerConnection connection, NewScales scales) {
-    ListNamespacesRequest all = ListNamespacesRequest.getDefaultInstance();
-    Optional<NamespaceDefinition> existing =
-        patiently(connection, stub -> stub.listNamespaces(all)).getNamespacesList().stream()
-            .filter(other -> other.getName().equals(namespace))
-            .findFirst();
-    if (existing.isPresent()) {
+    return metrics(
+        connection, scales, definition(connection), NamespaceDefinition.getDefaultInstance());
+  }
+
+  private NamespaceMetrics metrics(
+      ServerConnection connection,
+      NewScales scales,
+      @Nullable NamespaceDefinition existing,
+      NamespaceDefinition template) {
+    if (existing != null) {
       return new NamespaceMetrics(
-          existing.get(),
+          existing,
           labels,
           create ? metric -> createMetric(connection, definition(metric, scales)) : null);
     }
@@ -200,17 +253,17 @@ public record ReplayTarget(
           int scale =
               made[0]
                   ? createMetric(connection, definition)
-                  : createNamespace(connection, definition);
+                  : createNamespace(connection, template, definition);
           made[0] = true;
           return scale;
         });
   }
 
-  private int createNamespace(ServerConnection connection, MetricDefinition firstMetric) {
+  private int createNamespace(
+      ServerConnection connection, NamespaceDefinition template, MetricDefinition firstMetric) {
     CreateNamespaceRequest request =
         CreateNamespaceRequest.newBuilder()
-            .setNamespace(
-                NamespaceDefinition.newBuilder().setName(namespace).addMetrics(firstMetric))
+            .setNamespace(template.toBuilder().setName(namespace).addMetrics(firstMetric))
             .build();
     return patiently(connection, stub -> createUnlessTaken(stub, request))
         .map(stored -> Namespaces.scale(stored, firstMetric.getName()))
@@ -247,9 +300,14 @@ public record ReplayTarget(
 
   private <T> T patiently(
       ServerConnection connection, Function<AdminServiceGrpc.AdminServiceBlockingStub, T> rpc) {
+    return patiently(connection, AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
+  }
+
+  private <S extends AbstractBlockingStub<S>, T> T patiently(
+      ServerConnection connection, S stub, Function<S, T> rpc) {
     return connection.callWithin(
         deadline,
-        AdminServiceGrpc.newBlockingStub(connection.channel()),
+        stub,
         rpc,
         failure ->
             notes.accept(

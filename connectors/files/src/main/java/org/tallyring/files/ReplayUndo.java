@@ -1,6 +1,9 @@
 package org.tallyring.files;
 
+import java.util.Map;
+import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 import org.tallyring.client.SourceUndo;
 import org.tallyring.client.TallyringClient;
@@ -18,6 +21,9 @@ public final class ReplayUndo implements AutoCloseable {
   private final ReplayTarget target;
   private final TallyringClient client;
   private final SourceUndo undo;
+
+  /** Queried once, so that both passes give a row the same position. */
+  private @Nullable Map<String, Set<Long>> stored;
 
   private interface Step {
     void accept(String part, long position, Increment increment);
@@ -65,9 +71,12 @@ public final class ReplayUndo implements AutoCloseable {
 
   private void read(Replay replay, Step step) {
     try (ServerConnection connection = target.connection()) {
+      if (stored == null) {
+        stored = target.positions(connection, source);
+      }
       NamespaceMetrics metrics = target.metrics(connection, replay.newScales());
       replay.requireMetric(metrics);
-      String failure = replay.run(metrics, new Sink(step)).failure();
+      String failure = replay.run(metrics, new Sink(step, new LogPositions(stored))).failure();
       if (failure != null) {
         throw CliException.failed(failure);
       }
@@ -83,10 +92,11 @@ public final class ReplayUndo implements AutoCloseable {
   }
 
   private final class Sink implements IncrementSink {
-    private final LogPositions positions = new LogPositions();
+    private final LogPositions positions;
     private final Step step;
 
-    Sink(Step step) {
+    Sink(Step step, LogPositions positions) {
+      this.positions = positions;
       this.step = step;
     }
 
@@ -96,14 +106,15 @@ public final class ReplayUndo implements AutoCloseable {
     }
 
     @Override
-    public boolean begin(byte[] head) {
-      return positions.begin(head);
+    public boolean begin(InputFile file, Supplier<byte[]> head) {
+      return positions.begin(file, head);
     }
 
     @Override
     public boolean record(Row row) {
       row.requirePosition(source);
-      step.accept(positions.part(undo::parts), positions.next(row), row.toIncrement(null));
+      LogPositions.Position position = positions.next(row);
+      step.accept(position.part(), position.value(), row.toIncrement(null));
       return true;
     }
 

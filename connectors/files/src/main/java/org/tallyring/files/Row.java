@@ -10,8 +10,7 @@ import org.tallyring.console.failure.CliException;
  *
  * @param file the file's name as it was given
  * @param line the line's number, from 1
- * @param end how many bytes of the unpacked text there are up to the end of the line, so that
- *     reading can go on there; 0 where rows are not lines of text
+ * @param span its last line; none where rows are not lines of text
  * @param key valid by the rule for keys; not to be changed
  * @param user who did it, valid by the same rule, or empty for nobody; not to be changed
  * @param metric the name of an existing metric
@@ -25,7 +24,7 @@ import org.tallyring.console.failure.CliException;
 public record Row(
     String file,
     long line,
-    long end,
+    LineSpan span,
     byte[] key,
     byte[] user,
     String metric,
@@ -58,7 +57,7 @@ public record Row(
    * @throws CliException if rows are not lines of text
    */
   void requirePosition(String source) {
-    if (end == 0) {
+    if (span.equals(LineSpan.NONE)) {
       throw CliException.usage("--source", source, "files with one event per line");
     }
   }

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalLong;
-import java.util.function.LongSupplier;
 import java.util.function.Predicate;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.time.TimeFormat;
 import org.tallyring.proto.namespace.Decimals;
@@ -25,7 +25,7 @@ final class RowParser implements RowHandler {
   private static final byte[] NOBODY = {};
 
   private final String file;
-  private final LongSupplier end;
+  private final Supplier<LineSpan> span;
   private final @Nullable TimeFormat timeFormat;
   private final String defaultMetric;
   private final MetricNames metricNames;
@@ -41,7 +41,7 @@ final class RowParser implements RowHandler {
    * Makes a parser.
    *
    * @param file its name, for messages
-   * @param end tells where the line at hand ends, in bytes
+   * @param span locates the current line
    * @param timeFormat how times are written; null if there are none
    * @param defaultMetric the metric of rows that do not say
    * @param plain makes keys, users and names of metrics alike
@@ -49,7 +49,7 @@ final class RowParser implements RowHandler {
    */
   RowParser(
       String file,
-      LongSupplier end,
+      Supplier<LineSpan> span,
       @Nullable TimeFormat timeFormat,
       String defaultMetric,
       MetricNames metricNames,
@@ -58,7 +58,7 @@ final class RowParser implements RowHandler {
       Rejections rejections,
       Predicate<Row> consumer) {
     this.file = file;
-    this.end = end;
+    this.span = span;
     this.timeFormat = timeFormat;
     this.defaultMetric = defaultMetric;
     this.metricNames = metricNames;
@@ -158,7 +158,7 @@ final class RowParser implements RowHandler {
             new Row(
                 file,
                 line,
-                end.getAsLong(),
+                span.get(),
                 keyBytes,
                 userBytes,
                 metricName,

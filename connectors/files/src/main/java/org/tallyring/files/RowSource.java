@@ -2,6 +2,7 @@ package org.tallyring.files;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.function.LongPredicate;
 
 /** The rows of a file that was opened. Not thread-safe. */
 interface RowSource extends Closeable {
@@ -22,13 +23,13 @@ interface RowSource extends Closeable {
    */
   boolean readNext(RowHandler handler) throws IOException;
 
-  /**
-   * How many bytes of the unpacked text there are up to the end of what was read last; 0 where rows
-   * are not lines of text.
-   */
-  default long end() {
-    return 0;
+  /** The last line of the row that was read last; none where rows are not lines of text. */
+  default LineSpan span() {
+    return LineSpan.NONE;
   }
+
+  /** Omits a last line without a line ending, if {@code decision} accepts its number. */
+  default void holdBackLastLine(LongPredicate decision) {}
 
   /** The rows that a reader makes of lines. */
   static RowSource of(RowReader reader, LineSource lines) {
@@ -44,8 +45,13 @@ interface RowSource extends Closeable {
       }
 
       @Override
-      public long end() {
-        return lines.end();
+      public LineSpan span() {
+        return lines.span();
+      }
+
+      @Override
+      public void holdBackLastLine(LongPredicate decision) {
+        lines.holdBackLastLine(decision);
       }
 
       @Override

@@ -39,8 +39,10 @@ final class LineSourceTest {
                 return super.read(into, offset, Math.min(2, length));
               }
             })) {
-      assertThat(lines.next(handler)).isEqualTo(new Line(1, "a", 2));
-      assertThat(lines.next(handler)).isEqualTo(new Line(2, "b", 6));
+      lines.next(handler);
+      assertThat(lines.span().end()).isEqualTo(3);
+      lines.next(handler);
+      assertThat(lines.span().end()).isEqualTo(6);
       assertThat(lines.next(handler)).isNull();
     }
   }
@@ -49,13 +51,13 @@ final class LineSourceTest {
   void whereALineEndsIsKnownAlsoWhenItComesAgain() throws IOException {
     try (LineSource lines = source("\uFEFFé\nb\n".getBytes(StandardCharsets.UTF_8))) {
       Line first = lines.next(handler);
-      assertThat(lines.end()).isEqualTo(6);
+      assertThat(lines.span().end()).isEqualTo(6);
       lines.next(handler);
-      assertThat(lines.end()).isEqualTo(8);
+      assertThat(lines.span().end()).isEqualTo(8);
       assertThat(first).isNotNull();
       lines.putBack(List.of(first));
       lines.next(handler);
-      assertThat(lines.end()).isEqualTo(6);
+      assertThat(lines.span().end()).isEqualTo(6);
     }
   }
 
@@ -101,7 +103,7 @@ final class LineSourceTest {
       lines.putBack(List.of(a, b));
       assertThat(lines.next(handler)).isEqualTo(a);
       assertThat(lines.next(handler)).isEqualTo(b);
-      assertThat(lines.next(handler)).isEqualTo(new Line(3, "c", 6));
+      assertThat(lines.next(handler)).extracting(Line::number, Line::text).containsExactly(3L, "c");
     }
   }
 

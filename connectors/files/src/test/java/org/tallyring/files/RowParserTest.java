@@ -38,7 +38,7 @@ final class RowParserTest {
   private final RowParser parser =
       new RowParser(
           "f.csv",
-          () -> 0,
+          () -> LineSpan.NONE,
           TimeFormat.of("epoch_s", ZoneOffset.UTC),
           "clicks",
           new MetricNames(metrics, note -> {}),

@@ -2,10 +2,15 @@ package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
@@ -49,6 +54,50 @@ final class ReplayIT {
             Generators.accessLog(),
             Generators.sessions()),
         DataSelection.publicSets().stream());
+  }
+
+  @Test
+  void anImportWithCreateRetainsItsDaysThoughItsFirstRowIsCurrent() throws IOException {
+    Path file = file("k,t\na,%s\na,2019-03-01T10:00:00Z\n".formatted(Instant.now()));
+
+    cluster.tally().replay(file, "old-created", "--key", "k", "--time", "t");
+
+    assertThat(countOfOld("old-created", "day")).isEqualTo(1);
+  }
+
+  @Test
+  void anotherImportPrintsTheCommandThatRetainsItsHistory() throws IOException {
+    Tally tally = cluster.tally();
+    tally.run("namespace", "create", "old-warned", "--metrics", "clicks");
+    String file = file("k,t\na,2019-03-01T10:00:00Z\n").toString();
+
+    String warning =
+        tally
+            .run("replay", "--namespace", "old-warned", "--key", "k", "--time", "t", file)
+            .stderr();
+
+    assertThat(warning).contains("--retention day=", "--retention hour=");
+    String command =
+        warning.substring(warning.lastIndexOf("set old-warned"), warning.lastIndexOf('`'));
+    tally.run("namespace", command.split(" "));
+    tally.run("record", "a", "--namespace", "old-warned");
+    assertThat(countOfOld("old-warned", "hour")).isEqualTo(1);
+    assertThat(countOfOld("old-warned", "day")).isEqualTo(1);
+  }
+
+  private static Path file(String text) throws IOException {
+    return Files.writeString(processes.directory().resolve("old.csv"), text);
+  }
+
+  private static long countOfOld(String namespace, String window) {
+    return cluster
+        .api()
+        .get(
+            "/v1/namespaces/%s/metrics/clicks/counts/a?window=%s&at=2019-03-01T10:00:00Z"
+                .formatted(namespace, window))
+        .body()
+        .path("count")
+        .asLong();
   }
 
   @ParameterizedTest

@@ -65,6 +65,28 @@ final class UndoIT {
         .isEqualTo(3);
   }
 
+  @Test
+  void aCorrectedFileIsRejectedUntilItsEarlierVersionIsUndone() throws IOException {
+    String start = "day,product,qty\n2026-03-01,mug,7\n2026-03-02,mug,";
+    Path first = Files.writeString(processes.directory().resolve("first.csv"), start + "3");
+    Path second =
+        Files.writeString(
+            processes.directory().resolve("second.csv"), start + "4\n2026-03-03,mug,9");
+    String options = "--source shop --key product --time day --delta qty";
+    Tally tally = cluster.tally();
+    assertThat(tally.replay(first, "restated", options.split(" ")).lastLine())
+        .startsWith("recorded 2,");
+
+    Tally.Outcome rejected = tally.replay(second, "restated", options.split(" "));
+    assertThat(rejected.exitCode()).isEqualTo(1);
+    assertThat(rejected.stderr()).contains("second.csv has changed", "--undo");
+
+    tally.replay(first, "restated", (options + " --undo").split(" "));
+    tally.replay(second, "restated", options.split(" "));
+    assertThat(cluster.api().counts("restated", "clicks", List.of("mug")))
+        .isEqualTo(Map.of("mug", 20L));
+  }
+
   private Tally.Outcome replay(Path file, String options) {
     String all = "--source shop --key product --time time --event-id id --label country " + options;
     return cluster.tally().replay(file, "undo-file", all.split(" "));

@@ -1,11 +1,18 @@
 package org.tallyring.files.content;
 
 import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.SequenceInputStream;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.Objects;
+import org.apache.commons.io.input.TeeInputStream;
 import org.jspecify.annotations.Nullable;
 
 /** What a file holds when it is unpacked. Not thread-safe. */
@@ -19,7 +26,16 @@ public final class Content implements Closeable {
 
   private static final long POLL_MILLIS = 5;
 
-  private final BufferedInputStream in;
+  /** The first bytes of live content, which can be more than {@link #head()} waited for. */
+  private final ByteArrayOutputStream received =
+      new ByteArrayOutputStream() {
+        @Override
+        public synchronized void write(byte[] bytes, int offset, int length) {
+          super.write(bytes, offset, Math.min(length, HEAD_BYTES - count));
+        }
+      };
+
+  private BufferedInputStream in;
   private final @Nullable Path workbook;
   private final @Nullable Path parquet;
   private final boolean live;
@@ -43,7 +59,9 @@ public final class Content implements Closeable {
 
   private Content(InputStream in, @Nullable Path workbook, @Nullable Path parquet, boolean live) {
     this.parquet = parquet;
-    this.in = in instanceof BufferedInputStream buffered ? buffered : new BufferedInputStream(in);
+    InputStream from = live ? new TeeInputStream(in, received) : in;
+    this.in =
+        from instanceof BufferedInputStream buffered ? buffered : new BufferedInputStream(from);
     this.workbook = workbook;
     this.live = live;
   }
@@ -74,6 +92,30 @@ public final class Content implements Closeable {
       in.reset();
     }
     return head;
+  }
+
+  /** The {@link #head()} that was read earlier, extended by what has arrived since. */
+  public byte[] headSoFar() {
+    return live ? received.toByteArray() : Objects.requireNonNull(head);
+  }
+
+  /**
+   * Reads from the start without consuming. The bytes are spooled to a temporary file, and {@link
+   * #in()} returns them again once the stream is closed.
+   */
+  public InputStream spooled() throws IOException {
+    Path spool = Files.createTempFile("tally-", null);
+    spool.toFile().deleteOnExit();
+    OutputStream out = Files.newOutputStream(spool);
+    InputStream rest = in;
+    return new TeeInputStream(rest, out) {
+      @Override
+      public void close() throws IOException {
+        out.close();
+        InputStream again = Files.newInputStream(spool, StandardOpenOption.DELETE_ON_CLOSE);
+        Content.this.in = new BufferedInputStream(new SequenceInputStream(again, rest));
+      }
+    };
   }
 
   /** Whether {@link #head()} is everything. */

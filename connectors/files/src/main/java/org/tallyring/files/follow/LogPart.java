@@ -1,5 +1,6 @@
 package org.tallyring.files.follow;
 
+import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.util.Collection;
@@ -40,8 +41,18 @@ public final class LogPart {
     }
   }
 
+  /**
+   * The name of a part by the whole lines of its head. If those end before the first row does, it
+   * covers all of the head, because a header alone would match every file of its kind.
+   */
+  public static String nameOfHead(byte[] head, long firstRowEnd) {
+    int lines = wholeLines(head);
+    boolean wide = new String(head, 0, lines, StandardCharsets.ISO_8859_1).indexOf('\0') >= 0;
+    return name(head, lines == 0 || lines < firstRowEnd || wide ? head.length : lines);
+  }
+
   /** The length in a name; larger than any if it has none. */
-  private static int lengthOf(String part) {
+  public static int lengthOf(String part) {
     int dash = part.indexOf('-');
     try {
       return dash < 0 ? Integer.MAX_VALUE : Integer.parseInt(part, 0, dash, 10);

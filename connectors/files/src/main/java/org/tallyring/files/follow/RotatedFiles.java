@@ -12,6 +12,7 @@ import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.regex.Pattern;
 
 /** Finds the earlier files of a log, which stand beside it under longer names. */
 public final class RotatedFiles {
@@ -23,7 +24,15 @@ public final class RotatedFiles {
    */
   public record Version(Object identity, long size, FileTime modified) {}
 
+  private static final Pattern ROTATED_NAME =
+      Pattern.compile(".*[.-]\\d+(\\.(gz|bz2|xz|zst|zip))?");
+
   private RotatedFiles() {}
+
+  /** Whether a name ends in a number or a date, as those that logrotate gives do. */
+  public static boolean hasRotatedName(String name) {
+    return ROTATED_NAME.matcher(name).matches();
+  }
 
   /**
    * Those of {@code access.log}, such as {@code access.log.1} and {@code access.log-1201.gz};

@@ -1,0 +1,175 @@
+package org.tallyring.files;
+
+import java.io.IOException;
+import java.nio.charset.Charset;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.files.LineSource.Line;
+
+/**
+ * Encodes the source positions of one file's rows, and compares the file with the stored ones.
+ *
+ * <p>A position is a byte offset, a flag and 19 bits of the {@link LineSpan#checksum}. The offset
+ * is the start of the line plus the row's number in it, so it does not depend on the line ending.
+ * Each range stores the position of its last row, and thereby a checksum of the file up to there.
+ *
+ * <p>A legacy position has the end of the line as its offset, no flag, and the row's index in the
+ * line. An undo must reproduce every position, so the later rows of such a file go to a second
+ * part, which leaves the boundary between the two encodings visible. Not thread-safe.
+ */
+final class CountedLines {
+
+  static final int CHECKSUM_BITS = 19;
+
+  private static final String CONTINUATION = "+";
+  private static final long FLAG = 1L << CHECKSUM_BITS;
+  private static final int OFFSET_SHIFT = CHECKSUM_BITS + 1;
+
+  /** Bounds the quadratic search for the start of a line that was counted while incomplete. */
+  private static final int MAX_PREFIX_BYTES = 4096;
+
+  /** How a file differs from what was counted. */
+  sealed interface Difference {}
+
+  /** The file ends before the last counted line. */
+  record Shorter() implements Difference {}
+
+  /** A line in an interval was changed, added or removed. */
+  record Changed(long firstLine, long lastLine) implements Difference {}
+
+  /** A line was counted when it was only {@code counted}. */
+  record Extended(long line, String counted) implements Difference {}
+
+  private final String part;
+  private final String checksummedPart;
+  private final NavigableSet<Long> stored = new TreeSet<>();
+
+  /** The end of the last line with a legacy position; 0 if there is none. */
+  private final long legacyEnd;
+
+  /** The checksums that incomplete lines were counted with, by the start of the line. */
+  private final Map<Long, Long> incomplete = new HashMap<>();
+
+  /**
+   * Selects the positions of a file.
+   *
+   * @param positions those of the whole source, by part
+   */
+  CountedLines(String part, Map<String, ? extends Collection<Long>> positions) {
+    String continuation = part + CONTINUATION;
+    Stream.of(part, continuation)
+        .flatMap(name -> Stream.ofNullable(positions.get(name)))
+        .forEach(stored::addAll);
+    this.part = part;
+    legacyEnd =
+        stored.stream()
+            .filter(CountedLines::isLegacy)
+            .mapToLong(CountedLines::offset)
+            .max()
+            .orElse(0);
+    checksummedPart = legacyEnd > 0 || positions.containsKey(continuation) ? continuation : part;
+  }
+
+  /** The names of the files in a source, given the names of its parts. */
+  static Set<String> files(Set<String> parts) {
+    return parts.stream().map(name -> name.replace(CONTINUATION, "")).collect(Collectors.toSet());
+  }
+
+  private static boolean isLegacy(long position) {
+    return (position & FLAG) == 0;
+  }
+
+  static long offset(long position) {
+    return position >>> OFFSET_SHIFT;
+  }
+
+  /** The stored bits of a checksum, or the checksum of a position. */
+  static int checksum(long value) {
+    return (int) (value & (FLAG - 1));
+  }
+
+  /** The stored positions that have a checksum, ascending. */
+  List<Long> checksummed() {
+    return stored.stream().filter(position -> !isLegacy(position)).toList();
+  }
+
+  String part(LineSpan line) {
+    return line.start() < legacyEnd ? part : checksummedPart;
+  }
+
+  /** The position of a row, which has an index among the rows of its line. */
+  long position(LineSpan line, long index) {
+    if (line.start() < legacyEnd) {
+      return (line.end() << OFFSET_SHIFT) + index;
+    }
+    long sum =
+        incomplete.isEmpty()
+            ? line.checksum()
+            : incomplete.getOrDefault(line.start(), line.checksum());
+    return (line.start() + 1 + index) << OFFSET_SHIFT | FLAG | checksum(sum);
+  }
+
+  /** Whether a line lies after all counted ones. */
+  boolean isNew(LineSpan line) {
+    return stored.isEmpty() || line.start() >= offset(stored.last());
+  }
+
+  /**
+   * Reads a file up to its last counted line.
+   *
+   * @param tolerateExtended whether to continue after a line that has grown, which then keeps the
+   *     position that it was counted at. It is reported only while it is the last counted line
+   * @return null if the counted part is unchanged
+   */
+  @Nullable Difference compare(LineSource lines, boolean tolerateExtended) throws IOException {
+    Line line = null;
+    long verified = 0;
+    Extended extended = null;
+    for (long position : stored) {
+      while (line == null || line.span().end() < offset(position)) {
+        line = lines.next(RowHandler.NONE);
+        if (line == null) {
+          return new Shorter();
+        }
+      }
+      extended = null;
+      if (isLegacy(position)) {
+        if (line.span().end() != offset(position)) {
+          return new Changed(1, line.number());
+        }
+      } else if (checksum(line.span().checksum()) == checksum(position)) {
+        verified = line.number();
+      } else {
+        String prefix = countedPrefix(line, lines.charset(), position);
+        if (prefix == null) {
+          return new Changed(Math.min(verified + 1, line.number()), line.number());
+        }
+        extended = new Extended(line.number(), prefix);
+        if (!tolerateExtended) {
+          break;
+        }
+        incomplete.put(line.span().start(), position);
+      }
+    }
+    return extended;
+  }
+
+  private static @Nullable String countedPrefix(Line line, Charset charset, long position) {
+    byte[] bytes = line.text().getBytes(charset);
+    for (int length = Math.min(bytes.length - 1, MAX_PREFIX_BYTES); length > 0; length--) {
+      long sum = line.previous().checksum() + LineSource.hash(bytes, 0, length);
+      if (checksum(sum) == checksum(position)) {
+        return new String(bytes, 0, length, charset);
+      }
+    }
+    return null;
+  }
+}

@@ -1,0 +1,46 @@
+package org.tallyring.files;
+
+import java.time.DateTimeException;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.files.time.TimeFormat;
+
+/** Searches files for a row that is older than a cutoff. Not thread-safe. */
+final class OldRowFinder implements RowHandler {
+
+  private final long cutoffMillis;
+  private @Nullable TimeFormat format;
+  private boolean found;
+
+  OldRowFinder(long cutoffMillis) {
+    this.cutoffMillis = cutoffMillis;
+  }
+
+  /** Continues with a file whose times have this format. */
+  RowHandler reading(TimeFormat next) {
+    format = next;
+    return this;
+  }
+
+  boolean found() {
+    return found;
+  }
+
+  @Override
+  public void row(
+      long line,
+      String key,
+      @Nullable String time,
+      @Nullable String metric,
+      @Nullable String delta,
+      @Nullable String eventId,
+      @Nullable String user) {
+    try {
+      found |= time != null && format != null && format.millis(time) < cutoffMillis;
+    } catch (DateTimeException invalid) {
+      // The import rejects the row.
+    }
+  }
+
+  @Override
+  public void rejected(long line, String reason) {}
+}

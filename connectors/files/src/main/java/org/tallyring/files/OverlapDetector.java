@@ -1,0 +1,139 @@
+package org.tallyring.files;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.tallyring.files.LineSource.Line;
+import org.tallyring.files.follow.LogPart;
+
+/**
+ * Searches a new file for rows that were counted from an earlier one, as in a download of the last
+ * 30 days that is repeated a day later.
+ *
+ * <p>The cluster knows two things about an earlier file. Its part name is a hash of its header and
+ * first row. Two adjacent positions give the length and the checksum of the segment between two of
+ * its last lines. Either is evidence only if it occurs once in the new file, because otherwise
+ * distinct events have equal lines. Not thread-safe.
+ */
+final class OverlapDetector {
+
+  /** Longer segments are not found. */
+  private static final int MAX_SEGMENT_LINES = 64;
+
+  /** Rows without a time recur by chance, so it takes this many in sequence. */
+  private static final int MIN_UNTIMED_LINES = 8;
+
+  /** The accepted probability that checksums match by chance in one file. */
+  private static final double FALSE_POSITIVES = 1e-6;
+
+  private record Shape(long length, int checksum) {}
+
+  private record Segment(String file, int index) {}
+
+  /** Consecutive segments that were found, from {@code firstLine} to the end of {@code last}. */
+  private record Run(Segment last, int segments, long firstLine) {}
+
+  private final Set<String> files;
+  private final Set<Integer> nameLengths;
+  private final Map<Shape, Segment> segments = new HashMap<>();
+
+  /** Spares nearly all lookups in {@link #segments}. */
+  private final BitSet checksums = new BitSet();
+
+  /** Indexes the stored positions of a source, given by part. */
+  OverlapDetector(Map<String, Set<Long>> positions) {
+    files = CountedLines.files(positions.keySet());
+    nameLengths = files.stream().map(LogPart::lengthOf).collect(Collectors.toSet());
+    for (String file : files) {
+      List<Long> stored = new CountedLines(file, positions).checksummed();
+      for (int i = 1; i < stored.size(); i++) {
+        long from = stored.get(i - 1);
+        long to = stored.get(i);
+        Shape shape =
+            new Shape(
+                CountedLines.offset(to) - CountedLines.offset(from),
+                CountedLines.checksum(to - from));
+        segments.put(shape, new Segment(file, i));
+        checksums.set(shape.checksum());
+      }
+    }
+  }
+
+  /**
+   * Returns the number of a line that was counted before.
+   *
+   * @param header the bytes before the first row; null if the rows have no times
+   */
+  OptionalLong find(LineSource lines, byte @Nullable [] header) throws IOException {
+    // By part name or segment: the line where it was found, or 0 if it was found again.
+    Map<Object, Long> evidence = new HashMap<>();
+    long[] starts = new long[MAX_SEGMENT_LINES];
+    long[] sums = new long[MAX_SEGMENT_LINES];
+    @Nullable Run[] runs = new Run[MAX_SEGMENT_LINES];
+    long read = 0;
+    for (Line line = lines.next(RowHandler.NONE);
+        line != null;
+        line = lines.next(RowHandler.NONE)) {
+      String name = header == null ? null : nameStartingWith(header, line, lines);
+      if (name != null && files.contains(name)) {
+        evidence.merge(name, line.number(), (first, again) -> 0L);
+      }
+      Run run = null;
+      for (int i = 0; i < Math.min(read, MAX_SEGMENT_LINES); i++) {
+        int checksum = CountedLines.checksum(line.span().checksum() - sums[i]);
+        Segment segment =
+            checksums.get(checksum)
+                ? segments.get(new Shape(line.span().start() - starts[i], checksum))
+                : null;
+        if (segment != null) {
+          Run before = runs[i];
+          run =
+              before != null && before.last.equals(new Segment(segment.file, segment.index - 1))
+                  ? new Run(segment, before.segments + 1, before.firstLine)
+                  : new Run(segment, 1, line.number());
+        }
+      }
+      if (run != null && isSignificant(run, line.number(), header != null)) {
+        evidence.merge(run.last, run.firstLine, (first, again) -> 0L);
+      }
+      int slot = (int) (read++ % MAX_SEGMENT_LINES);
+      starts[slot] = line.span().start();
+      sums[slot] = line.span().checksum();
+      runs[slot] = run;
+    }
+    return evidence.values().stream().mapToLong(Long::longValue).filter(line -> line > 0).min();
+  }
+
+  private boolean isSignificant(Run run, long lastLine, boolean timed) {
+    double trials = (double) lastLine * segments.size();
+    return Math.scalb(trials, -CountedLines.CHECKSUM_BITS * run.segments) < FALSE_POSITIVES
+        && (timed || lastLine - run.firstLine + 1 >= MIN_UNTIMED_LINES);
+  }
+
+  /** The name of a file that has a line as its first row; null if no known name has its length. */
+  private @Nullable String nameStartingWith(byte[] header, Line line, LineSource lines) {
+    int length = header.length + (int) (line.span().end() - line.span().start());
+    if (!nameLengths.contains(length)) {
+      return null;
+    }
+    byte[] text = line.text().getBytes(lines.charset());
+    byte[] start =
+        ByteBuffer.allocate(length)
+            .put(header)
+            .put(text, 0, Math.min(text.length, length - header.length))
+            .array();
+    int ending = length - header.length - text.length;
+    if (ending > 0) {
+      start[length - ending] = '\r';
+      start[length - 1] = '\n';
+    }
+    return LogPart.name(start, length);
+  }
+}
