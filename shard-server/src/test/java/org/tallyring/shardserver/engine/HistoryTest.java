@@ -45,6 +45,7 @@ import org.tallyring.shardserver.engine.counts.Ranking;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
@@ -481,5 +482,34 @@ class HistoryTest {
                 .setSequence(sequence)
                 .setPieces(bytes.toByteString()))
         .build();
+  }
+
+  @Test
+  void aRestoreIntoFewerRangesListsThePositionsOfTheEarlierOnes() {
+    NamespaceDefinition.Builder definition =
+        NamespaceDefinition.newBuilder()
+            .setRevision(1)
+            .addMetrics(MetricDefinition.newBuilder().setName("sales"));
+    ModelCluster cluster = new ModelCluster(2, StorageFormat.LATEST, 1);
+    cluster.applyEverywhere(Rows.defined(definition), Batches.NOON);
+    for (int range = 0; range < 2; range++) {
+      cluster.record(
+          range,
+          Batches.batch()
+              .row("sales", "key-" + range, 1, Batches.NOON)
+              .readFrom("log", "part", 10 + range)
+              .accepted());
+    }
+
+    RangeEngine restored = cluster.restored(1, definition, Batches.NOON).owner(0).engine;
+
+    assertThat(restored.sourcePositions(Batches.UID, "log"))
+        .singleElement()
+        .satisfies(
+            position -> {
+              List<Long> all = new ArrayList<>(position.getRestoredPositionsList());
+              all.add(position.getPosition());
+              assertThat(all).contains(10L, 11L);
+            });
   }
 }

@@ -70,6 +70,11 @@ public final class PartPosition {
     return position;
   }
 
+  /** The positions of earlier ranges, each of which holds for only some keys. */
+  List<Long> restored() {
+    return earlier.stream().map(Earlier::position).toList();
+  }
+
   /** The highest position that was counted for a key. */
   public long of(byte[] keys, int start, int length) {
     long highest = position;

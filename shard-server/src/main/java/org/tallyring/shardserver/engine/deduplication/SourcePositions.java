@@ -119,7 +119,7 @@ public final class SourcePositions {
   }
 
   /**
-   * The positions of a source that hold for all keys of the range.
+   * The positions of a source that hold for all keys of the range, and the restored ones.
    *
    * @param metrics those to list separately
    */
@@ -129,9 +129,12 @@ public final class SourcePositions {
         (part, byMetric) -> {
           long highest =
               byMetric.values().stream().mapToLong(PartPosition::ofAllKeys).max().orElse(NOTHING);
-          if (part.source.equals(source) && highest != NOTHING) {
+          List<Long> restored =
+              byMetric.values().stream().flatMap(each -> each.restored().stream()).toList();
+          if (part.source.equals(source) && (highest != NOTHING || !restored.isEmpty())) {
             SourcePosition.Builder position =
                 SourcePosition.newBuilder().setPart(part.part).setPosition(highest);
+            position.addAllRestoredPositions(restored);
             for (String metric : metrics) {
               long shared = ofAllKeys(shared(part, metric));
               long own = Math.max(shared, ofAllKeys(byMetric.get(metric)));
