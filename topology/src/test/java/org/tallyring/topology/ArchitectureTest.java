@@ -21,7 +21,8 @@ import java.util.UUID;
 import java.util.function.Predicate;
 
 /**
- * Topology is arithmetic: the same input gives the same output, in every process and at all times.
+ * Checks that the module is pure: the same input gives the same output, in every process and at any
+ * time.
  */
 @AnalyzeClasses(
     packages = "org.tallyring.topology",
@@ -29,7 +30,7 @@ import java.util.function.Predicate;
 final class ArchitectureTest {
 
   @ArchTest
-  static final ArchRule NOTHING_BUT_THE_JDK_AND_A_HASH =
+  static final ArchRule DEPENDS_ONLY_ON_THE_JDK_AND_HASH4J =
       classes()
           .should()
           .onlyDependOnClassesThat(
@@ -82,7 +83,7 @@ final class ArchitectureTest {
                       .or(resideInAnyPackage("java.util.random..", "java.security.."))));
 
   @ArchTest
-  static final ArchRule PACKAGES_DEPEND_ONE_WAY =
+  static final ArchRule NO_PACKAGE_CYCLES =
       slices().matching("org.tallyring.topology.(*)..").should().beFreeOfCycles();
 
   private static DescribedPredicate<JavaAccess<?>> access(

@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Which shard should own each range of a cluster; a range can be without an owner.
+ * The intended owner of each range; a range may have none. Immutable.
  *
- * <p>It is the wish. Who really serves a range, and at which epoch, is what the range's own record
- * says, and the two differ while ranges move. Immutable.
+ * <p>This is the desired state. A range's own record holds its actual owner and epoch, and the two
+ * differ while the range moves.
  */
 public final class Assignment {
 
@@ -28,27 +28,27 @@ public final class Assignment {
   }
 
   /**
-   * An assignment from its stored form.
+   * Creates an assignment from its stored form.
    *
    * @param owners element {@code i} is the shard of range {@code i}; an empty string for none
-   * @throws IllegalArgumentException if a ring cannot have that many ranges
+   * @throws IllegalArgumentException if the number of ranges is invalid
    */
   public static Assignment of(List<String> owners) {
     return new Assignment(owners);
   }
 
-  /** The assignment of a new cluster: no range has an owner. */
+  /** Returns the assignment of a new cluster, in which no range has an owner. */
   public static Assignment empty(int rangeCount) {
     return new Assignment(Collections.nCopies(rangeCount, NONE));
   }
 
-  /** How many ranges the ring has, with or without an owner. */
+  /** Returns the number of ranges, including those without an owner. */
   public int rangeCount() {
     return owners.size();
   }
 
   /**
-   * The shard that should own a range; null for none.
+   * Returns the shard that should own a range; null for none.
    *
    * @throws IndexOutOfBoundsException if there is no such range
    */
@@ -57,7 +57,7 @@ public final class Assignment {
     return owner.isEmpty() ? null : owner;
   }
 
-  /** The ranges of a shard in ascending order; empty for a shard that owns none. */
+  /** Returns the ranges of a shard in ascending order; empty if it owns none. */
   public List<Integer> rangesOf(String shard) {
     return shard.isEmpty()
         ? List.of()
@@ -67,7 +67,7 @@ public final class Assignment {
             .toList();
   }
 
-  /** How many ranges each shard owns, by shard; without the shards that own none. */
+  /** Returns the number of ranges by shard, omitting shards that own none. */
   public Map<String, Integer> load() {
     SortedMap<String, Integer> load = new TreeMap<>();
     for (String owner : owners) {
@@ -78,9 +78,7 @@ public final class Assignment {
     return Collections.unmodifiableSortedMap(load);
   }
 
-  /**
-   * The stored form: element {@code i} is the shard of range {@code i}, an empty string for none.
-   */
+  /** Returns the stored form, as {@link #of} accepts it. */
   public List<String> toList() {
     return owners;
   }

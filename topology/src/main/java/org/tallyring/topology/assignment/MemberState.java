@@ -3,20 +3,20 @@ package org.tallyring.topology.assignment;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** How a shard stands in its cluster. */
+/** A shard's membership state. */
 public enum MemberState {
-  /** It has registered, and has not served a share of the ranges yet. */
+  /** Registered, but not yet serving its share of the ranges. */
   JOINING,
-  /** It serves its share of the ranges. */
+  /** Serving its share of the ranges. */
   ACTIVE,
-  /** It hands its ranges on and is given none, because somebody wants to stop it. */
+  /** Handing off its ranges before it is stopped. It is assigned no new ones. */
   DRAINING,
-  /** It was drained and has gone; nothing waits for it. */
+  /** Left after draining; the cluster does not wait for it. */
   LEFT,
-  /** It has gone with ranges in its name; they go to others. */
+  /** Lost while it still owned ranges, which are reassigned. */
   DEAD;
 
-  /** The states that may follow this one. */
+  /** Returns the states that may follow this one. */
   public Set<MemberState> next() {
     return switch (this) {
       case JOINING -> EnumSet.of(ACTIVE, DRAINING, LEFT, DEAD);
@@ -27,9 +27,9 @@ public enum MemberState {
   }
 
   /**
-   * This state, left for another.
+   * Validates a transition and returns the target state.
    *
-   * @throws IllegalStateException if that is not a legal move
+   * @throws IllegalStateException if the transition is not allowed
    */
   public MemberState to(MemberState target) {
     if (!next().contains(target)) {

@@ -3,20 +3,20 @@ package org.tallyring.topology.assignment;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * A live shard as placement sees it.
+ * A live shard server, as input to placement.
  *
- * @param id its name, by the rule of {@link NameRules}
+ * @param id its name, which follows {@link NameRules}
  * @param weight its share of the ranges relative to the other shards' weights, 1 to {@value
  *     #MAX_WEIGHT}
- * @param zone its failure zone, for people to read; may be empty. It has no part in placement: a
- *     range has one owner at a time, and the copies of its journal are spread over bookies' zones
+ * @param zone its failure zone, for display only; may be empty. Placement ignores it: a range has
+ *     one owner at a time, and its journal's replicas are spread over the bookies' zones
  */
 public record Shard(String id, int weight, String zone) {
 
   /** The highest weight. It bounds the ring's size, which grows with the sum of all weights. */
   public static final int MAX_WEIGHT = 100;
 
-  /** Refuses a name or a weight outside its rule. */
+  /** Validates the name and the weight. */
   public Shard {
     String violation = NameRules.violation("shard", id);
     if (violation != null) {

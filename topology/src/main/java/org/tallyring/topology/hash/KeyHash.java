@@ -6,15 +6,15 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
- * The hash that places a key on the ring: XXH3-64, seed 0, over the namespace in UTF-8, one zero
+ * Maps a key to its position on the ring: XXH3-64, seed 0, over the namespace in UTF-8, one zero
  * byte, then the key.
  *
- * <p>It is part of the wire contract and fixed for ever: clients and shards compute it apart from
- * each other, and if they differed, counts would go to ranges where nobody looks for them. The
- * golden vectors in {@code key-hash-vectors.tsv} hold it in place. The zero byte, which no
- * namespace and no key can contain, keeps ("a", "bc") and ("ab", "c") apart.
+ * <p>The hash is part of the wire contract and must never change. Clients and shards compute it
+ * independently, and a mismatch would put counts in ranges where queries do not find them. The
+ * golden vectors in {@code key-hash-vectors.tsv} pin it. The zero byte, which no namespace or key
+ * can contain, distinguishes ("a", "bc") from ("ab", "c").
  *
- * <p>An instance hashes keys of one namespace without allocation; it is not thread-safe.
+ * <p>An instance hashes the keys of one namespace in a reused buffer. Not thread-safe.
  */
 public final class KeyHash {
 
@@ -26,14 +26,14 @@ public final class KeyHash {
   private final int prefixLength;
   private byte[] buffer;
 
-  /** A hash of keys of {@code namespace}. */
+  /** Creates a hasher for the keys of a namespace. */
   public KeyHash(String namespace) {
     byte[] name = namespace.getBytes(StandardCharsets.UTF_8);
     prefixLength = name.length + 1;
     buffer = Arrays.copyOf(name, prefixLength + 64);
   }
 
-  /** The hash of the key in {@code bytes[offset, offset + length)}. */
+  /** Hashes the key in {@code bytes[offset, offset + length)}. */
   public long hash(byte[] bytes, int offset, int length) {
     int total = prefixLength + length;
     if (total > buffer.length) {
@@ -43,7 +43,7 @@ public final class KeyHash {
     return XXH3.hashBytesToLong(buffer, 0, total);
   }
 
-  /** The hash of a whole key. */
+  /** Hashes a key. */
   public long hash(byte[] key) {
     return hash(key, 0, key.length);
   }

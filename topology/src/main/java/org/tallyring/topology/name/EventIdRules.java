@@ -11,31 +11,31 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an event id may be, 1 to {@value #MAX_LENGTH} bytes of any value, and how people write it.
+ * Validates and parses event ids, which are 1 to {@value #MAX_LENGTH} arbitrary bytes.
  *
- * <p>A text means one id, by the first of these rules that fits:
+ * <p>A string maps to an id by the first rule that matches:
  *
  * <ol>
- *   <li>It begins with {@code 0x}: 2 to 32 hexadecimal digits follow, two for each byte.
- *   <li>It has the form of a UUID, 8-4-4-4-12 hexadecimal digits: the 16 bytes of the UUID.
- *   <li>Its UTF-8 has 1 to 16 bytes: those.
- *   <li>Its UTF-8 has up to 128 bytes, as ids of other systems have: the XXH3 hash of 128 bits of
- *       them, seed 0, the highest byte first.
+ *   <li>{@code 0x} and up to 32 more characters: these must be hexadecimal digits, two per byte.
+ *   <li>A UUID, 8-4-4-4-12 hexadecimal digits: its 16 bytes.
+ *   <li>1 to 16 bytes of UTF-8: those bytes.
+ *   <li>Up to 128 bytes of UTF-8, such as another system's id: their 128-bit XXH3 hash, seed 0,
+ *       big-endian.
  * </ol>
  *
- * <p>So upper and lower case make no difference in the first two and do in the others. Two of 173
- * million hashed ids, which is 1,000 a second for two days, are the same once in 10^22. Stateless
- * and thread-safe.
+ * <p>Only the first two forms ignore the case of their digits. Among 173 million hashed ids
+ * (1,000/s for two days), the probability of a collision is below 10^-22. Stateless and
+ * thread-safe.
  */
 public final class EventIdRules {
 
-  /** The most bytes an event id can have. */
+  /** The maximum length of an event id, in bytes. */
   public static final int MAX_LENGTH = 16;
 
-  /** The rule for bytes, for messages. */
+  /** The rule for binary ids, for error messages. */
   public static final String RULE = "1 to " + MAX_LENGTH + " bytes";
 
-  /** The rule for text, for messages. */
+  /** The rule for string ids, for error messages. */
   public static final String TEXT_RULE =
       "a UUID, 0x and 2 to 32 hexadecimal digits, or a string of 1 to 128 bytes";
 
@@ -48,17 +48,17 @@ public final class EventIdRules {
 
   private EventIdRules() {}
 
-  /** What is wrong with an event id of this many bytes, in a sentence; null if nothing is. */
+  /** Returns the error message for an event id of this many bytes; null if the length is valid. */
   public static @Nullable String violation(int length) {
     return length >= 1 && length <= MAX_LENGTH
         ? null
         : "event_id: " + length + " bytes (expected: " + RULE + ")";
   }
 
-  /** The id that a text means; null if it is none. */
+  /** Parses an event id; null if the string is invalid. */
   public static byte @Nullable [] parse(String text) {
-    // What is longer than all bytes of an id is another system's, such as the hash of a
-    // transaction.
+    // A longer hexadecimal string is another system's id, such as a transaction hash, and is
+    // hashed.
     if (text.startsWith(HEX_PREFIX) && text.length() <= HEX_PREFIX.length() + 2 * MAX_LENGTH) {
       return HEX.matcher(text).matches()
           ? HexFormat.of().parseHex(text, HEX_PREFIX.length(), text.length())
@@ -67,7 +67,7 @@ public final class EventIdRules {
     if (UUID_TEXT.matcher(text).matches()) {
       return HexFormat.of().parseHex(text.replace("-", ""));
     }
-    // Not more characters than bytes: a long text is not worth encoding.
+    // UTF-8 has at least one byte per char, so a long string can be rejected without encoding it.
     if (text.isEmpty() || text.length() > MAX_TEXT_BYTES) {
       return null;
     }
@@ -85,8 +85,8 @@ public final class EventIdRules {
   }
 
   /**
-   * The id of an event that is known by a name within the place that it comes from, as a CloudEvent
-   * is by {@code id} and {@code source}: the hash of both, with a zero byte between them.
+   * Returns the id of an event whose name is unique only within its source, such as a CloudEvent's
+   * {@code id} and {@code source}: the hash of both, separated by a zero byte.
    */
   public static byte[] within(String source, String id) {
     return hash((source + '\0' + id).getBytes(StandardCharsets.UTF_8));

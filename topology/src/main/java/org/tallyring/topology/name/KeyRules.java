@@ -7,18 +7,18 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a key may be: 1 to {@value #MAX_LENGTH} bytes of UTF-8 without control characters.
+ * Validates keys: 1 to {@value #MAX_LENGTH} bytes of UTF-8 without control characters.
  *
  * <p>Control characters are Unicode's category Cc: U+0000-001F, U+007F and U+0080-009F. They are
- * refused because keys are written, one a line and separated by tabs, to terminals and files. UTF-8
- * is checked strictly (no overlong forms, no encoded surrogates, nothing above U+10FFFF), because
- * two spellings of one character would be two keys that look the same.
+ * rejected because keys are written to terminals and files as tab-separated lines. UTF-8 is checked
+ * strictly (no overlong forms, no encoded surrogates, nothing above U+10FFFF), because two
+ * encodings of one character would be two keys that look the same.
  *
  * <p>Stateless and thread-safe.
  */
 public final class KeyRules {
 
-  /** The most bytes a key can have. */
+  /** The maximum length of a key, in bytes. */
   public static final int MAX_LENGTH = 2_048;
 
   /*
@@ -47,20 +47,20 @@ public final class KeyRules {
   private KeyRules() {}
 
   /**
-   * What is wrong with the key in {@code bytes[offset, offset + length)}, in a sentence that names
-   * the first byte at fault; null if the key is valid. Does not allocate for a valid key.
+   * Validates the key in {@code bytes[offset, offset + length)}. Does not allocate for a valid key.
    *
-   * @throws IndexOutOfBoundsException if that is not a part of the array
+   * @return an error message that names the first invalid byte; null if the key is valid
+   * @throws IndexOutOfBoundsException if the slice is outside the array
    */
   public static @Nullable String violation(byte[] bytes, int offset, int length) {
     return violation("key", bytes, offset, length);
   }
 
   /**
-   * The same of anything that follows the rule for keys, such as a user.
+   * Validates another value that follows the rule for keys, such as a user.
    *
-   * @param name what the sentence calls it
-   * @throws IndexOutOfBoundsException if that is not a part of the array
+   * @param name the field name for the error message
+   * @throws IndexOutOfBoundsException if the slice is outside the array
    */
   public static @Nullable String violation(String name, byte[] bytes, int offset, int length) {
     Objects.checkFromIndexSize(offset, length, bytes.length);
@@ -85,7 +85,9 @@ public final class KeyRules {
     return null;
   }
 
-  /** The bytes of the character at {@code i}, or {@link #MALFORMED}, or {@link #CONTROL}. */
+  /**
+   * Returns the byte length of the character at {@code i}, {@link #MALFORMED} or {@link #CONTROL}.
+   */
   private static int characterSize(byte[] bytes, int i, int end) {
     int first = bytes[i] & 0xFF;
     if (first < 0x80) {
@@ -128,14 +130,14 @@ public final class KeyRules {
 
   private static String describe(byte[] bytes, int offset, int i, int fault) {
     int first = bytes[i] & 0xFF;
-    String what;
+    String description;
     if (fault == CONTROL) {
       // The second byte of a two-byte control character equals its code point.
       int codePoint = first == 0xC2 ? bytes[i + 1] & 0xFF : first;
-      what = String.format("control character U+%04X at byte %d", codePoint, i - offset);
+      description = String.format("control character U+%04X at byte %d", codePoint, i - offset);
     } else {
-      what = String.format("invalid UTF-8 at byte %d (0x%02X)", i - offset, first);
+      description = String.format("invalid UTF-8 at byte %d (0x%02X)", i - offset, first);
     }
-    return what;
+    return description;
   }
 }

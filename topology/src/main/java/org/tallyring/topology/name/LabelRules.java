@@ -4,31 +4,31 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the value of a label may be: as a key, and at most {@value #MAX_LENGTH} bytes. Names of
- * labels follow {@link NameRules}. Stateless and thread-safe.
+ * Validates label values, which follow {@link KeyRules} and have at most {@value #MAX_LENGTH}
+ * bytes. Label names follow {@link NameRules}. Stateless and thread-safe.
  */
 public final class LabelRules {
 
-  /** The most labels that a metric can have. */
+  /** The maximum number of labels per metric. */
   public static final int MAX_LABELS = 4;
 
-  /** The most bytes that a value can have. */
+  /** The maximum length of a value, in bytes. */
   public static final int MAX_LENGTH = 1_024;
 
-  /** What increments without a value count under. */
+  /** The value under which increments without the label are counted. */
   public static final String NONE = "none";
 
   private LabelRules() {}
 
-  /** Whether a value says that there is none. */
+  /** Returns whether a value means that the label is absent. */
   public static boolean isNone(String value) {
     return value.isEmpty() || value.equals(NONE);
   }
 
   /**
-   * What is wrong with a value, in a sentence; null if it is valid or none.
+   * Returns the error message for a value; null if it is valid or absent.
    *
-   * @param name what the sentence calls it
+   * @param name the field name for the error message
    */
   public static @Nullable String violation(String name, String value) {
     if (isNone(value)) {

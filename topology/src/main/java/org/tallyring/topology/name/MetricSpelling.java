@@ -4,33 +4,32 @@ import java.text.Normalizer;
 import java.util.Locale;
 
 /**
- * Makes names of metrics of what other systems call their events.
+ * Derives metric names from the event names of other systems.
  *
- * <p>A name is lower case, with {@code _} for spaces and punctuation, so {@code Product Clicked} is
- * {@code product_clicked}. Other characters are written by their code points, set off by {@code _}:
- * {@code _} alone would make one metric of 👍 and 👎. So texts that differ in more than letter case
- * and punctuation have different names.
+ * <p>The name is lower case, with {@code _} for spaces and punctuation, so {@code Product Clicked}
+ * becomes {@code product_clicked}. A non-ASCII character becomes its code point, delimited by
+ * {@code _}, because a plain {@code _} would merge 👍 and 👎 into one metric.
  */
 public final class MetricSpelling {
 
   private MetricSpelling() {}
 
-  /** The name that a text means; it may still be too long, or empty. */
+  /** Returns the metric name for a string. It may still be invalid, such as too long or empty. */
   public static String of(String text) {
-    String plain = Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFC);
-    StringBuilder name = new StringBuilder(plain.length());
+    String normalized = Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFC);
+    StringBuilder name = new StringBuilder(normalized.length());
     boolean afterCodePoint = false;
-    for (int c : plain.codePoints().toArray()) {
-      boolean written = c > 0x7F;
-      if ((written && !name.isEmpty()) || afterCodePoint) {
+    for (int c : normalized.codePoints().toArray()) {
+      boolean isEscaped = c > 0x7F;
+      if ((isEscaped && !name.isEmpty()) || afterCodePoint) {
         name.append('_');
       }
-      if (written) {
+      if (isEscaped) {
         name.append('u').append(Integer.toHexString(c));
       } else {
         name.append(isAllowed(c) ? (char) c : '_');
       }
-      afterCodePoint = written;
+      afterCodePoint = isEscaped;
     }
     return name.toString();
   }

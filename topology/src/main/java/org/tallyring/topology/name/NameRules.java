@@ -3,10 +3,10 @@ package org.tallyring.topology.name;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a namespace, a metric or a shard may be called: {@value #PATTERN}.
+ * Validates the names of namespaces, metrics and shards: {@value #PATTERN}.
  *
- * <p>Such a name is at once a node in ZooKeeper, a part of a URL, a label of a metric and a word on
- * a command line, and needs no quoting in any of them. Stateless and thread-safe.
+ * <p>A name is used as a ZooKeeper node, a URL segment, a metric label and a command-line argument,
+ * and needs no quoting in any of them. Stateless and thread-safe.
  */
 public final class NameRules {
 
@@ -18,9 +18,9 @@ public final class NameRules {
   private NameRules() {}
 
   /**
-   * What is wrong with a name, in a sentence; null if it is valid.
+   * Returns the error message for a name; null if it is valid.
    *
-   * @param field what the name is for, for example {@code metric}: begins the sentence
+   * @param field the field name that starts the message, for example {@code metric}
    */
   public static @Nullable String violation(String field, String name) {
     boolean valid =
@@ -29,15 +29,15 @@ public final class NameRules {
       char c = name.charAt(i);
       valid = isAlphanumeric(c) || c == '_' || c == '-';
     }
-    return valid ? null : field + ": " + quotable(name) + " (expected: " + PATTERN + ")";
+    return valid ? null : field + ": " + sanitized(name) + " (expected: " + PATTERN + ")";
   }
 
   private static boolean isAlphanumeric(char c) {
     return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
   }
 
-  /** The name as it may stand in a log: of bounded length and on one line. */
-  private static String quotable(String name) {
+  /** Makes a name safe to log: truncated, and on one line. */
+  private static String sanitized(String name) {
     if (name.isEmpty()) {
       return "\"\"";
     }

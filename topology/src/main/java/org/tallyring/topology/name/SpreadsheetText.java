@@ -2,7 +2,7 @@ package org.tallyring.topology.name;
 
 import java.util.regex.Pattern;
 
-/** Keeps a spreadsheet from taking a key or a label value in a CSV file for a formula. */
+/** Prevents CSV injection: a spreadsheet must not read a key or label value as a formula. */
 public final class SpreadsheetText {
 
   /**
@@ -14,7 +14,7 @@ public final class SpreadsheetText {
 
   private SpreadsheetText() {}
 
-  /** The text with an apostrophe wherever a formula could start. */
+  /** Inserts an apostrophe wherever a formula could start. */
   public static String escape(String text) {
     return FORMULA_START.matcher(text).replaceAll("'");
   }

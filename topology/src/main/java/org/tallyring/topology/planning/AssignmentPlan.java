@@ -10,21 +10,20 @@ import java.util.stream.Collectors;
 import org.tallyring.topology.assignment.Assignment;
 
 /**
- * What the controller wants to change: a value that can be printed, tested and looked at before
- * anything happens. Immutable.
+ * The moves that the controller intends, as a value that can be printed and inspected before it is
+ * executed. Immutable.
  *
- * @param target the assignment when all moves are done
- * @param moves how it differs from the present assignment, in ascending order of ranges; empty if
- *     it does not
+ * @param target the assignment after all moves
+ * @param moves the differences from the current assignment, in ascending range order
  */
 public record AssignmentPlan(Assignment target, List<Move> moves) {
 
-  /** Makes its own copy of the moves. */
+  /** Copies the moves. */
   public AssignmentPlan {
     moves = List.copyOf(moves);
   }
 
-  /** The plan in one sentence, for logs and for whoever asks why a range is where it is. */
+  /** Summarizes the plan in one sentence, for logs and operators. */
   public String sentence() {
     Map<Reason, Integer> counts = new TreeMap<>();
     for (Move move : moves) {
@@ -38,20 +37,20 @@ public record AssignmentPlan(Assignment target, List<Move> moves) {
   }
 
   /**
-   * What of this plan to do now, when only so many ranges may be on the move at once. What has no
-   * live owner goes at once, all of it; of the rest, what is drained goes first. Planning again on
-   * the step's target gives the rest, so that nobody has to remember a plan.
+   * Returns the part of this plan to execute now, under a limit on concurrent moves. All ranges
+   * without a live owner move immediately; among the others, drained ranges go first. Planning
+   * again on the step's target yields the rest, so the controller need not store a plan.
    *
-   * @param moving the ranges that are on the move already; they are not moved again before they
-   *     have arrived, unless their owner dies
-   * @param atOnce how many may be
+   * @param moving the ranges that are already moving; they are not moved again until they arrive,
+   *     unless their owner dies
+   * @param maxConcurrent the maximum number of moves in progress
    */
-  public AssignmentPlan step(Set<Integer> moving, int atOnce) {
+  public AssignmentPlan step(Set<Integer> moving, int maxConcurrent) {
     Set<Move> next =
         moves.stream()
             .filter(move -> move.reason().canWait() && !moving.contains(move.rangeId()))
             .sorted(Comparator.comparing(Move::reason))
-            .limit(Math.max(0, atOnce - moving.size()))
+            .limit(Math.max(0, maxConcurrent - moving.size()))
             .collect(Collectors.toSet());
     List<Move> now = new ArrayList<>();
     List<String> owners = new ArrayList<>(target.toList());

@@ -35,78 +35,75 @@ import org.tallyring.topology.ring.Placement;
 public final class AssignmentPlanner {
 
   /**
-   * By how much a shard's load may exceed the average, in percent, before ranges are moved apart
-   * without being asked: more than loads go up and down by themselves.
+   * How far a shard's load may exceed the average, in percent, before hot ranges are spread
+   * automatically. It is above the normal fluctuation of load.
    */
   public static final int TOLERANCE_PERCENT = 25;
 
-  /** As {@link #TOLERANCE_PERCENT}, when somebody asks for it. */
+  /** The tolerance when an operator requests a rebalance. */
   public static final int TOLERANCE_PERCENT_WHEN_ASKED = 5;
 
   /*
-   * The present assignment decides whether a range moves, the shares decide how many move, and the
+   * The current assignment decides whether a range moves, the shares decide how many move, and the
    * ring decides which ones, and where to.
    *
-   * Consistent hashing by itself would compute the target from the live shards alone. With few
-   * ranges that is not good enough. 64 ranges on 3 shards deviate from 21 by about 4, since each
-   * range falls like a die; bounding the load (V. Mirrokni et al., "Consistent Hashing with Bounded
-   * Loads", SODA 2018) repairs that, but there the bound depends on the number of shards, so one
-   * shard that joins lowers it for all and pushes ranges from old shard to old shard. Each such
-   * move is a hand-off: a pause of a range for nothing.
+   * Plain consistent hashing would compute the target from the live shards alone. With few ranges
+   * that is too uneven: 64 ranges on 3 shards deviate from 21 by about 4, since each range is
+   * placed at random. Bounding the load (V. Mirrokni et al., "Consistent Hashing with Bounded
+   * Loads", SODA 2018) fixes that, but its bound depends on the number of shards, so a joining
+   * shard lowers it for all and pushes ranges between existing shards. Each such move is a needless
+   * hand-off, which pauses a range. The controller knows the current assignment, so the planner
+   * starts from it:
    *
-   * The controller knows the present assignment, so nothing has to be computed from the live shards
-   * alone.
+   * 1. A range whose owner is alive stays.
+   * 2. The others walk the ring to the first shard below its share.
+   * 3. A shard below its share (it has just joined) receives ranges from the shards furthest above
+   * theirs, preferring the ranges that the ring would have led to it first. A shard above its bound
+   * gives up ranges in the same way.
    *
-   *   1. A range whose owner is alive stays.
-   *   2. The others walk the ring to the first shard below its share.
-   *   3. While a shard is below its share (it has just joined), it is given ranges by the shards
-   *      that are furthest above theirs: of these ranges the ones that the ring would have led to
-   *      it first. A shard above its bound gives in the same way.
+   * Why nothing moves between existing shards of equal weight: let each own either floor(s) or
+   * ceil(s) of R ranges, s = R/n. When a shard joins, step 3 takes floor(R/(n+1)) ranges, always
+   * from the fullest, which leaves the others at floor or ceil of R/(n+1). When one leaves, all
+   * shares grow, so no survivor is above its new share, and step 2 fills up those that are below.
+   * In both cases the loads are again the share rounded down or up. Between shards of unequal
+   * weight the rounding differs, and a few more ranges can move.
    *
-   * Why nothing moves between old shards of equal weight: let each own either floor(s) or ceil(s)
-   * of R ranges, s = R/n. When a shard joins, step 3 takes floor(R/(n+1)) ranges, always from the
-   * fullest, which leaves the others at floor or ceil of R/(n+1). When one leaves, all shares grow,
-   * so no survivor is above the new ones, and step 2 fills up those that are below. Both times the
-   * loads are again the share rounded down or up. Between shards of unequal weight the
-   * rounding differs, and a few more ranges can move.
-   *
-   * What the ring is for, then: it makes the choice the same in every process, it spreads the ranges
-   * of a dead shard over all others, and it draws a range to the same few shards again and again.
+   * The ring makes the choice the same in every process, spreads the ranges of a dead shard over
+   * all others, and gives each range an affinity to a few shards.
    */
   private AssignmentPlanner() {}
 
-  /** A plan when no shard is being drained; see {@link #plan(Collection, Set, Assignment)}. */
+  /** Plans without draining any shard; see {@link #plan(Collection, Set, Assignment)}. */
   public static AssignmentPlan plan(Collection<Shard> members, Assignment current) {
     return plan(members, Set.of(), current);
   }
 
   /**
-   * A plan.
+   * Plans the moves that balance the number of ranges per shard.
    *
    * @param members the live shards
-   * @param draining the ids of the shards that are to own nothing. If that is all live shards, none
-   *     of them is drained, since a range must live somewhere, and nothing moves that has a live
-   *     owner
-   * @param current the present assignment
+   * @param draining the ids of the shards that should own nothing. If that is all live shards, none
+   *     is drained, since every range needs an owner, and no range with a live owner moves
+   * @param current the current assignment
    * @throws IllegalArgumentException if two members have the same id
    */
   public static AssignmentPlan plan(
       Collection<Shard> members, Set<String> draining, Assignment current) {
-    List<Shard> takers = takers(members, draining);
+    List<Shard> eligible = eligible(members, draining);
     Assignment target =
-        takers.isEmpty() ? place(members, current, false) : place(takers, current, true);
+        eligible.isEmpty() ? place(members, current, false) : place(eligible, current, true);
     Set<String> alive = members.stream().map(Shard::id).collect(Collectors.toSet());
     return new AssignmentPlan(target, difference(alive, draining, current, target));
   }
 
   /**
-   * A plan that moves heavy ranges apart, for a cluster in which {@link #plan} moves nothing. It
-   * leaves each shard within its share, so that {@link #plan} moves nothing afterwards either.
+   * Plans moves that spread hot ranges, for a cluster in which {@link #plan} moves nothing. Each
+   * shard stays within its share, so {@link #plan} moves nothing afterwards either.
    *
-   * @param loads how heavy each range is
-   * @param tolerancePercent by how much a shard's load may exceed the average
-   * @param atMost how many ranges to move at most
-   * @throws IllegalArgumentException if other ranges were measured than there are
+   * @param loads the measured load of each range
+   * @param tolerancePercent how far a shard's load may exceed the average
+   * @param maxMoves the maximum number of ranges to move
+   * @throws IllegalArgumentException if the loads cover a different number of ranges
    */
   public static AssignmentPlan spread(
       Collection<Shard> members,
@@ -114,7 +111,7 @@ public final class AssignmentPlanner {
       Assignment current,
       RangeLoads loads,
       int tolerancePercent,
-      int atMost) {
+      int maxMoves) {
     if (loads.rangeCount() != current.rangeCount()) {
       throw new IllegalArgumentException(
           "loads: "
@@ -123,31 +120,32 @@ public final class AssignmentPlanner {
               + current.rangeCount()
               + ", as assigned)");
     }
-    List<Shard> takers = takers(members, draining);
-    return takers.isEmpty()
+    List<Shard> eligible = eligible(members, draining);
+    return eligible.isEmpty()
         ? new AssignmentPlan(current, List.of())
-        : new Spreading(takers, current, loads).plan(tolerancePercent, atMost);
+        : new Spreading(eligible, current, loads).plan(tolerancePercent, maxMoves);
   }
 
-  private static List<Shard> takers(Collection<Shard> members, Set<String> draining) {
+  private static List<Shard> eligible(Collection<Shard> members, Set<String> draining) {
     return members.stream().filter(shard -> !draining.contains(shard.id())).toList();
   }
 
-  private static Assignment place(Collection<Shard> takers, Assignment current, boolean evenly) {
+  private static Assignment place(
+      Collection<Shard> eligible, Assignment current, boolean rebalance) {
     int rangeCount = current.rangeCount();
-    if (takers.isEmpty()) {
+    if (eligible.isEmpty()) {
       return Assignment.empty(rangeCount);
     }
-    Placement placement = new Placement(takers, rangeCount);
-    List<Integer> homeless = new ArrayList<>();
+    Placement placement = new Placement(eligible, rangeCount);
+    List<Integer> unplaced = new ArrayList<>();
     for (int range = 0; range < rangeCount; range++) {
       String owner = current.ownerOf(range);
       if (owner == null || !placement.keep(range, owner)) {
-        homeless.add(range);
+        unplaced.add(range);
       }
     }
-    homeless.forEach(placement::place);
-    if (evenly) {
+    unplaced.forEach(placement::place);
+    if (rebalance) {
       placement.even();
     }
     return placement.toAssignment();

@@ -1,16 +1,16 @@
 package org.tallyring.topology.planning;
 
 /**
- * One range that changes its owner.
+ * A change of one range's owner.
  *
  * @param rangeId the range
- * @param from the shard that should have owned it so far; empty for none
- * @param to the shard that should own it from now on; empty for none
- * @param reason why
+ * @param from the previously assigned shard; empty for none
+ * @param to the newly assigned shard; empty for none
+ * @param reason why the range moves
  */
 public record Move(int rangeId, String from, String to, Reason reason) {
 
-  /** The move in one sentence, for logs and for people who look at a plan before it runs. */
+  /** Describes the move in one sentence, for logs and plan previews. */
   public String sentence() {
     return "range "
         + rangeId

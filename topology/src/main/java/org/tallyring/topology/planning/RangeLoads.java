@@ -3,26 +3,22 @@ package org.tallyring.topology.planning;
 import java.util.Arrays;
 
 /**
- * How heavy each range of a cluster is. Immutable.
+ * The measured load of each range. Immutable.
  *
- * <p>What makes a range heavy is its share of the cluster's increments and its share of the bytes
- * that the cluster holds, one counting as much as the other: the first takes processors, the second
- * memory. Of a cluster that hardly counts, or hardly holds anything, that part counts for nothing,
- * so that no range moves for a difference that nobody feels.
+ * <p>A range's load is the sum of its share of the cluster's increments (CPU) and its share of the
+ * cluster's bytes (memory). A component whose cluster total is negligible is ignored, so that no
+ * range moves for an imbalance without effect.
  */
 public final class RangeLoads {
 
-  /**
-   * Below so many increments a second over all ranges, rates count for nothing: they take a quarter
-   * of a core, whoever does the work.
-   */
-  static final long LEAST_RATE = 10_000;
+  /** Rates are ignored below this total of increments/s, which takes about 25% of one core. */
+  static final long MIN_TOTAL_RATE = 10_000;
 
-  /** Below so many bytes over all ranges, bytes count for nothing. */
-  static final long LEAST_BYTES = 64L << 20;
+  /** Sizes are ignored below this total of bytes. */
+  static final long MIN_TOTAL_BYTES = 64L << 20;
 
-  /** All of the cluster's increments, or all of its bytes. */
-  private static final double WHOLE = 1_000_000;
+  /** The cost of all of the cluster's increments, or all of its bytes. */
+  private static final double TOTAL_COST = 1_000_000;
 
   private final long[] costs;
 
@@ -31,11 +27,11 @@ public final class RangeLoads {
   }
 
   /**
-   * The loads that were measured.
+   * Creates loads from measurements.
    *
    * @param incrementsPerSecond the rate of each range, by id
-   * @param bytes what each range holds, by id
-   * @throws IllegalArgumentException if the numbers of ranges differ
+   * @param bytes the size of each range, by id
+   * @throws IllegalArgumentException if the arrays differ in length
    */
   public static RangeLoads of(long[] incrementsPerSecond, long[] bytes) {
     if (incrementsPerSecond.length != bytes.length) {
@@ -43,26 +39,27 @@ public final class RangeLoads {
           "bytes: " + bytes.length + " ranges (expected: " + incrementsPerSecond.length + ")");
     }
     long[] costs = new long[bytes.length];
-    addShares(incrementsPerSecond, LEAST_RATE, costs);
-    addShares(bytes, LEAST_BYTES, costs);
+    addShares(incrementsPerSecond, MIN_TOTAL_RATE, costs);
+    addShares(bytes, MIN_TOTAL_BYTES, costs);
     return new RangeLoads(costs);
   }
 
-  private static void addShares(long[] amounts, long least, long[] costs) {
+  private static void addShares(long[] amounts, long minTotal, long[] costs) {
     long total = Arrays.stream(amounts).sum();
-    if (total >= least) {
+    if (total >= minTotal) {
       for (int range = 0; range < amounts.length; range++) {
-        costs[range] += (long) (WHOLE * amounts[range] / total);
+        costs[range] += (long) (TOTAL_COST * amounts[range] / total);
       }
     }
   }
 
-  /** How many ranges were measured. */
   int rangeCount() {
     return costs.length;
   }
 
-  /** What a range costs, in millionths of the cluster's increments and of its bytes. */
+  /**
+   * Returns a range's cost, in millionths of the cluster's increments plus millionths of its bytes.
+   */
   long costOf(int range) {
     return costs[range];
   }

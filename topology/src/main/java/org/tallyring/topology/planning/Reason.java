@@ -6,11 +6,11 @@ public enum Reason {
   UNASSIGNED("it had no owner"),
   /** The owner is not among the live shards. */
   OWNER_DEAD("its owner is not alive"),
-  /** The owner is alive and is being emptied on purpose. */
+  /** The owner is alive and is being drained. */
   OWNER_DRAINING("its owner is being drained"),
   /** The owner has more than its share, or the new owner less. */
   REBALANCE("to even out the load"),
-  /** The owner has more to do than others, or takes a light range for a heavy one. */
+  /** The owner has more load than others, or exchanges a light range for a heavy one. */
   HEAVY("to move heavy ranges apart");
 
   private final String because;
@@ -19,12 +19,12 @@ public enum Reason {
     this.because = because;
   }
 
-  /** Whether the range is served where it is, so that its move can wait. */
+  /** Returns whether the range still has a live owner, so that its move can be deferred. */
   public boolean canWait() {
     return this != UNASSIGNED && this != OWNER_DEAD;
   }
 
-  /** The reason as a part of a sentence, for people. */
+  /** Returns the reason as a phrase for messages. */
   public String because() {
     return because;
   }

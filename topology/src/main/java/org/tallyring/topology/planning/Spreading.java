@@ -12,29 +12,29 @@ import org.tallyring.topology.assignment.Shard;
 import org.tallyring.topology.ring.Quota;
 
 /**
- * Moves heavy ranges apart: between the shard with the most to do for its weight and the one with
- * the least, again and again, always what lowers the higher of the two the most. Not thread-safe;
+ * Spreads hot ranges greedily. Each round takes the shards with the highest and the lowest load per
+ * weight, and applies the move or exchange that lowers the higher load the most. Not thread-safe;
  * used for one plan.
  *
- * <p>A range moves alone where the numbers of ranges allow it, that is, where both shards stay
- * within their shares; otherwise it is exchanged for a lighter one. So nothing that a plan by
- * numbers promises is broken, and the next one undoes nothing.
+ * <p>A range moves alone only if both shards stay within their quotas; otherwise it is exchanged
+ * for a lighter one. So the guarantees of {@link AssignmentPlanner#plan} still hold, and its next
+ * plan undoes nothing.
  *
- * <p>Why it does not go to and fro: it begins only when a shard has more to do than the average and
- * the tolerance, and it stops when an exchange would not lower the higher load by a twentieth of
- * the average. A single range that is heavier than a shard's share stays where it is.
+ * <p>Two thresholds prevent oscillation: a round starts only if a shard exceeds the average by the
+ * tolerance, and is applied only if it lowers the higher load by 5% of the average. A single range
+ * that is heavier than a shard's share stays where it is.
  */
 final class Spreading {
 
-  /** What an exchange must gain at least, in percent of the average load. */
-  private static final long LEAST_GAIN_PERCENT = 5;
+  /** The minimum gain of an exchange, in percent of the average load. */
+  private static final long MIN_GAIN_PERCENT = 5;
 
   private static final int NONE = -1;
 
-  /** Makes loads for a weight whole numbers that tell shards apart. */
+  /** Fixed-point factor, so that the integer load per weight is precise enough to compare. */
   private static final long SCALE = 1_000;
 
-  /** Of two shards, what each gives; {@link #NONE} where the lighter one gives nothing. */
+  /** The ranges that two shards give up; {@code light} is {@link #NONE} for a one-way move. */
   private record Exchange(int heavy, int light, long higherLoad) {}
 
   private final List<Shard> shards;
@@ -47,8 +47,8 @@ final class Spreading {
   private final Set<Integer> moved = new HashSet<>();
   private final List<String> owners;
 
-  Spreading(Collection<Shard> takers, Assignment current, RangeLoads loads) {
-    this.shards = takers.stream().sorted(Comparator.comparing(Shard::id)).toList();
+  Spreading(Collection<Shard> eligible, Assignment current, RangeLoads loads) {
+    this.shards = eligible.stream().sorted(Comparator.comparing(Shard::id)).toList();
     this.loads = loads;
     this.current = current;
     this.owners = new ArrayList<>(current.toList());
@@ -66,21 +66,19 @@ final class Spreading {
   }
 
   /**
-   * The moves, in ascending order of ranges.
+   * Returns the plan, with its moves in ascending range order.
    *
-   * @param tolerancePercent by how much the load of a shard may exceed the average
-   * @param atMost how many moves at most
+   * @param tolerancePercent how far a shard's load may exceed the average
    */
-  AssignmentPlan plan(int tolerancePercent, int atMost) {
-    while (moved.size() < atMost) {
+  AssignmentPlan plan(int tolerancePercent, int maxMoves) {
+    while (moved.size() < maxMoves) {
       int hottest = extreme(1);
       int coldest = extreme(-1);
       if (hottest == coldest || load(hottest) * 100 <= average * (100 + tolerancePercent)) {
         break;
       }
-      Exchange best = best(hottest, coldest, atMost - moved.size() >= 2);
-      if (best == null
-          || (load(hottest) - best.higherLoad()) * 100 < average * LEAST_GAIN_PERCENT) {
+      Exchange best = best(hottest, coldest, maxMoves - moved.size() >= 2);
+      if (best == null || (load(hottest) - best.higherLoad()) * 100 < average * MIN_GAIN_PERCENT) {
         break;
       }
       move(best.heavy(), hottest, coldest);
@@ -98,7 +96,7 @@ final class Spreading {
             .toList());
   }
 
-  /** The shard with the highest load for a sign of 1, with the lowest for -1; the first such. */
+  /** Returns the first shard with the highest load (sign 1) or the lowest load (sign -1). */
   private int extreme(int sign) {
     int extreme = 0;
     for (int shard = 1; shard < shards.size(); shard++) {
@@ -111,10 +109,10 @@ final class Spreading {
 
   private @Nullable Exchange best(int hottest, int coldest, boolean mayExchange) {
     Exchange best = null;
-    boolean mayGive =
+    boolean mayMoveAlone =
         rangesOf.get(hottest).size() > quotas[hottest].least()
             && rangesOf.get(coldest).size() < quotas[coldest].most();
-    if (mayGive) {
+    if (mayMoveAlone) {
       for (int heavy : rangesOf.get(hottest)) {
         best = better(best, exchange(hottest, coldest, heavy, NONE));
       }

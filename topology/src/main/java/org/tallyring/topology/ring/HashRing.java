@@ -13,33 +13,33 @@ import java.util.function.IntPredicate;
 import org.tallyring.topology.assignment.Shard;
 
 /**
- * Consistent hashing: shards stand at many points of a circle, and a thing belongs to the first
- * shard at or after its own point.
+ * A consistent hash ring: each shard has many points on a circle of 64-bit numbers, and a range
+ * belongs to the first shard at or after its own position.
  *
- * <p>The circle is that of 64-bit numbers. It is not the ring of key hashes: there, ranges are cut;
- * here, ranges are the things that look for a shard.
+ * <p>This is not the ring of key hashes. That ring maps keys to ranges; this one maps ranges to
+ * shards.
  *
- * <p>Immutable, and the same for the same shards in whatever order they are given.
+ * <p>Immutable, and independent of the order in which the shards are given.
  */
 public final class HashRing {
 
   /*
-   * Each shard has weight x 128 points, its virtual nodes. With v points a shard's piece of the
-   * circle deviates from its share by about 1/sqrt(v) (D. Karger et al., "Consistent Hashing and
-   * Random Trees", STOC 1997, for the scheme), so by some 9 % here. More points would buy little,
-   * since Placement evens out the rest with quotas; far fewer would give every quota to the same
-   * few neighbours of a shard that leaves.
+   * Each shard has weight x 128 points, its virtual nodes. With v points, a shard's part of the
+   * circle deviates from its share by about 1/sqrt(v), which is 9% here (for the scheme, see D.
+   * Karger et al., "Consistent Hashing and Random Trees", STOC 1997). More points would gain
+   * little, since Placement evens out the rest with quotas; far fewer would give a leaving shard's
+   * ranges to the same few neighbours.
    *
-   * A shard's points depend on its id and weight alone. Hence the property that everything else
-   * rests on: when a shard joins or leaves, the order of all other points stays as it is, so a
-   * thing either keeps its shard or goes to (comes from) that one shard.
+   * A shard's points depend only on its id and weight. So when a shard joins or leaves, all other
+   * points keep their order, and a range either keeps its shard or moves to or from that one shard.
+   * Everything else relies on this.
    *
-   * Positions are compared as signed numbers. On a circle the place where counting starts has no
-   * meaning, and the distance from a to b is b - a modulo 2^64 either way.
+   * Positions are compared as signed numbers. The origin of a circle is arbitrary, and the distance
+   * from a to b is b - a modulo 2^64 either way.
    */
   private static final int POINTS_PER_WEIGHT = 128;
 
-  /** No shard can have this name, so no shard's point is a range's point by construction. */
+  /** Not a valid shard name, so ranges and shards never hash the same input. */
   private static final String RANGE = "range/";
 
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
@@ -48,11 +48,11 @@ public final class HashRing {
   private final long[] positions;
   private final int[] shardAt;
 
-  /** The points of each shard, ascending, so that the next one is a search and not a walk. */
+  /** The points of each shard, ascending, for binary search. */
   private final long[][] positionsOf;
 
   /**
-   * A ring of shards.
+   * Creates a ring.
    *
    * @throws IllegalArgumentException if two shards have the same id
    */
@@ -82,17 +82,19 @@ public final class HashRing {
     }
   }
 
-  /** Where a range stands on the circle. */
+  /** Returns a range's position on the circle. */
   public static long positionOf(int rangeId) {
     return position(RANGE, rangeId);
   }
 
-  /** The ids of all shards, ascending; the other methods name a shard by its index in this list. */
+  /** Returns the shard ids in ascending order. The other methods use indexes into this list. */
   public List<String> shards() {
     return shards;
   }
 
-  /** The first eligible shard from a position on, all around the circle; -1 if there is none. */
+  /**
+   * Returns the first eligible shard at or after a position, wrapping around; -1 if there is none.
+   */
   public int firstFrom(long position, IntPredicate eligible) {
     int start = indexFrom(position);
     for (int i = 0; i < shardAt.length; i++) {
@@ -104,7 +106,7 @@ public final class HashRing {
     return -1;
   }
 
-  /** How far the first point of a shard lies after a position: an unsigned number. */
+  /** Returns the unsigned distance from a position to a shard's next point. */
   public long distance(long position, int shard) {
     long[] points = positionsOf[shard];
     int found = Arrays.binarySearch(points, position);
@@ -118,7 +120,7 @@ public final class HashRing {
     if (i < 0) {
       return -i - 1;
     }
-    // Of several points at one position, a search may find any.
+    // A binary search may find any of several points at one position.
     while (i > 0 && positions[i - 1] == position) {
       i--;
     }
@@ -127,8 +129,7 @@ public final class HashRing {
 
   private static long position(String name, int number) {
     byte[] utf8 = name.getBytes(StandardCharsets.UTF_8);
-    // The zero byte ends the name, so no name with a number reads as another name with another
-    // number.
+    // The zero byte terminates the name, which keeps (name, number) pairs unambiguous.
     byte[] input =
         ByteBuffer.allocate(utf8.length + 1 + Integer.BYTES)
             .put(utf8)

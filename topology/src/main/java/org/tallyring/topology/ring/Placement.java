@@ -13,11 +13,10 @@ import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 
 /**
- * Places ranges on shards: the ring says which shard comes next, quotas say which shards have room.
+ * Places ranges on shards: the ring gives the order of preference, and quotas limit each shard.
  *
- * <p>A builder of one assignment, used in three steps: {@link #keep} for every range that has an
- * owner that may stay, {@link #place} for every other range, then {@link #even}. Not thread-safe.
- * The result depends on the calls alone.
+ * <p>Builds one assignment in three steps: {@link #keep} for every range whose owner may stay,
+ * {@link #place} for every other range, then {@link #even}. Deterministic. Not thread-safe.
  */
 public final class Placement {
 
@@ -30,7 +29,7 @@ public final class Placement {
   private final Map<Integer, long[]> distancesTo = new HashMap<>();
 
   /**
-   * A placement without any range yet.
+   * Creates an empty placement.
    *
    * @param shards the shards that may own ranges; at least one
    * @throws IllegalArgumentException if there is no shard, or two have the same id
@@ -52,59 +51,59 @@ public final class Placement {
   }
 
   /**
-   * Leaves a range where it is.
+   * Leaves a range with its current owner.
    *
-   * @return whether that is possible, that is, whether the shard is one of this placement's
+   * @return false if that shard is not part of this placement
    */
   public boolean keep(int range, String shard) {
     int index = Collections.binarySearch(ring.shards(), shard);
     if (index < 0) {
       return false;
     }
-    give(range, index);
+    assign(range, index);
     return true;
   }
 
   /**
-   * Gives a range without an owner to the first shard on the ring, from the range's position on,
-   * that is below its share; that has room up to its share, once all have their rounded-down share.
+   * Assigns an unowned range to the first shard on the ring, from the range's position, that is
+   * below its rounded-down share. Once no shard is, the rounded-up share applies.
    */
   public void place(int range) {
-    boolean anyBelowLeast = anyShard(shard -> load[shard] < quotas[shard].least());
+    boolean anyBelowFloor = anyShard(shard -> load[shard] < quotas[shard].least());
     int shard =
         ring.firstFrom(
             HashRing.positionOf(range),
             candidate ->
                 load[candidate]
-                    < (anyBelowLeast ? quotas[candidate].least() : quotas[candidate].most()));
-    // The loads are fewer than the ranges here, and the rounded-up shares are not: one has room.
-    give(range, shard);
+                    < (anyBelowFloor ? quotas[candidate].least() : quotas[candidate].most()));
+    // A shard has room: fewer than all ranges are placed, and the rounded-up shares cover all.
+    assign(range, shard);
   }
 
   /**
-   * Moves ranges, one at a time, until no shard is below its rounded-down share nor above its
-   * bound: to the shard furthest below its share, from the one furthest above, or above its bound
-   * if any is.
+   * Moves ranges one at a time until no shard is below its rounded-down share or above its bound.
+   * The recipient is the shard furthest below its share. The donor is the shard furthest above its
+   * share, chosen among those above their bound if there are any.
    *
-   * <p>Every range must have an owner. Then the excesses over the shares sum up to 0. The loop
-   * therefore always finds a giver above its share and a taker below its own, leaves the giver at
-   * no less than its rounded-down share and the taker at no more than its rounded-up share, and
-   * ends, because each turn lowers the sum of what is missing and what is too much.
+   * <p>Every range must have an owner, so that the excesses over the shares sum to 0. The loop
+   * therefore always finds a donor above its share and a recipient below its own. The donor keeps
+   * at least its rounded-down share, and the recipient gets at most its rounded-up share. The loop
+   * terminates because each move lowers the total deviation.
    */
   public void even() {
     while (true) {
-      int taker = emptiest();
+      int recipient = emptiest();
       boolean overloaded = anyShard(shard -> load[shard] > quotas[shard].bound());
-      if (!overloaded && load[taker] >= quotas[taker].least()) {
+      if (!overloaded && load[recipient] >= quotas[recipient].least()) {
         return;
       }
-      int range = nearestToGive(taker, overloaded);
+      int range = nearestDonatedRange(recipient, overloaded);
       load[ownerOf[range]]--;
-      give(range, taker);
+      assign(range, recipient);
     }
   }
 
-  /** The result. */
+  /** Returns the resulting assignment. */
   public Assignment toAssignment() {
     List<String> ids = ring.shards();
     return Assignment.of(
@@ -123,24 +122,23 @@ public final class Placement {
   }
 
   /**
-   * Of the ranges of all shards that are equally far above their share, and further than any other,
-   * the one that stands closest before a point of the taker: the one the ring would have given it
-   * first.
+   * Chooses the range to move: among the ranges of the shards with the highest excess, the one
+   * closest before a point of the recipient, which the ring would have given it first.
    */
-  private int nearestToGive(int taker, boolean onlyFromOverloaded) {
+  private int nearestDonatedRange(int recipient, boolean onlyFromOverloaded) {
     long highest = Long.MIN_VALUE;
     for (int shard = 0; shard < load.length; shard++) {
       if (!onlyFromOverloaded || load[shard] > quotas[shard].bound()) {
         highest = Math.max(highest, excess(shard));
       }
     }
-    long[] distance = distancesTo.computeIfAbsent(taker, this::distancesTo);
+    long[] distance = distancesTo.computeIfAbsent(recipient, this::distancesTo);
     int nearest = NONE;
     for (int range = 0; range < ownerOf.length; range++) {
       int owner = ownerOf[range];
-      boolean gives =
+      boolean isDonor =
           excess(owner) == highest && (!onlyFromOverloaded || load[owner] > quotas[owner].bound());
-      if (gives
+      if (isDonor
           && (nearest == NONE || Long.compareUnsigned(distance[range], distance[nearest]) < 0)) {
         nearest = range;
       }
@@ -162,7 +160,7 @@ public final class Placement {
     return IntStream.range(0, load.length).anyMatch(test);
   }
 
-  private void give(int range, int shard) {
+  private void assign(int range, int shard) {
     ownerOf[range] = shard;
     load[shard]++;
   }

@@ -6,8 +6,8 @@ import java.util.Map;
 import org.tallyring.topology.name.LabelRules;
 
 /**
- * A hash of everything that decides what a row of a source counts. Ranges store the sum over the
- * rows that they counted, so this is part of the storage format.
+ * Hashes all fields that determine what a source row counts. Ranges store the sum over their
+ * counted rows, so this is part of the storage format.
  */
 public final class RowFingerprint {
 

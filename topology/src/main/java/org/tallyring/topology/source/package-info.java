@@ -1,4 +1,4 @@
-/** What clients and shards must compute alike about the rows of a source. */
+/** Source row fingerprints, which clients and shards must compute identically. */
 @NullMarked
 package org.tallyring.topology.source;
 

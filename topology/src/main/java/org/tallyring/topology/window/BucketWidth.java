@@ -1,12 +1,12 @@
 package org.tallyring.topology.window;
 
 /**
- * How long the finest buckets of a metric are, and with that the borders of all its buckets: those
- * of {@link WindowLevel#MINUTE}, the finest level, are cut by the width, those of the others by the
- * calendar of its namespace. A width divides an hour, so that finest buckets lie within hours.
+ * A metric's base resolution and calendar, which together define all its bucket boundaries. The
+ * width defines the finest level, {@link WindowLevel#MINUTE}; the namespace's calendar defines the
+ * others. A width divides an hour, so that base buckets nest within hours.
  *
- * @param millis the length in milliseconds
- * @param calendar where hours, days and months begin
+ * @param millis the length of a base bucket, in milliseconds
+ * @param calendar defines where hours, days and months begin
  */
 public record BucketWidth(long millis, Calendar calendar) {
 
@@ -14,13 +14,13 @@ public record BucketWidth(long millis, Calendar calendar) {
   private static final long MINUTE_MILLIS = 60 * SECOND_MILLIS;
   private static final long HOUR_MILLIS = 60 * MINUTE_MILLIS;
 
-  /** Minutes, unless a metric says otherwise. */
+  /** The default resolution. */
   public static final BucketWidth MINUTE = new BucketWidth(MINUTE_MILLIS);
 
-  /** Milliseconds: every hit's own moment, where a metric keeps them. */
+  /** The resolution of metrics that store the exact time of each hit. */
   public static final BucketWidth MILLISECOND = new BucketWidth(1);
 
-  /** The rule for the buckets that a metric can choose, for messages. */
+  /** The resolutions that a metric can choose, for error messages. */
   public static final String RULE =
       "1, 2, 3, 4, 5, 6, 10, 12, 15, 20 or 30 seconds or minutes, or an hour, in milliseconds";
 
@@ -36,28 +36,30 @@ public record BucketWidth(long millis, Calendar calendar) {
     }
   }
 
-  /** The same, where hours, days and months are those of UTC. */
+  /** Creates a width in UTC. */
   public BucketWidth(long millis) {
     this(millis, Calendar.UTC);
   }
 
-  /** Buckets as long in another calendar. */
+  /** Returns the same width in another calendar. */
   public BucketWidth in(Calendar other) {
     return other.equals(calendar) ? this : new BucketWidth(millis, other);
   }
 
-  /** Whether they are minutes. */
+  /** Returns whether the width is one minute. */
   public boolean isMinute() {
     return millis == MINUTE_MILLIS;
   }
 
-  /** Whether a metric can choose buckets of this length: {@link #RULE}. */
+  /** Returns whether a metric can choose this resolution; see {@link #RULE}. */
   public static boolean isChoice(long millis) {
-    return isPart(millis, SECOND_MILLIS) || isPart(millis, MINUTE_MILLIS) || millis == HOUR_MILLIS;
+    return isDivisorOfSixty(millis, SECOND_MILLIS)
+        || isDivisorOfSixty(millis, MINUTE_MILLIS)
+        || millis == HOUR_MILLIS;
   }
 
-  /** Whether it is so many units that 60 are a multiple of it. */
-  private static boolean isPart(long millis, long unit) {
+  /** Returns whether the length is n units, for an n below 60 that divides 60. */
+  private static boolean isDivisorOfSixty(long millis, long unit) {
     long units = millis / unit;
     return millis % unit == 0 && units >= 1 && units < 60 && 60 % units == 0;
   }
@@ -84,7 +86,7 @@ public record BucketWidth(long millis, Calendar calendar) {
     return level == WindowLevel.MINUTE ? startMillis + millis : level.end(startMillis);
   }
 
-  /** The first edge between two buckets of a level at a time or after it. */
+  /** The first bucket boundary of a level at or after a time. */
   public long endAtOrAfter(WindowLevel level, long timeMillis) {
     long start = start(level, timeMillis);
     return start == timeMillis ? timeMillis : end(level, start);
@@ -108,12 +110,12 @@ public record BucketWidth(long millis, Calendar calendar) {
     return new Interval(level, this, startMillis, end(level, startMillis));
   }
 
-  /** Whether buckets of another width are put together of whole buckets of this one. */
+  /** Returns whether another width is a multiple of this one. */
   public boolean divides(BucketWidth other) {
     return other.millis % millis == 0;
   }
 
-  /** The least width that both divide, in this calendar. */
+  /** Returns the least common multiple of two widths, in this calendar. */
   public BucketWidth common(BucketWidth other) {
     long longer = Math.max(millis, other.millis);
     long shorter = Math.min(millis, other.millis);
@@ -124,7 +126,7 @@ public record BucketWidth(long millis, Calendar calendar) {
     return new BucketWidth(multiple, calendar);
   }
 
-  /** For people: {@code 10s}, {@code 15m}. */
+  /** Formats the width, such as {@code 10s} or {@code 15m}. */
   @Override
   public String toString() {
     if (millis % SECOND_MILLIS != 0) {

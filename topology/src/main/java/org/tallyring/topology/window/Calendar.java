@@ -10,27 +10,24 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /*
- * Where a date begins
- * -------------------
- * Clocks are put forward and back, at midnight too, and countries have left out whole dates. What all of
- * that has in common is that from one moment to the next a clock shows a time it may have shown before, or
- * leaves times out. So everything here is said by one rule: a date, and with it a day, begins at the first
- * moment at which the clock shows it or later. A day that begins at a gap begins after it; an hour that
- * comes again after midnight belongs to the date that has begun; a date that was left out begins where the
- * next one does and has no day.
+ * Day boundaries
+ * --------------
+ * Offset transitions skip local times (a gap) or repeat them (an overlap), sometimes at midnight,
+ * and some zones have skipped whole dates. One rule covers all cases: a day begins at the first
+ * instant whose local time is its midnight or later. So a day that begins in a gap begins after it,
+ * an hour that repeats after midnight belongs to the new date, and a skipped date has no bucket.
  *
- * Hours and what is shorter are those of the clock's face, and end too where the clock is moved. So a
- * bucket never holds two different times of the clock's face, and shorter ones always lie within hours.
+ * Hours and shorter buckets follow local time, and also end at every transition. So a bucket never
+ * spans two offsets, and shorter buckets always nest within hours.
  */
 
 /**
- * The clock of a place, which decides where its hours, days and months begin: how far it is ahead
- * of UTC, from each moment on at which that changed. It is made of numbers and not of the rules
- * that a JVM happens to know, which change with its release. Immutable.
+ * A time zone as a table of UTC offsets and their transitions, which defines where hours, days and
+ * months begin. It does not use the JVM's zone rules, which change between releases. Immutable.
  */
 public final class Calendar {
 
-  /** The calendar of those that name no zone. */
+  /** The calendar of namespaces without a time zone. */
   public static final Calendar UTC = new Calendar("", new long[0], new long[] {0});
 
   private static final long HOUR_MILLIS = 3_600_000L;
@@ -40,34 +37,34 @@ public final class Calendar {
 
   private final String zone;
 
-  /** When the clock was moved, rising. */
-  private final long[] changes;
+  /** The instants of the offset transitions, ascending. */
+  private final long[] transitions;
 
-  /** How far it is ahead of UTC: before the first change, and after each. */
+  /** The UTC offsets: before the first transition, and after each. */
   private final long[] offsets;
 
-  private Calendar(String zone, long[] changes, long[] offsets) {
+  private Calendar(String zone, long[] transitions, long[] offsets) {
     this.zone = zone;
-    this.changes = changes;
+    this.transitions = transitions;
     this.offsets = offsets;
   }
 
   /**
-   * The calendar of a zone.
+   * Creates the calendar of a zone.
    *
    * @param zone its name
-   * @param changesMillis the moments at which its clock was or will be moved
-   * @param offsetsMillis how far it is ahead of UTC before the first of them and after each
-   * @throws IllegalArgumentException if these are no clock
+   * @param changesMillis the instants of its past and future offset transitions, ascending
+   * @param offsetsMillis the UTC offset before the first transition and after each
+   * @throws IllegalArgumentException if the name is empty, or the arrays are inconsistent
    */
   public static Calendar of(String zone, long[] changesMillis, long[] offsetsMillis) {
-    boolean isClock = !zone.isEmpty() && offsetsMillis.length == changesMillis.length + 1;
-    for (int i = 0; isClock && i < offsetsMillis.length; i++) {
-      isClock =
+    boolean isValid = !zone.isEmpty() && offsetsMillis.length == changesMillis.length + 1;
+    for (int i = 0; isValid && i < offsetsMillis.length; i++) {
+      isValid =
           Math.abs(offsetsMillis[i]) <= MAX_OFFSET_MILLIS
               && (i < 2 || changesMillis[i - 1] > changesMillis[i - 2]);
     }
-    if (!isClock) {
+    if (!isValid) {
       throw new IllegalArgumentException(
           "time_zone: "
               + zone
@@ -76,97 +73,103 @@ public final class Calendar {
     return new Calendar(zone, changesMillis.clone(), offsetsMillis.clone());
   }
 
-  /** The name of the zone; empty for {@link #UTC}. */
+  /** Returns the zone's name; empty for {@link #UTC}. */
   public String zone() {
     return zone;
   }
 
-  /** When its clock was or will be moved, rising. */
+  /** Returns the instants of the offset transitions, ascending. */
   public LongStream changesMillis() {
-    return LongStream.of(changes);
+    return LongStream.of(transitions);
   }
 
-  /** How far its clock is ahead of UTC: before the first change and after each. */
+  /** Returns the UTC offsets: before the first transition and after each. */
   public LongStream offsetsMillis() {
     return LongStream.of(offsets);
   }
 
-  /** The same with only those changes that lie between two times. */
+  /** Returns a copy with only the transitions between two times. */
   public Calendar between(long startMillis, long endMillis) {
-    int first = at(startMillis);
-    int last = at(endMillis);
+    int first = offsetIndex(startMillis);
+    int last = offsetIndex(endMillis);
     return new Calendar(
         zone,
-        Arrays.copyOfRange(changes, first, last),
+        Arrays.copyOfRange(transitions, first, last),
         Arrays.copyOfRange(offsets, first, last + 1));
   }
 
-  @SuppressWarnings("ReferenceEquality") // Another one without changes has a name to show.
+  @SuppressWarnings("ReferenceEquality") // An equivalent named zone must still show its name.
   boolean isUtc() {
     return this == UTC;
   }
 
   /** The index of the offset at a time. */
-  private int at(long timeMillis) {
-    int found = Arrays.binarySearch(changes, timeMillis);
+  private int offsetIndex(long timeMillis) {
+    int found = Arrays.binarySearch(transitions, timeMillis);
     return found < 0 ? -found - 1 : found + 1;
   }
 
-  private long from(int at) {
-    return at == 0 ? Long.MIN_VALUE : changes[at - 1];
+  private long from(int offsetIndex) {
+    return offsetIndex == 0 ? Long.MIN_VALUE : transitions[offsetIndex - 1];
   }
 
-  private long until(int at) {
-    return at == changes.length ? Long.MAX_VALUE : changes[at];
+  private long until(int offsetIndex) {
+    return offsetIndex == transitions.length ? Long.MAX_VALUE : transitions[offsetIndex];
   }
 
-  /** How far the clock is ahead of UTC at a time, in milliseconds. */
+  /** Returns the UTC offset at a time, in milliseconds. */
   public long offsetMillis(long timeMillis) {
-    return offsets[at(timeMillis)];
+    return offsets[offsetIndex(timeMillis)];
   }
 
-  /** What the clock shows, in milliseconds since it showed 1970-01-01T00:00. */
-  long shown(long timeMillis) {
+  /** Converts an instant to local time, in milliseconds since 1970-01-01T00:00 local. */
+  long localTime(long timeMillis) {
     return timeMillis + offsetMillis(timeMillis);
   }
 
   /**
-   * The first moment at which the clock shows a time or a later one.
+   * Returns the first instant whose local time is the given one or later.
    *
-   * @param shownMillis in milliseconds since it showed 1970-01-01T00:00
+   * @param localMillis milliseconds since 1970-01-01T00:00 local
    */
-  public long firstAt(long shownMillis) {
-    // No clock is a day ahead, so that it showed less a day before.
-    int at = at(shownMillis - DAY_MILLIS);
-    while (at < changes.length && changes[at] + offsets[at] <= shownMillis) {
-      at++;
+  public long firstAt(long localMillis) {
+    // Offsets are below 24 h, so a day earlier the local time was still smaller.
+    int offsetIndex = offsetIndex(localMillis - DAY_MILLIS);
+    while (offsetIndex < transitions.length
+        && transitions[offsetIndex] + offsets[offsetIndex] <= localMillis) {
+      offsetIndex++;
     }
-    return Math.max(from(at), shownMillis - offsets[at]);
+    return Math.max(from(offsetIndex), localMillis - offsets[offsetIndex]);
   }
 
   /**
-   * When the clock has come as far since one time as it had since another.
+   * Returns the instant at which as much local time has passed since one start as had passed since
+   * another start at a given boundary.
    *
-   * @param sinceMillis the one time
-   * @param otherMillis the other time
-   * @param timeMillis an edge after the other time
+   * @param sinceMillis the start to measure from
+   * @param otherMillis the other start
+   * @param timeMillis a bucket boundary after the other start
    */
   long sameTime(long sinceMillis, long otherMillis, long timeMillis) {
-    return firstAt(shown(sinceMillis) + shown(timeMillis - 1) + 1 - shown(otherMillis));
+    return firstAt(localTime(sinceMillis) + localTime(timeMillis - 1) + 1 - localTime(otherMillis));
   }
 
-  /** The start of the part of an hour that contains a time; the hour is cut into equal ones. */
+  /** The start of the bucket that contains a time, where hours are split into equal buckets. */
   long partStart(long partMillis, long timeMillis) {
-    int at = at(timeMillis);
-    long shown = timeMillis + offsets[at];
-    return Math.max(from(at), Math.floorDiv(shown, partMillis) * partMillis - offsets[at]);
+    int offsetIndex = offsetIndex(timeMillis);
+    long localTime = timeMillis + offsets[offsetIndex];
+    return Math.max(
+        from(offsetIndex),
+        Math.floorDiv(localTime, partMillis) * partMillis - offsets[offsetIndex]);
   }
 
-  /** Its end. */
+  /** The exclusive end of that bucket. */
   long partEnd(long partMillis, long timeMillis) {
-    int at = at(timeMillis);
-    long shown = timeMillis + offsets[at];
-    return Math.min(until(at), (Math.floorDiv(shown, partMillis) + 1) * partMillis - offsets[at]);
+    int offsetIndex = offsetIndex(timeMillis);
+    long localTime = timeMillis + offsets[offsetIndex];
+    return Math.min(
+        until(offsetIndex),
+        (Math.floorDiv(localTime, partMillis) + 1) * partMillis - offsets[offsetIndex]);
   }
 
   /** The start of the window that contains a time. */
@@ -193,7 +196,7 @@ public final class Calendar {
 
   /** The latest date that has begun, in days since 1970-01-01. */
   private long date(long timeMillis) {
-    long date = Math.floorDiv(shown(timeMillis), DAY_MILLIS);
+    long date = Math.floorDiv(localTime(timeMillis), DAY_MILLIS);
     while (firstOf(date + 1) <= timeMillis) {
       date++;
     }
@@ -205,17 +208,17 @@ public final class Calendar {
     return LocalDate.ofEpochDay(date(timeMillis));
   }
 
-  /** The start of a date's day. */
+  /** Returns the instant at which a date begins. */
   public long startOf(LocalDate date) {
     return firstOf(date.toEpochDay());
   }
 
-  /** The hour that the clock shows at a time, 0 to 23. */
+  /** Returns the local hour of a time, 0 to 23. */
   public int hourOfDay(long timeMillis) {
-    return (int) (Math.floorMod(shown(timeMillis), DAY_MILLIS) / HOUR_MILLIS);
+    return (int) (Math.floorMod(localTime(timeMillis), DAY_MILLIS) / HOUR_MILLIS);
   }
 
-  /** The first date of its month. */
+  /** The first date of the month that contains a time, in days since 1970-01-01. */
   private long month(long timeMillis) {
     return LocalDate.ofEpochDay(date(timeMillis)).withDayOfMonth(1).toEpochDay();
   }
@@ -224,16 +227,17 @@ public final class Calendar {
     return firstAt(date * DAY_MILLIS);
   }
 
-  /** A time as people write it there: {@code 2026-10-02T00:00:00+05:30}, or in UTC. */
+  /** Formats a time with its offset, such as {@code 2026-10-02T00:00:00+05:30}, or in UTC. */
   public String text(long timeMillis) {
     long offset = offsetMillis(timeMillis);
     Instant time = Instant.ofEpochMilli(timeMillis);
     if (isUtc() || offset % MINUTE_MILLIS != 0) {
-      // Offsets with seconds, of times before railways, are not written by many.
+      // Historical offsets with seconds are rarely supported, so those times are written in UTC.
       return time.toString();
     }
-    ZoneOffset ahead = ZoneOffset.ofTotalSeconds((int) (offset / 1_000));
-    return DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(OffsetDateTime.ofInstant(time, ahead));
+    ZoneOffset zoneOffset = ZoneOffset.ofTotalSeconds((int) (offset / 1_000));
+    return DateTimeFormatter.ISO_OFFSET_DATE_TIME.format(
+        OffsetDateTime.ofInstant(time, zoneOffset));
   }
 
   @Override
@@ -241,7 +245,7 @@ public final class Calendar {
     return this == other
         || (other instanceof Calendar that
             && zone.equals(that.zone)
-            && Arrays.equals(changes, that.changes)
+            && Arrays.equals(transitions, that.transitions)
             && Arrays.equals(offsets, that.offsets));
   }
 

@@ -4,7 +4,7 @@ import java.time.DayOfWeek;
 import java.time.LocalDate;
 import java.time.temporal.IsoFields;
 
-/** A window that has no buckets of its own, and is a run of days or months. */
+/** A window that has no buckets of its own, and consists of days or months. */
 public enum CalendarPeriod {
   /** An ISO week, from Monday. */
   WEEK(WindowLevel.DAY),

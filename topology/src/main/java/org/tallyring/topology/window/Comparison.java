@@ -4,15 +4,15 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buckets that a question is about, and those to compare them with.
+ * The buckets of a query, and the earlier buckets to compare them with.
  *
- * @param present what was asked for
- * @param before those of the earlier time; null if they are not kept any more
+ * @param present the requested buckets
+ * @param before the earlier buckets; null if they have expired or do not exist
  */
 public record Comparison(Resolved present, @Nullable Interval before) {
 
   /**
-   * The earlier buckets as if they had been asked for.
+   * Returns the earlier buckets as a selection of their own.
    *
    * @throws NullPointerException if there are none
    */

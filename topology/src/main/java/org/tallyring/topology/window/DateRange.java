@@ -26,7 +26,7 @@ record DateRange(
   private static final int WEEK_DAYS = 7;
   private static final int YEAR_WEEKS = 52;
 
-  /** The buckets meant at a moment. {@link KeptBuckets#cover} says which of them to read. */
+  /** Resolves this range to buckets. {@link KeptBuckets#cover} says which of them to read. */
   Resolved resolve(Now now, BucketWidth width, KeptBuckets kept) {
     Calendar calendar = width.calendar();
     if (period != null) {
@@ -130,7 +130,7 @@ record DateRange(
     return new Comparison(present, null);
   }
 
-  /** Moves a boundary to the earlier time. Days and months are counted on the zone's clock. */
+  /** Maps a boundary to the earlier period. Days and months are counted in local time. */
   private LongUnaryOperator shift(Earlier earlier, Interval whole, BucketWidth width) {
     if (earlier == Earlier.PERIOD && whole.level().compareTo(WindowLevel.DAY) < 0) {
       return time -> time - (whole.endMillis() - whole.startMillis());
@@ -152,11 +152,11 @@ record DateRange(
                   ? Period.between(first, next)
                   : Period.ofDays(Math.toIntExact(ChronoUnit.DAYS.between(first, next)));
         };
-    // The clock is read as it runs up to the boundary, because it may be moved right there.
+    // Uses the offset just before the boundary, because a transition may fall exactly on it.
     return time ->
         calendar.firstAt(
             LocalDateTime.ofInstant(
-                    Instant.ofEpochMilli(calendar.shown(time - 1) + 1), ZoneOffset.UTC)
+                    Instant.ofEpochMilli(calendar.localTime(time - 1) + 1), ZoneOffset.UTC)
                 .minus(back)
                 .toInstant(ZoneOffset.UTC)
                 .toEpochMilli());

@@ -7,21 +7,21 @@ import java.util.Locale;
 import java.util.Map;
 
 /*
- * Beside which time
- * -----------------
- * People compare what the clock on the wall shows: ten o'clock with ten o'clock a week ago, also if the
- * clock was moved in between. So days and weeks are counted back on the clock's face, and the earlier time
- * can be an hour shorter or longer. The end of a time is read off the clock as it runs up to it, since
- * at that very moment it may be moved. In UTC all of that is a subtraction.
+ * Comparisons use local time
+ * --------------------------
+ * Users compare 10:00 with 10:00 a week ago, even across a daylight saving transition. So days and
+ * weeks are subtracted in local time, and the earlier period can be an hour shorter or longer. An
+ * end is converted with the offset just before it, because a transition may fall exactly on it. In
+ * UTC, all of this is a plain subtraction.
  */
 
-/** Which earlier time a window or span is compared with. */
+/** The earlier period with which a window or span is compared. */
 public enum Earlier {
   /** The same hours of the same weekday, a week before. */
   WEEK,
-  /** The time right before. */
+  /** The immediately preceding period. */
   PERIOD,
-  /** A year before: of a month the same month, of everything else the same weekday. */
+  /** A year before: the same month for a month, otherwise the same weekday. */
   YEAR;
 
   private static final int MONTHS = 12;
@@ -34,9 +34,9 @@ public enum Earlier {
   private static final long WEEK_MILLIS = 7 * DAY_MILLIS;
 
   /**
-   * The buckets of the earlier time: as many, unless the clock was moved.
+   * Returns the earlier buckets. Their number is the same, except across an offset transition.
    *
-   * @throws IllegalArgumentException if there is no such time
+   * @throws IllegalArgumentException if there is no such period
    */
   public Interval of(Interval present) {
     if (this == PERIOD) {
@@ -50,18 +50,18 @@ public enum Earlier {
       end = present.end(end);
     }
     if (!isMonth) {
-      // A single hour may not have been there; then the one after it stands in its place.
-      end = Math.max(endBeside(present, present.endMillis()), present.end(start));
+      // A single hour may have been skipped; the next one then replaces it.
+      end = Math.max(shiftedEnd(present, present.endMillis()), present.end(start));
     }
     return new Interval(present.level(), width, start, end);
   }
 
   /**
-   * Which buckets stand beside those of a series.
+   * Aligns the buckets of a series with the earlier ones.
    *
    * @param present the series
-   * @param before what {@link #of} says of it
-   * @return for each of its buckets the index of the earlier one, or -1 if the clock left that out
+   * @param before the result of {@link #of} for it
+   * @return for each bucket, the index of its earlier counterpart; -1 if a transition skipped that
    */
   public int[] places(Interval present, Interval before) {
     int[] places = new int[present.size()];
@@ -81,26 +81,25 @@ public enum Earlier {
     for (int i = 0; i < places.length; i++) {
       long wanted = startOf(present.bucket(start), false);
       start = present.end(start);
-      boolean isLeftOut = endBeside(present, start) <= wanted;
-      places[i] = isLeftOut ? -1 : byStart.getOrDefault(wanted, -1);
+      boolean isSkipped = shiftedEnd(present, start) <= wanted;
+      places[i] = isSkipped ? -1 : byStart.getOrDefault(wanted, -1);
     }
     return places;
   }
 
   /**
-   * The start of the earlier time.
+   * Returns the start of the earlier period.
    *
-   * @param present what is compared with it
-   * @param isMonth whether that is a month, which has another length than the one before
-   * @throws IllegalArgumentException if there is no such time
+   * @param isMonth whether the interval is to be shifted by months, whose lengths vary
+   * @throws IllegalArgumentException if there is no such period
    */
   long startOf(Interval present, boolean isMonth) {
     BucketWidth width = present.width();
     long start = present.startMillis();
     if (!isMonth) {
-      long beside = beside(present, start, width.calendar().shown(start));
-      // Where the clock was put forward at midnight a day begins later than others.
-      return present.level() == WindowLevel.MONTH ? beside : width.start(present.level(), beside);
+      long shifted = shifted(present, start, width.calendar().localTime(start));
+      // A day starts later than usual if a transition skipped its midnight.
+      return present.level() == WindowLevel.MONTH ? shifted : width.start(present.level(), shifted);
     }
     if (this == WEEK) {
       throw new IllegalArgumentException(
@@ -114,20 +113,21 @@ public enum Earlier {
     return start;
   }
 
-  /** Where the earlier time has come as far as the present one at an edge; not for months. */
-  long endBeside(Interval present, long edgeMillis) {
-    return beside(present, edgeMillis, present.width().calendar().shown(edgeMillis - 1) + 1);
+  /** Maps an end boundary of the present interval to the earlier period. Not for months. */
+  long shiftedEnd(Interval present, long boundaryMillis) {
+    return shifted(
+        present, boundaryMillis, present.width().calendar().localTime(boundaryMillis - 1) + 1);
   }
 
-  private long beside(Interval present, long timeMillis, long shownMillis) {
+  private long shifted(Interval present, long timeMillis, long localMillis) {
     Calendar calendar = present.width().calendar();
     return switch (this) {
-      case WEEK -> calendar.firstAt(shownMillis - WEEK_MILLIS);
-      case YEAR -> calendar.firstAt(shownMillis - YEAR_MILLIS);
+      case WEEK -> calendar.firstAt(localMillis - WEEK_MILLIS);
+      case YEAR -> calendar.firstAt(localMillis - YEAR_MILLIS);
       case PERIOD -> {
         long length = present.endMillis() - present.startMillis();
         yield present.level() == WindowLevel.DAY
-            ? calendar.firstAt(shownMillis - Math.round((double) length / DAY_MILLIS) * DAY_MILLIS)
+            ? calendar.firstAt(localMillis - Math.round((double) length / DAY_MILLIS) * DAY_MILLIS)
             : timeMillis - length;
       }
     };

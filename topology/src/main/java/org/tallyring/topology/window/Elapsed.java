@@ -1,16 +1,16 @@
 package org.tallyring.topology.window;
 
-/** Short waits by a wall clock, which somebody may set back. */
+/** Checks short timeouts against a wall clock, which may be set back. */
 public final class Elapsed {
 
-  /** A moment since which every wait is over. */
+  /** A start time for which every wait has elapsed. */
   public static final long LONG_AGO = Long.MIN_VALUE;
 
   private Elapsed() {}
 
   /**
-   * Whether a wait is over. It is when the clock says that it has not begun yet: a clock that is
-   * set back by an hour would otherwise make it an hour longer.
+   * Returns whether a wait has elapsed. A start in the future counts as elapsed, because setting
+   * the clock back by an hour would otherwise extend the wait by an hour.
    */
   public static boolean atLeast(long waitMillis, long sinceMillis, long nowMillis) {
     return nowMillis < sinceMillis || nowMillis - waitMillis >= sinceMillis;

@@ -3,15 +3,15 @@ package org.tallyring.topology.window;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whole buckets of one level: what every question about counts is answered from. A tumbling window
- * is an interval of one bucket, a sliding span one of several.
+ * A run of whole buckets of one level, from which every count query is served. A tumbling window is
+ * an interval of one bucket, and a sliding span is one of several.
  *
- * @param level the kind of bucket
- * @param width the borders of the buckets; always of minutes at the levels that are not the finest,
- *     where the length plays no part
- * @param startMillis the start of the first, in milliseconds since 1970-01-01T00:00:00Z; 0 for
- *     {@link WindowLevel#ALL}
- * @param endMillis the end, exclusive, of the last; {@link Long#MAX_VALUE} for {@link
+ * @param level the bucket level
+ * @param width defines the bucket boundaries; normalized to one minute above the finest level,
+ *     where the length is irrelevant
+ * @param startMillis the start of the first bucket, in epoch milliseconds; 0 for {@link
+ *     WindowLevel#ALL}
+ * @param endMillis the exclusive end of the last bucket; {@link Long#MAX_VALUE} for {@link
  *     WindowLevel#ALL}
  */
 public record Interval(WindowLevel level, BucketWidth width, long startMillis, long endMillis) {
@@ -19,9 +19,9 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
   private static final long WEEK_MILLIS = 7 * 24 * 3_600_000L;
 
   /**
-   * Checks that the edges are edges of buckets.
+   * Checks that the start and end are bucket boundaries.
    *
-   * @throws IllegalArgumentException if they are not, or there is no bucket between them
+   * @throws IllegalArgumentException if they are not, or the interval is empty
    */
   public Interval {
     width = level == WindowLevel.MINUTE ? width : BucketWidth.MINUTE.in(width.calendar());
@@ -45,7 +45,7 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
     }
   }
 
-  /** Buckets of a level in UTC, minutes at the finest. */
+  /** Creates an interval in UTC, with a base resolution of one minute. */
   public Interval(WindowLevel level, long startMillis, long endMillis) {
     this(level, BucketWidth.MINUTE, startMillis, endMillis);
   }
@@ -66,7 +66,7 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
   }
 
   /**
-   * How many buckets there are.
+   * Returns the number of buckets.
    *
    * @throws ArithmeticException if there are 2^31 or more
    */
@@ -84,7 +84,7 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
     return Math.toIntExact((endMillis - startMillis) / (end(startMillis) - startMillis));
   }
 
-  /** Whether it is one bucket, so that nothing has to be added up. */
+  /** Returns whether this is a single bucket, so that nothing has to be summed. */
   public boolean isWindow() {
     return end(startMillis) == endMillis;
   }
@@ -95,7 +95,7 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
   }
 
   /**
-   * As many buckets right before these.
+   * Returns the same number of buckets immediately before these.
    *
    * @throws IllegalStateException if this is all time
    */
@@ -114,21 +114,21 @@ public record Interval(WindowLevel level, BucketWidth width, long startMillis, l
   }
 
   /**
-   * The bucket in which the clock showed the same time of the same weekday some weeks before; the
-   * next one if it left that out.
+   * Returns the bucket with the same local time and weekday some weeks earlier, or the next one if
+   * a transition skipped that time.
    *
-   * @throws IllegalStateException if this is not one hour or finer
+   * @throws IllegalStateException unless this is a single bucket of an hour or less
    */
   public Interval weeksBefore(int weeks) {
     if (!isWindow() || level.compareTo(WindowLevel.HOUR) > 0) {
       throw new IllegalStateException("there is no weekday of " + this);
     }
     Calendar calendar = width.calendar();
-    long start = calendar.firstAt(calendar.shown(startMillis) - weeks * WEEK_MILLIS);
+    long start = calendar.firstAt(calendar.localTime(startMillis) - weeks * WEEK_MILLIS);
     return bucket(width.start(level, start));
   }
 
-  /** One of the buckets. */
+  /** Returns the single bucket that starts at a time. */
   public Interval bucket(long bucketStartMillis) {
     return new Interval(level, width, bucketStartMillis, end(bucketStartMillis));
   }

@@ -6,15 +6,14 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From when on buckets are kept, level by level: a bucket is kept if it starts at that time or
- * later. Immutable.
+ * The retention cutoff of each level: a bucket is retained if it starts at the cutoff or later.
+ * Immutable.
  *
- * <p>A level's time only ever rises, so that what was once learned of a namespace stays a valid
- * lower bound.
+ * <p>Cutoffs only advance, so an outdated value for a namespace is still a valid lower bound.
  */
 public final class KeptBuckets {
 
-  /** No bucket of any level was retired yet. */
+  /** No bucket has expired. */
   public static final KeptBuckets EVERYTHING = new KeptBuckets(everything());
 
   private final long[] fromMillis;
@@ -29,12 +28,12 @@ public final class KeptBuckets {
     return from;
   }
 
-  /** The start of the oldest bucket of a level that is kept; the least number if all are. */
+  /** Returns the cutoff of a level; {@code Long.MIN_VALUE} if none of its buckets has expired. */
   public long from(WindowLevel level) {
     return fromMillis[level.ordinal()];
   }
 
-  /** This, and of one level nothing that starts before {@code millis}. */
+  /** Returns a copy in which a level's cutoff is at least {@code millis}. */
   public KeptBuckets butOf(WindowLevel level, long millis) {
     if (millis <= from(level)) {
       return this;
@@ -44,7 +43,7 @@ public final class KeptBuckets {
     return new KeptBuckets(later);
   }
 
-  /** What is kept both here and there. */
+  /** Returns the intersection: the later cutoff at each level. */
   public KeptBuckets and(KeptBuckets other) {
     KeptBuckets both = this;
     for (WindowLevel level : WindowLevel.values()) {
@@ -53,7 +52,7 @@ public final class KeptBuckets {
     return both;
   }
 
-  /** Whether all buckets of an interval are kept. */
+  /** Returns whether all buckets of an interval are retained. */
   public boolean keeps(Interval interval) {
     return interval.startMillis() >= from(interval.level());
   }

@@ -1,65 +1,65 @@
 package org.tallyring.topology.window;
 
 /**
- * Which window of a kind, or where a span ends.
+ * Selects a window, or the end of a span.
  *
- * @param kind how it is found
- * @param timeMillis the time given, in milliseconds since 1970-01-01T00:00:00Z, or since a clock
- *     showed that time; 0 for the kinds that are found by the present moment
+ * @param kind how the time is determined
+ * @param timeMillis epoch milliseconds, in local time for {@link Kind#SHOWN}; 0 for the kinds that
+ *     follow the current time
  */
 public record Moment(Kind kind, long timeMillis) {
 
-  /** How a moment is found. */
+  /** How the time is determined. */
   public enum Kind {
     /** Now: the window that contains it, the span that ends with it. */
     CURRENT,
     /** The latest final window; the span that ends with the latest final bucket. */
     SEALED,
-    /** A time given: the window that contains it, the span that ends with it. */
+    /** An explicit instant: the window that contains it, the span that ends with it. */
     TIME,
-    /** The same, by what the clock of the namespace shows. */
+    /** Like {@link #TIME}, but a local time in the namespace's zone. */
     SHOWN
   }
 
-  /** The present moment. */
+  /** The current time. */
   public static final Moment CURRENT = new Moment(Kind.CURRENT, 0);
 
   /** The latest final bucket. */
   public static final Moment SEALED = new Moment(Kind.SEALED, 0);
 
   /**
-   * A time given.
+   * Selects an instant.
    *
-   * @throws IllegalArgumentException if no event can have that time
+   * @throws IllegalArgumentException if it is outside the years 1 to 9999
    */
   public static Moment at(long timeMillis) {
     return new Moment(Kind.TIME, checked("window.time", timeMillis));
   }
 
   /**
-   * A time that the clock of the namespace shows, in milliseconds since it showed 1970-01-01T00:00.
+   * Selects a local time in the namespace's zone, in milliseconds since 1970-01-01T00:00 local.
    *
-   * @throws IllegalArgumentException if no event can have that time
+   * @throws IllegalArgumentException if it is outside the years 1 to 9999
    */
-  public static Moment shown(long shownMillis) {
-    return new Moment(Kind.SHOWN, checked("window.time", shownMillis));
+  public static Moment shown(long localMillis) {
+    return new Moment(Kind.SHOWN, checked("window.time", localMillis));
   }
 
-  /** Whether it goes on with the clock. */
+  /** Returns whether it advances with the current time. */
   boolean isMoving() {
     return kind == Kind.CURRENT || kind == Kind.SEALED;
   }
 
-  /** The same moment by a calendar. */
+  /** Converts a local time to an instant; other kinds are returned unchanged. */
   Moment by(Calendar calendar) {
     return kind == Kind.SHOWN ? new Moment(Kind.TIME, calendar.firstAt(timeMillis)) : this;
   }
 
   /**
-   * A time at which events can be counted.
+   * Validates an event time.
    *
-   * @param name what to call it in the message
-   * @throws IllegalArgumentException if it lies outside of the years 1 to 9999
+   * @param name the field name for the error message
+   * @throws IllegalArgumentException if it is outside the years 1 to 9999
    */
   static long checked(String name, long timeMillis) {
     if (timeMillis < WindowLevel.MIN_TIME_MILLIS || timeMillis >= WindowLevel.MAX_TIME_MILLIS) {

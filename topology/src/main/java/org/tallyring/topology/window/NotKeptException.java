@@ -2,26 +2,23 @@ package org.tallyring.topology.window;
 
 import java.util.Locale;
 
-/** The buckets that a question is about are not kept any more. */
+/** The buckets that a query needs have expired. */
 public final class NotKeptException extends RuntimeException {
 
   private static final long serialVersionUID = 1;
 
   private final long keptFromMillis;
 
-  /**
-   * @param keptFromMillis the start of the oldest bucket that is kept
-   */
   NotKeptException(String message, long keptFromMillis) {
     super(message);
     this.keptFromMillis = keptFromMillis;
   }
 
-  /** What is asked for begins before the oldest bucket of a level that is kept. */
+  /** Reports a query that starts before a level's retention cutoff. */
   static NotKeptException tooOld(
-      String what, WindowLevel level, Calendar calendar, long keptFromMillis) {
+      String requested, WindowLevel level, Calendar calendar, long keptFromMillis) {
     return new NotKeptException(
-        what
+        requested
             + " (expected: "
             + calendar.text(keptFromMillis)
             + " or later; earlier "
@@ -30,12 +27,12 @@ public final class NotKeptException extends RuntimeException {
         keptFromMillis);
   }
 
-  /** What buckets of a level are called. */
+  /** Returns the name of a level's buckets, for messages. */
   static String plural(WindowLevel level) {
     return (level == WindowLevel.MINUTE ? "bucket" : level.name().toLowerCase(Locale.ROOT)) + "s";
   }
 
-  /** The start of the oldest bucket that is kept. */
+  /** Returns the retention cutoff: the start of the oldest retained bucket. */
   public long keptFromMillis() {
     return keptFromMillis;
   }

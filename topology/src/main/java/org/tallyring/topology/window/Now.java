@@ -1,14 +1,13 @@
 package org.tallyring.topology.window;
 
 /**
- * When a question is asked, and what that means for buckets.
+ * The time of a query, which decides whether buckets are final.
  *
- * @param millis the present moment
- * @param latenessMillis how long buckets wait for late events after their end
+ * @param latenessMillis how long after their end buckets accept late events
  */
 record Now(long millis, long latenessMillis) {
 
-  /** Where in their life buckets are that are not the open window. */
+  /** Returns the state of an interval other than the open window. */
   Resolved.State stateOf(Interval interval) {
     return interval.endMillis() + latenessMillis <= millis
         ? Resolved.State.FINAL

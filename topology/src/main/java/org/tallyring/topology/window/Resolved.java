@@ -3,12 +3,12 @@ package org.tallyring.topology.window;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The buckets that a question is about.
+ * The buckets that a time selection resolves to.
  *
  * @param interval whole buckets
- * @param isSpan whether a sliding span was asked for, not a tumbling window
- * @param isWider whether the interval has more in it than was asked for, which then lies in it
- * @param state where in their life the buckets are
+ * @param isSpan whether the query is for a sliding span, not a tumbling window
+ * @param isWider whether the interval strictly contains the requested time
+ * @param state whether the counts can still change
  * @param period the kind of window, if it is longer than the interval's buckets
  */
 public record Resolved(
@@ -18,27 +18,27 @@ public record Resolved(
     State state,
     @Nullable CalendarPeriod period) {
 
-  /** Where in their life buckets are, by the clock of the one who resolves. */
+  /** The lifecycle state of buckets, by the resolving server's clock. */
   public enum State {
-    /** One window that contains the present moment, or all time: the shards publish it. */
+    /** The window that contains the current time, or all time. The shards publish it. */
     OPEN,
-    /** The lateness of the last one is not over, or it has not begun: its counts still grow. */
+    /** The last bucket has not ended, or is within its lateness: its counts still grow. */
     CHANGING,
-    /** The lateness of the last one is over: only late corrections change the counts. */
+    /** The last bucket's lateness has passed: only late corrections change the counts. */
     FINAL
   }
 
-  /** A span, or a window that is one bucket. */
+  /** Creates a span, or a window that is one bucket. */
   public Resolved(Interval interval, boolean isSpan, boolean isWider, State state) {
     this(interval, isSpan, isWider, state, null);
   }
 
-  /** What was asked for and no more. */
+  /** Creates a result that is no wider than requested. */
   public Resolved(Interval interval, boolean isSpan, State state) {
     this(interval, isSpan, false, state);
   }
 
-  /** Whether the lateness of all buckets is over. */
+  /** Returns whether the lateness of all buckets has passed. */
   public boolean isFinal() {
     return state == State.FINAL;
   }

@@ -3,23 +3,21 @@ package org.tallyring.topology.window;
 import java.time.Duration;
 import java.util.Locale;
 
-/** The buckets of a series, a point each. Pure functions. */
+/** Computes the buckets of a time series, one per point. Pure functions. */
 public final class SeriesPeriod {
 
-  /** The most points that a series has. */
+  /** The maximum number of points in a series. */
   public static final int MAX_POINTS = 10_000;
 
   private SeriesPeriod() {}
 
   /**
-   * The buckets from the one that contains the start to the one that contains the last moment
-   * before the end.
+   * Returns the buckets that overlap {@code [startMillis, endMillis)}.
    *
-   * @param step the kind of bucket
-   * @param width how long the buckets are at the finest level
-   * @throws IllegalArgumentException if a time lies outside of the years 1 to 9999, the end is not
-   *     after the start, there would be more than {@value #MAX_POINTS} points, or all time is no
-   *     step
+   * @param step the bucket level
+   * @param width the base resolution
+   * @throws IllegalArgumentException if a time is outside the years 1 to 9999, the end is not after
+   *     the start, there would be more than {@value #MAX_POINTS} points, or the step is all time
    */
   public static Interval of(WindowLevel step, BucketWidth width, long startMillis, long endMillis) {
     if (step == WindowLevel.ALL) {
@@ -58,10 +56,10 @@ public final class SeriesPeriod {
   }
 
   /**
-   * Where a period of a length starts: as for a span, it is measured back from the end of the last
-   * bucket. Days are measured on the clock's face, so that seven of them are seven buckets.
+   * Returns the start of a period of a given length. As for a span, it is measured back from the
+   * end of the last bucket. Days are measured in local time, so seven days are seven buckets.
    *
-   * @throws IllegalArgumentException if the end lies outside of the years 1 to 9999
+   * @throws IllegalArgumentException if the end is outside the years 1 to 9999
    */
   public static long start(WindowLevel step, BucketWidth width, Duration length, long endMillis) {
     long end = width.endAtOrAfter(step, Moment.checked("end_time", endMillis));
@@ -69,15 +67,15 @@ public final class SeriesPeriod {
     long start =
         step.compareTo(WindowLevel.DAY) < 0
             ? end - length.toMillis()
-            : calendar.firstAt(calendar.shown(end - 1) + 1 - length.toMillis());
+            : calendar.firstAt(calendar.localTime(end - 1) + 1 - length.toMillis());
     // A length below one bucket means the last bucket, even if it does not reach back to the end.
     return length.toMillis() > 0 ? Math.min(start, endMillis - 1) : start;
   }
 
   /**
-   * The part of a period that is kept.
+   * Returns the retained part of a period.
    *
-   * @throws NotKeptException if nothing of it is
+   * @throws NotKeptException if all of it has expired
    */
   public static Interval kept(Interval period, KeptBuckets kept) {
     long from = kept.from(period.level());

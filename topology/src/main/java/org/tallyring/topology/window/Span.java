@@ -7,42 +7,39 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /*
- * How a span is put together
+ * How a span maps to buckets
  * --------------------------
- * The finest buckets of a metric are the resolution of its times. A span of length D that ends at T ends
- * with the one that T lies in, unless T is an edge: what happened just now belongs to "the last hour".
- * It starts with the one in which D before *that* end lies. So it is never shorter than D, and longer by
- * less than one bucket; it need not reach back to T - D. Taken from T instead, an hour of minutes asked
- * for at 10:30:20 would have 61 of them and the one asked for at 10:30:00 only 60: the count of a steady
- * key would swing by a sixtieth with the second at which it is asked for.
+ * A span of length D that ends at T is aligned to the metric's base resolution. Its end is T
+ * rounded up to a bucket boundary, so that "the last hour" includes what just happened. It starts
+ * with the bucket that contains the *rounded* end minus D. So it is never shorter than D, and
+ * longer by less than one bucket; it need not reach back to T - D. Measured from T instead, an hour
+ * would have 61 minute buckets at 10:30:20 and 60 at 10:30:00, and a steady key's count would
+ * fluctuate by 1/60 with the time of the query.
  *
- * Retention gives the finest buckets up first, then hours, then days. Coarser buckets answer a span only
- * if both of its edges are edges of theirs too. Moved to the next edges it would cover time that nobody
- * asked for: the day of somebody in Los Angeles is no day of the UTC calendar, unless the namespace has
- * the time zone. There is one exception.
- * After the present moment there is nothing to cover, so a span that ends now ends with the bucket of any
- * level that is filling, and its start is measured back from there.
+ * Base buckets expire first, then hours, then days. Coarser buckets serve a span only if both of
+ * its boundaries are also theirs. Rounding the boundaries would count time that was not requested:
+ * a day in Los Angeles is not a UTC day, unless the namespace has that time zone. The exception is
+ * a span that ends now. The future is empty, so such a span ends with the open bucket of any level,
+ * and its start is measured back from there. A caller that prefers a wider result to an error
+ * requests the enclosing buckets (align=around).
  *
- * Who would rather have more than nothing asks for the buckets that lie around the span.
+ * The base resolution is a property of the metric. A metric that stores each hit's time has 1 ms
+ * buckets, so the same rule makes its spans exact.
  *
- * How long the finest buckets are belongs to the metric. One that keeps every hit's millisecond has
- * buckets of a millisecond, so that its spans are exactly as long as asked for, by the same rule.
- *
- * Ranges retire buckets by their own watermarks, so that the same span may be answerable from minutes in
- * one range and not in another. All ranges of one answer must rest on the same interval: whoever asks
- * takes the latest of what the ranges keep, see {@link KeptBuckets#and}.
+ * Each range expires buckets by its own watermark, so minutes may cover a span in one range and not
+ * in another. All ranges of one response must use the same interval, so the caller takes the latest
+ * of their cutoffs; see {@link KeptBuckets#and}.
  */
 
 /**
  * A sliding span.
  *
- * @param lengthMillis how long it is
  * @param moment where it ends
- * @param isAround whether buckets that hold more than it will do
+ * @param isAround whether the result may be widened to enclosing buckets
  */
 record Span(long lengthMillis, Moment moment, boolean isAround) {
 
-  /** Finest first. All time has no edges. */
+  /** Finest first. All time is omitted, because it has no boundaries. */
   private static final WindowLevel[] LEVELS = {
     WindowLevel.MINUTE, WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH
   };
@@ -50,21 +47,22 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
   private static final long HOUR_MILLIS = Duration.ofHours(1).toMillis();
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
 
-  /** The same by a calendar. */
+  /** Returns a copy whose local end time is converted to an instant. */
   Span by(Calendar calendar) {
     return new Span(lengthMillis, moment.by(calendar), isAround);
   }
 
-  /** The same, for which buckets that hold more will do. */
+  /** Returns a copy that may be widened to enclosing buckets. */
   Span around() {
     return new Span(lengthMillis, moment, true);
   }
 
   /**
-   * The buckets meant at a moment.
+   * Resolves this span to the finest retained buckets.
    *
-   * @throws IllegalArgumentException if it ends too far ahead, or is shorter than {@code width}
-   * @throws NotKeptException if there are none with its edges any more
+   * @throws IllegalArgumentException if it ends too far in the future, or is shorter than {@code
+   *     width}
+   * @throws NotKeptException if no retained buckets have its boundaries
    */
   Resolved resolve(Now now, BucketWidth width, KeptBuckets kept) {
     if (lengthMillis < width.millis()) {
@@ -80,14 +78,15 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     }
     Interval found = find(now, width, kept::keeps);
     if (found == null) {
-      throw notKept(now, width, kept);
+      throw expiredError(now, width, kept);
     }
     return resolved(found, now, width);
   }
 
   /**
-   * The finest buckets that are kept for this and for as long before; null if there are none, or
-   * only one that is filling, which holds too little yet to be compared with a whole one.
+   * Resolves to the finest buckets that are retained for both this span and the preceding one.
+   * Returns null if there are none, or only a single open bucket, which is too incomplete to
+   * compare with a full one.
    */
   @Nullable Resolved resolveWithBefore(Now now, BucketWidth width, KeptBuckets kept) {
     Interval found =
@@ -102,11 +101,11 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
   }
 
   /**
-   * The latest buckets that are full, and those of an earlier time beside them: the finest that are
-   * kept for both. The minutes of the last 24 hours have none of a week ago beside them, but the
-   * hours have.
+   * Compares the latest complete buckets with the earlier period, at the finest level that is
+   * retained for both. For example, the last 24 hours and the same hours a week ago are compared by
+   * hour, because the earlier minutes have expired.
    *
-   * @return null if there are none with the edges of both
+   * @return null if no retained level has the boundaries of both
    */
   @Nullable Comparison compareFull(Earlier earlier, Now now, BucketWidth width, KeptBuckets kept) {
     long until =
@@ -121,7 +120,7 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     return null;
   }
 
-  /** This span, ending at a time, and the earlier one; null unless both have buckets of a level. */
+  /** Compares at one level, with a given end; null unless both periods have retained buckets. */
   @Nullable Comparison compareUntil(
       WindowLevel level,
       long endMillis,
@@ -135,13 +134,13 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     }
     Interval before =
         Interval.between(
-            level, width, earlier.startOf(present, false), earlier.endBeside(present, endMillis));
+            level, width, earlier.startOf(present, false), earlier.shiftedEnd(present, endMillis));
     return before == null || !kept.keeps(before)
         ? null
         : new Comparison(new Resolved(present, true, now.stateOf(present)), before);
   }
 
-  /** Days are counted on the face of the clock, which may have been moved in between. */
+  /** Whole days are counted in local time, because the offset may change within the span. */
   private long start(WindowLevel level, long endMillis, BucketWidth width) {
     Calendar calendar = width.calendar();
     return level.compareTo(WindowLevel.DAY) >= 0
@@ -155,61 +154,63 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     return new Resolved(found, true, isExceededBy(found, width), now.stateOf(found));
   }
 
-  /** Whether an interval in which this lies is longer. */
+  /** Returns whether an interval that contains this span is longer than it. */
   boolean isExceededBy(Interval interval, BucketWidth width) {
     long wholeBuckets = -Math.floorDiv(-lengthMillis, width.millis()) * width.millis();
     return interval.endMillis() - interval.startMillis() > wholeBuckets
         && interval.startMillis() != start(interval.level(), interval.endMillis(), width);
   }
 
-  private @Nullable Interval find(Now now, BucketWidth width, Predicate<Interval> isKept) {
+  private @Nullable Interval find(Now now, BucketWidth width, Predicate<Interval> isRetained) {
     for (WindowLevel level : LEVELS) {
-      Edges asked = asked(level, now, width);
-      Interval whole = asked.outward(level, width);
-      if ((isAround || asked.areOf(whole)) && isKept.test(whole)) {
+      Bounds requested = requested(level, now, width);
+      Interval whole = requested.enclosing(level, width);
+      if ((isAround || requested.matches(whole)) && isRetained.test(whole)) {
         return whole;
       }
     }
     return null;
   }
 
-  /** From when to when this is, if it is to be answered from buckets of a level. */
-  private Edges asked(WindowLevel level, Now now, BucketWidth width) {
+  /** Returns the boundaries of this span if it is served from buckets of a level. */
+  private Bounds requested(WindowLevel level, Now now, BucketWidth width) {
     long end =
         switch (moment.kind()) {
           case CURRENT -> endingNow(level, now.millis(), width);
           case SEALED -> width.start(level, now.millis() - now.latenessMillis());
-          // A question is on its way for a while: a time less than a finest bucket ago is now.
+          // Allows for request latency: a time less than one base bucket ago counts as now.
           case TIME, SHOWN ->
               moment.timeMillis() > now.millis() - width.millis()
                   ? endingNow(level, moment.timeMillis(), width)
                   : width.endAtOrAfter(WindowLevel.MINUTE, moment.timeMillis());
         };
-    return new Edges(start(level, end, width), end);
+    return new Bounds(start(level, end, width), end);
   }
 
-  /** Around a span lies all of it, also what a start measured back from a later end leaves out. */
+  /**
+   * A widened span must contain the whole span, so its start is not measured from a coarser end.
+   */
   private long endingNow(WindowLevel level, long timeMillis, BucketWidth width) {
     return width.endAtOrAfter(isAround ? WindowLevel.MINUTE : level, timeMillis);
   }
 
-  /** Two moments, not necessarily edges of buckets. */
-  private record Edges(long startMillis, long endMillis) {
+  /** A start and an end, not necessarily on bucket boundaries. */
+  private record Bounds(long startMillis, long endMillis) {
 
-    /** The whole buckets that lie around. */
-    Interval outward(WindowLevel level, BucketWidth width) {
+    /** Returns the smallest enclosing interval of whole buckets. */
+    Interval enclosing(WindowLevel level, BucketWidth width) {
       return new Interval(
           level, width, width.start(level, startMillis), width.endAtOrAfter(level, endMillis));
     }
 
-    boolean areOf(Interval interval) {
+    boolean matches(Interval interval) {
       return interval.startMillis() == startMillis && interval.endMillis() == endMillis;
     }
   }
 
-  /** Says what can be had instead, in the words in which one asks for it. */
-  private NotKeptException notKept(Now now, BucketWidth width, KeptBuckets kept) {
-    String asked =
+  /** Builds an error that suggests the nearest available spans, in the syntax of a query. */
+  private NotKeptException expiredError(Now now, BucketWidth width, KeptBuckets kept) {
+    String requested =
         "last: "
             + Duration.ofMillis(lengthMillis)
             + (moment.kind() == Moment.Kind.TIME
@@ -218,23 +219,24 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     long keptFrom = kept.from(WindowLevel.MINUTE);
     Interval around = around().find(now, width, kept::keeps);
     if (around == null) {
-      return NotKeptException.tooOld(asked, WindowLevel.MINUTE, width.calendar(), keptFrom);
+      return NotKeptException.tooOld(requested, WindowLevel.MINUTE, width.calendar(), keptFrom);
     }
     WindowLevel level = around.level();
-    Edges edges = asked(level, now, width);
-    Edges earlier =
-        new Edges(width.start(level, edges.startMillis()), width.start(level, edges.endMillis()));
-    Edges later =
-        new Edges(
-            width.endAtOrAfter(level, edges.startMillis()),
-            width.endAtOrAfter(level, edges.endMillis()));
+    Bounds bounds = requested(level, now, width);
+    Bounds earlier =
+        new Bounds(
+            width.start(level, bounds.startMillis()), width.start(level, bounds.endMillis()));
+    Bounds later =
+        new Bounds(
+            width.endAtOrAfter(level, bounds.startMillis()),
+            width.endAtOrAfter(level, bounds.endMillis()));
     String nearest =
         Stream.of(earlier, later)
-            .filter(each -> canBeHad(each, now, width, kept))
+            .filter(each -> isResolvable(each, now, width, kept))
             .map(each -> text(each, now, width.calendar()) + ", ")
             .collect(Collectors.joining());
     return new NotKeptException(
-        asked
+        requested
             + " (expected: whole "
             + wholeBuckets(level, width.calendar())
             + ", because finer buckets of that time have expired; nearest: "
@@ -252,28 +254,28 @@ record Span(long lengthMillis, Moment moment, boolean isAround) {
     return calendar.isUtc() ? "UTC " + buckets : buckets + " of " + calendar.zone();
   }
 
-  private static boolean canBeHad(Edges edges, Now now, BucketWidth width, KeptBuckets kept) {
-    Duration length = Duration.ofMillis(edges.endMillis() - edges.startMillis());
-    if (!TimeSelection.isSpan(length) || edges.endMillis() < WindowLevel.MIN_TIME_MILLIS) {
+  private static boolean isResolvable(Bounds bounds, Now now, BucketWidth width, KeptBuckets kept) {
+    Duration length = Duration.ofMillis(bounds.endMillis() - bounds.startMillis());
+    if (!TimeSelection.isSpan(length) || bounds.endMillis() < WindowLevel.MIN_TIME_MILLIS) {
       return false;
     }
     Interval found =
-        new Span(length.toMillis(), end(edges, now), false).find(now, width, kept::keeps);
-    return found != null && edges.areOf(found);
+        new Span(length.toMillis(), end(bounds, now), false).find(now, width, kept::keeps);
+    return found != null && bounds.matches(found);
   }
 
-  /** A bucket that is filling is no time at which a span can end, but it is now. */
-  private static Moment end(Edges edges, Now now) {
-    return edges.endMillis() > now.millis() ? Moment.CURRENT : Moment.at(edges.endMillis());
+  /** A span cannot end at the future end of an open bucket, but it can end now. */
+  private static Moment end(Bounds bounds, Now now) {
+    return bounds.endMillis() > now.millis() ? Moment.CURRENT : Moment.at(bounds.endMillis());
   }
 
   /**
-   * Lengths are whole hours here, as finer buckets always have the edges asked for; but for days on
-   * which a clock was moved by less.
+   * Formats a suggestion. Lengths are whole hours, because base buckets always fit the requested
+   * boundaries; the exception is a day with an offset change of less than an hour.
    */
-  private static String text(Edges edges, Now now, Calendar calendar) {
-    long length = edges.endMillis() - edges.startMillis();
-    Moment end = end(edges, now);
+  private static String text(Bounds bounds, Now now, Calendar calendar) {
+    long length = bounds.endMillis() - bounds.startMillis();
+    Moment end = end(bounds, now);
     String last =
         length % DAY_MILLIS == 0
             ? length / DAY_MILLIS + "d"

@@ -5,24 +5,24 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What time a question is about, before a clock and what is kept decide which buckets that is: a
- * tumbling window of a kind, a sliding span of a length, or a date range. Immutable.
+ * The time that a query selects: a tumbling window, a sliding span or a date range. It is resolved
+ * to buckets later, by the current time and the retention. Immutable.
  */
 public final class TimeSelection {
 
-  /** The shortest span that any metric can have; each has at least one of its finest buckets. */
+  /** The shortest span of any metric. A span must also be at least one base bucket long. */
   public static final Duration MIN_SPAN = Duration.ofMillis(1);
 
   /** The longest span. */
   public static final Duration MAX_SPAN = Duration.ofDays(400);
 
-  /** The rule for the length of a span, for messages. */
+  /** The rule for a span's length, for error messages. */
   public static final String SPAN_RULE = "1 ms to 400 days";
 
-  /** How far a time may lie ahead: as far as events may. */
+  /** How far in the future a time may be; the same limit as for event times. */
   static final Duration MAX_AHEAD = Duration.ofMinutes(5);
 
-  /** The kind of window; all time, unused, for a span. */
+  /** The window's level; unused for a span. */
   private final WindowLevel level;
 
   private final Moment moment;
@@ -48,9 +48,9 @@ public final class TimeSelection {
   }
 
   /**
-   * One window of a kind; of all time there is only one, whatever the moment.
+   * Selects one window of a level. For all time, the moment is irrelevant.
    *
-   * @throws IllegalArgumentException if buckets of the level are no windows
+   * @throws IllegalArgumentException if the level cannot be queried as a window
    */
   public static TimeSelection window(WindowLevel level, Moment moment) {
     if (!level.isWindow()) {
@@ -60,13 +60,13 @@ public final class TimeSelection {
     return new TimeSelection(level, moment, null);
   }
 
-  /** One week, quarter or year. */
+  /** Selects one week, quarter or year. */
   public static TimeSelection window(CalendarPeriod period, Moment moment) {
     return new TimeSelection(new DateRange(period, moment, null, false));
   }
 
   /**
-   * A date range.
+   * Selects a date range.
    *
    * @param end exclusive; null for now
    */
@@ -75,7 +75,7 @@ public final class TimeSelection {
   }
 
   /**
-   * A span that ends at a moment.
+   * Selects a span that ends at a moment.
    *
    * @throws IllegalArgumentException if it is shorter than {@link #MIN_SPAN} or longer than {@link
    *     #MAX_SPAN}
@@ -84,16 +84,16 @@ public final class TimeSelection {
     if (!isSpan(length)) {
       throw new IllegalArgumentException("last: " + length + " (expected: " + SPAN_RULE + ")");
     }
-    // Up to a whole millisecond: a span is never shorter than asked for.
+    // Rounded up to a millisecond, because a span is never shorter than requested.
     Span span = new Span(length.plusNanos(999_999).toMillis(), moment, false);
     return new TimeSelection(WindowLevel.ALL, moment, span);
   }
 
   /**
-   * The same span, but where its edges cannot be had the smallest one of whole buckets in which all
-   * of it lies.
+   * Returns a copy that is widened to the smallest enclosing buckets if no retained buckets have
+   * its boundaries.
    *
-   * @throws IllegalArgumentException if it is a window
+   * @throws IllegalArgumentException if this is a window
    */
   public TimeSelection around() {
     if (range != null && range.period() == null) {
@@ -105,20 +105,20 @@ public final class TimeSelection {
     return new TimeSelection(level, moment, span.around());
   }
 
-  /** Whether a span can have a length. */
+  /** Returns whether a length is valid for a span. */
   public static boolean isSpan(Duration length) {
     return length.compareTo(MIN_SPAN) >= 0 && length.compareTo(MAX_SPAN) <= 0;
   }
 
   /**
-   * The buckets meant at a moment.
+   * Resolves this selection to buckets.
    *
-   * @param latenessMillis how long buckets wait for late events after their end
-   * @param width how long the finest buckets of the metric are
-   * @param kept what is kept everywhere, as far as it is known
-   * @throws IllegalArgumentException if the time given lies ahead of {@code nowMillis} by more than
-   *     {@link #MAX_AHEAD}, or the span is shorter than {@code width}
-   * @throws NotKeptException if the window, or for a span buckets with its edges, are not kept
+   * @param latenessMillis how long after their end buckets accept late events
+   * @param width the metric's base resolution
+   * @param kept the buckets that all ranges are known to retain
+   * @throws IllegalArgumentException if the time is more than {@link #MAX_AHEAD} after {@code
+   *     nowMillis}, or the span is shorter than {@code width}
+   * @throws NotKeptException if the window, or all buckets with the span's boundaries, have expired
    */
   public Resolved resolve(
       long nowMillis, long latenessMillis, BucketWidth width, KeptBuckets kept) {
@@ -131,10 +131,10 @@ public final class TimeSelection {
   }
 
   /**
-   * The buckets meant at a moment, and as many of the same kind right before them. A span is put
-   * together of the finest that are kept for both, so that like is compared with like.
+   * Resolves this selection and the same number of buckets immediately before it. A span uses the
+   * finest level that is retained for both, so that the two are comparable.
    *
-   * @return without those before if they are not kept
+   * @return a comparison, without the earlier buckets if they have expired
    * @throws IllegalArgumentException as {@link #resolve}
    * @throws NotKeptException as {@link #resolve}
    */
@@ -158,13 +158,12 @@ public final class TimeSelection {
   }
 
   /**
-   * The buckets meant at a moment, and those of an earlier time to compare them with. Of a window
-   * that is under way only the part that has passed is taken, up to an edge of buckets that are
-   * kept for both, and the same part of the earlier one. A span that goes on with the clock ends
-   * with the latest full one of such buckets.
+   * Resolves this selection and an earlier period to compare it with. A window in progress is
+   * truncated to its elapsed part, at a bucket boundary that is retained for both, and so is the
+   * earlier window. A span that follows the current time ends with the latest complete such bucket.
    *
-   * @return without the earlier ones if they are not kept any more
-   * @throws IllegalArgumentException as {@link #resolve}, and if there is no such earlier time
+   * @return a comparison, without the earlier buckets if they have expired
+   * @throws IllegalArgumentException as {@link #resolve}, and if there is no such earlier period
    * @throws NotKeptException as {@link #resolve}
    */
   public Comparison compare(
@@ -188,9 +187,9 @@ public final class TimeSelection {
     boolean isMonth = span == null && level == WindowLevel.MONTH;
     long earlierStart = earlier.startOf(interval, isMonth);
     long oneBucket = width.end(interval.level(), earlierStart);
-    long earlierEnd = isMonth ? oneBucket : earlier.endBeside(interval, end);
+    long earlierEnd = isMonth ? oneBucket : earlier.shiftedEnd(interval, end);
     if (span == null) {
-      // An hour that came twice is two.
+      // A local hour that was repeated is two buckets; use only the first.
       earlierEnd = Math.min(earlierEnd, oneBucket);
     }
     for (WindowLevel of : WindowLevel.values()) {
@@ -205,7 +204,7 @@ public final class TimeSelection {
                   earlierEnd,
                   isMonth
                       ? width.calendar().sameTime(earlierStart, start, partEnd)
-                      : earlier.endBeside(interval, partEnd));
+                      : earlier.shiftedEnd(interval, partEnd));
       Interval before = kept(of, width, earlierStart, earlierPartEnd, kept);
       Interval part = kept(of, width, start, partEnd, kept);
       if (before != null && end <= nowMillis) {
@@ -215,7 +214,7 @@ public final class TimeSelection {
         return new Comparison(new Resolved(part, true, Resolved.State.CHANGING), before);
       }
     }
-    // Across a change of the clock, whole days of real time do not start at midnight.
+    // Across an offset transition, multiples of 24 hours do not start at midnight.
     Comparison days =
         span == null
             ? null
@@ -224,7 +223,7 @@ public final class TimeSelection {
     return days == null ? new Comparison(present, null) : days;
   }
 
-  /** The buckets of a level between two times; null if these are no edges, or some are not kept. */
+  /** The buckets of a level between two times; null unless they are aligned and retained. */
   private static @Nullable Interval kept(
       WindowLevel level, BucketWidth width, long start, long end, KeptBuckets kept) {
     Interval interval = Interval.between(level, width, start, end);
@@ -232,10 +231,10 @@ public final class TimeSelection {
   }
 
   /**
-   * Whether an interval that answers this is longer than asked for, which only a span {@link
-   * #around} can be.
+   * Returns whether a resolved interval is longer than requested, which only {@link #around}
+   * allows.
    *
-   * @param width how long the finest buckets of the metric are
+   * @param width the metric's base resolution
    */
   public boolean isExceededBy(Interval interval, BucketWidth width) {
     return span != null && span.isExceededBy(interval, width);

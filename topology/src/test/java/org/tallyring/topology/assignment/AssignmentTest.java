@@ -21,7 +21,7 @@ final class AssignmentTest {
   }
 
   @Test
-  void answersFromBothSides() {
+  void looksUpByRangeAndByShard() {
     Assignment assignment = Assignment.of(List.of("b", "a", "", "b"));
     assertThat(assignment.ownerOf(0)).isEqualTo("b");
     assertThat(assignment.ownerOf(2)).isNull();
@@ -32,7 +32,7 @@ final class AssignmentTest {
   }
 
   @Test
-  void theStoredFormComesBack() {
+  void storedFormRoundTrips() {
     List<String> owners = List.of("a", "", "b", "a");
     Assignment assignment = Assignment.of(owners);
     assertThat(assignment.toList()).isEqualTo(owners);
@@ -43,7 +43,7 @@ final class AssignmentTest {
   }
 
   @Test
-  void laterChangesOfTheListDoNotShowThrough() {
+  void isImmutable() {
     List<String> owners = new ArrayList<>(List.of("a", "b"));
     Assignment assignment = Assignment.of(owners);
     owners.set(0, "c");
@@ -55,7 +55,7 @@ final class AssignmentTest {
   }
 
   @Test
-  void aSizeThatNoRingHasIsRefused() {
+  void rejectsAnInvalidRangeCount() {
     assertThatThrownBy(() -> Assignment.of(List.of("a", "b", "c")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("rangeCount: 3 (expected: ");
@@ -63,13 +63,13 @@ final class AssignmentTest {
   }
 
   @Test
-  void aRangeThatDoesNotExistIsRefused() {
+  void rejectsAnUnknownRange() {
     assertThatThrownBy(() -> Assignment.empty(4).ownerOf(4))
         .isInstanceOf(IndexOutOfBoundsException.class);
   }
 
   @Test
-  void aShardHasANameAndAPositiveWeight() {
+  void shardRejectsAnInvalidNameOrWeight() {
     assertThatThrownBy(() -> new Shard("", 1, ""))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("shard: \"\" (expected: [a-z0-9][a-z0-9_-]{0,63})");

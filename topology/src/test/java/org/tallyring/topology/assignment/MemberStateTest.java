@@ -23,7 +23,7 @@ final class MemberStateTest {
           Set.of(MemberState.JOINING));
 
   @Test
-  void everyPairOfStatesIsLegalOrRefusedAsTheTableSays() {
+  void allowsExactlyTheLegalTransitions() {
     for (MemberState from : MemberState.values()) {
       for (MemberState to : MemberState.values()) {
         if (LEGAL.getOrDefault(from, Set.of()).contains(to)) {

@@ -78,14 +78,14 @@ final class KeyHashTest {
   }
 
   @Test
-  void theBorderBetweenNamespaceAndKeyCounts() {
+  void separatesTheNamespaceFromTheKey() {
     byte[] c = {'c'};
     byte[] bc = {'b', 'c'};
     assertThat(new KeyHash("a").hash(bc)).isNotEqualTo(new KeyHash("ab").hash(c));
   }
 
   @Property
-  void instancesDoNotDisturbEachOther(
+  void instancesAreIndependent(
       @ForAll @AlphaChars @StringLength(min = 1, max = 64) String first,
       @ForAll @AlphaChars @StringLength(min = 1, max = 64) String second,
       @ForAll @Size(min = 1, max = 512) byte[] key,
@@ -100,7 +100,7 @@ final class KeyHashTest {
   }
 
   @Property
-  void aKeyHashesTheSameWhereverItStandsInAnArray(
+  void hashIsIndependentOfTheArrayOffset(
       @ForAll @Size(min = 1, max = 512) byte[] key,
       @ForAll @IntRange(max = 40) int before,
       @ForAll @IntRange(max = 40) int after,

@@ -25,7 +25,7 @@ class EventIdRulesTest {
     "üüüüüüüü, c3bcc3bcc3bcc3bcc3bcc3bcc3bcc3bc",
     "msg_2KWPBgLlAfxdpx2AI54pPJ85f4W, 776042289aaf9d1064210082561ac925",
   })
-  void aTextMeansOneId(String text, String hex) {
+  void parsesHexUuidAndStringIds(String text, String hex) {
     assertThat(EventIdRules.parse(text)).isEqualTo(HexFormat.of().parseHex(hex));
   }
 
@@ -42,7 +42,7 @@ class EventIdRulesTest {
             + "01234567890123456789012345678901234567890123456789üüüü",
         "half a pair \ud800",
       })
-  void whatIsNoIdIsToldApart(String text) {
+  void returnsNullForAnInvalidId(String text) {
     assertThat(EventIdRules.parse(text)).isNull();
   }
 
@@ -56,12 +56,12 @@ class EventIdRulesTest {
         "01ARZ3NDEKTSV4RRFFQ69G5FAV",
         "1541815603606036480",
       })
-  void idsOfOtherSystemsBecomeSixteenBytes(String text) {
+  void hashesLongIdsToSixteenBytes(String text) {
     assertThat(EventIdRules.parse(text)).hasSize(16).isNotEqualTo(EventIdRules.parse(text + "1"));
   }
 
   @Test
-  void anIdWithinASourceIsNotThatOfAnother() {
+  void idsOfDifferentSourcesDiffer() {
     assertThat(EventIdRules.within("shop", "1"))
         .hasSize(16)
         .isEqualTo(EventIdRules.within("shop", "1"))
@@ -70,7 +70,7 @@ class EventIdRulesTest {
   }
 
   @Test
-  void bytesAreJudgedByTheirNumber() {
+  void validatesTheLengthOfABinaryId() {
     assertThat(EventIdRules.violation(0)).isEqualTo("event_id: 0 bytes (expected: 1 to 16 bytes)");
     assertThat(EventIdRules.violation(1)).isNull();
     assertThat(EventIdRules.violation("sixteen bytes ok".getBytes(StandardCharsets.UTF_8).length))

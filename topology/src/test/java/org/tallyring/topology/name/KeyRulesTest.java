@@ -52,13 +52,13 @@ final class KeyRulesTest {
         "exactly-16-bytes",
         "then-umlaut-after-the-fast-part-ü"
       })
-  void textIsAKey(String key) {
+  void acceptsValidUtf8(String key) {
     assertThat(violation(key.getBytes(StandardCharsets.UTF_8))).isNull();
   }
 
   @ParameterizedTest
   @CsvSource({
-    // Too few or too many bytes to begin a character, or continuation bytes alone.
+    // Invalid lead bytes, and continuation bytes without a lead byte.
     "80,                   invalid UTF-8 at byte 0 (0x80)",
     "61bf,                 invalid UTF-8 at byte 1 (0xBF)",
     "fe,                   invalid UTF-8 at byte 0 (0xFE)",
@@ -79,16 +79,16 @@ final class KeyRulesTest {
     // Above U+10FFFF.
     "f4908080,             invalid UTF-8 at byte 0 (0xF4)",
     "f5808080,             invalid UTF-8 at byte 0 (0xF5)",
-    // Cut off.
+    // Truncated.
     "61c3,                 invalid UTF-8 at byte 1 (0xC3)",
     "61e2,                 invalid UTF-8 at byte 1 (0xE2)",
     "61e282,               invalid UTF-8 at byte 1 (0xE2)",
     "61f09f9982f09f99,     invalid UTF-8 at byte 5 (0xF0)",
     "f09f,                 invalid UTF-8 at byte 0 (0xF0)",
-    // Cut off, and another character begins.
+    // Truncated by the start of another character.
     "e28261,               invalid UTF-8 at byte 0 (0xE2)",
     "c3c3bc,               invalid UTF-8 at byte 0 (0xC3)",
-    // Control characters: C0, DEL, C1, within and after the part that is read in words.
+    // Control characters: C0, DEL and C1, within and after the 8-byte fast path.
     "00,                   control character U+0000 at byte 0",
     "61620a,               control character U+000A at byte 2",
     "1f,                   control character U+001F at byte 0",
@@ -100,9 +100,9 @@ final class KeyRulesTest {
     "616263646566677f,     control character U+007F at byte 7",
     "61626364656667686162636465666700, control character U+0000 at byte 15",
   })
-  void theFirstByteAtFaultIsNamed(String hex, String what) {
+  void reportsTheFirstInvalidByte(String hex, String description) {
     byte[] key = HexFormat.of().parseHex(hex.replace(" ", ""));
-    assertThat(violation(key)).isEqualTo("key: " + what + RULE);
+    assertThat(violation(key)).isEqualTo("key: " + description + RULE);
   }
 
   @Test
@@ -118,13 +118,13 @@ final class KeyRulesTest {
   }
 
   @Test
-  void everyByteIsJudgedAlikeInEveryPlaceOfAWord() {
+  void checksEveryAsciiByteAtEveryPositionOfAWord() {
     for (int value = 0; value < 0x80; value++) {
-      for (int place = 0; place < 24; place++) {
+      for (int position = 0; position < 24; position++) {
         byte[] key = "abcdefghijklmnopqrstuvwx".getBytes(StandardCharsets.US_ASCII);
-        key[place] = (byte) value;
+        key[position] = (byte) value;
         if (Character.isISOControl(value)) {
-          assertThat(violation(key)).contains("at byte " + place);
+          assertThat(violation(key)).contains("at byte " + position);
         } else {
           assertThat(violation(key)).isNull();
         }
@@ -133,7 +133,7 @@ final class KeyRulesTest {
   }
 
   @Test
-  void whatLiesAroundTheKeyDoesNotMatter() {
+  void ignoresBytesOutsideTheSlice() {
     byte[] array = HexFormat.of().parseHex("c3" + "6162" + "bc00");
     assertThat(KeyRules.violation(array, 1, 2)).isNull();
     assertThat(KeyRules.violation(array, 0, 1)).contains("byte 0");
@@ -151,7 +151,7 @@ final class KeyRulesTest {
         .isEqualTo(isTextWithoutControls(key));
   }
 
-  /** Pieces of text and of what resembles it, since random bytes are hardly ever UTF-8. */
+  /** Valid and almost valid UTF-8, since random bytes are rarely valid. */
   @Provide
   Arbitrary<byte[]> nearlyText() {
     Arbitrary<byte[]> ascii =

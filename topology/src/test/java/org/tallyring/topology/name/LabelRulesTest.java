@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 class LabelRulesTest {
 
   @Test
-  void aValueIsATextOfSoManyBytes() {
+  void limitsTheByteLengthAndRejectsControlCharacters() {
     assertThat(LabelRules.violation("country", "DE")).isNull();
     assertThat(LabelRules.violation("country", "")).isNull();
     assertThat(LabelRules.violation("country", "\u00e9".repeat(512))).isNull();
@@ -17,7 +17,7 @@ class LabelRulesTest {
   }
 
   @Test
-  void noneIsNoValue() {
+  void emptyAndNoneMeanAbsent() {
     assertThat(LabelRules.isNone("")).isTrue();
     assertThat(LabelRules.isNone("none")).isTrue();
     assertThat(LabelRules.isNone("None")).isFalse();

@@ -19,13 +19,13 @@ final class NameRulesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a", "0", "clicks", "shard-1", "page_views", "7-up", "a-", "a_"})
-  void aWordIsAName(String name) {
+  void acceptsValidNames(String name) {
     assertThat(NameRules.violation("metric", name)).isNull();
   }
 
   @ParameterizedTest
   @CsvSource({"Clicks", "-a", "_a", "a.b", "a b", "a/b", "käse", "a\u0131"})
-  void anythingElseIsQuotedInTheSentence(String name) {
+  void quotesAnInvalidNameInTheError(String name) {
     assertThat(NameRules.violation("metric", name)).isEqualTo("metric: " + name + RULE);
   }
 
@@ -40,7 +40,7 @@ final class NameRulesTest {
   }
 
   @Test
-  void aNameCannotForgeALineOfALog() {
+  void replacesControlCharactersToPreventLogInjection() {
     assertThat(NameRules.violation("metric", "a\nERROR\u001b[31m\ud800"))
         .isEqualTo("metric: a?ERROR?[31m?" + RULE);
   }

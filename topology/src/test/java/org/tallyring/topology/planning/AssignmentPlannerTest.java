@@ -45,7 +45,7 @@ final class AssignmentPlannerTest {
   }
 
   @Test
-  void aFourthShardTakesAQuarterFromTheOthersAlike() {
+  void fourthShardTakesAQuarterEvenlyFromTheOthers() {
     Assignment current = planned("a", "b", "c");
     AssignmentPlan plan = AssignmentPlanner.plan(shards("a", "b", "c", "d"), current);
     assertThat(plan.moves()).hasSize(16);
@@ -125,7 +125,7 @@ final class AssignmentPlannerTest {
   }
 
   @Test
-  void anImbalanceWithinTheBoundIsLeftAlone() {
+  void toleratesAnImbalanceWithinTheBound() {
     // The share is 12.8 and the bound is 15.
     List<Shard> five = shards("a", "b", "c", "d", "e");
     Assignment within = Assignment.of(owners(15, "a", 13, "b", 12, "c", 12, "d", 12, "e"));
@@ -154,14 +154,14 @@ final class AssignmentPlannerTest {
   }
 
   @Test
-  void twoShardsOfOneNameAreRefused() {
+  void rejectsDuplicateShardIds() {
     assertThatThrownBy(() -> AssignmentPlanner.plan(shards("a", "a"), NEW_CLUSTER))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("shard: a twice (expected: distinct ids)");
   }
 
   @Test
-  void aMoveReadsAsASentence() {
+  void describesAMoveInOneSentence() {
     assertThat(new Move(7, "", "shard-1", Reason.UNASSIGNED).sentence())
         .isEqualTo("range 7 to shard-1: it had no owner");
     assertThat(new Move(7, "shard-2", "shard-1", Reason.OWNER_DEAD).sentence())

@@ -13,8 +13,8 @@ import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 
 /**
- * A thousand shards and as many ranges as a ring can have: no network, only the plans. The times
- * are printed and held against a limit that only another order of growth would reach.
+ * Plans for 1,000 shards and the maximum number of ranges. The times are printed, and the limit is
+ * loose enough that only a worse asymptotic complexity would exceed it.
  */
 final class LargeClusterTest {
 
@@ -26,22 +26,22 @@ final class LargeClusterTest {
     return IntStream.range(from, to).mapToObj(i -> new Shard("shard-" + i, 1, "")).toList();
   }
 
-  private static AssignmentPlan timed(String what, Supplier<AssignmentPlan> planning) {
-    long begun = System.nanoTime();
+  private static AssignmentPlan timed(String scenario, Supplier<AssignmentPlan> planning) {
+    long startNanos = System.nanoTime();
     AssignmentPlan plan = planning.get();
-    long millis = (System.nanoTime() - begun) / 1_000_000;
+    long millis = (System.nanoTime() - startNanos) / 1_000_000;
     System.out.printf(
         "plan of %d shards and %d ranges, %s: %d moves in %d ms%n",
-        SHARDS, RANGES, what, plan.moves().size(), millis);
-    assertThat(millis).as(what).isLessThan(LIMIT_MILLIS);
+        SHARDS, RANGES, scenario, plan.moves().size(), millis);
+    assertThat(millis).as(scenario).isLessThan(LIMIT_MILLIS);
     return plan;
   }
 
   private static void assertBalanced(Assignment assignment, int shards) {
-    int most = (int) Math.ceil(1.1 * RANGES / shards);
+    int maxRanges = (int) Math.ceil(1.1 * RANGES / shards);
     assertThat(assignment.load()).hasSize(shards);
     assertThat(assignment.load().values())
-        .allSatisfy(ranges -> assertThat(ranges).isBetween(RANGES / shards, most));
+        .allSatisfy(ranges -> assertThat(ranges).isBetween(RANGES / shards, maxRanges));
   }
 
   @Test

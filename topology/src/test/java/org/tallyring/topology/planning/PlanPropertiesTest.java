@@ -23,7 +23,7 @@ import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 import org.tallyring.topology.ring.Quota;
 
-/** What {@link AssignmentPlanner} promises, over histories of shards that join and leave. */
+/** Tests the guarantees of {@link AssignmentPlanner} over random histories of joins and leaves. */
 @AddLifecycleHook(
     value = PlanPropertiesTest.FewerTries.class,
     propagateTo = PropagationMode.ALL_DESCENDANTS)
@@ -41,10 +41,7 @@ final class PlanPropertiesTest {
     }
   }
 
-  /**
-   * A cluster that lives through a history: a step names a shard, which joins, or leaves if it is
-   * there.
-   */
+  /** A simulated cluster. Each step names a shard, which joins, or leaves if it is a member. */
   private static final class Cluster {
     private final SortedMap<String, Shard> members = new TreeMap<>();
     private Assignment assignment;
@@ -53,7 +50,7 @@ final class PlanPropertiesTest {
       assignment = Assignment.empty(rangeCount);
     }
 
-    /** Joins or leaves; the cluster then has the plan's target. */
+    /** Adds or removes a shard, and applies the resulting plan. */
     AssignmentPlan step(int shard, int weight) {
       String id = "shard-" + shard;
       if (members.remove(id) == null) {
@@ -114,7 +111,7 @@ final class PlanPropertiesTest {
   }
 
   @Property(tries = 300)
-  void everyPlanKeepsTheBoundsAndLeavesNothingToDo(
+  void everyPlanIsWithinBoundsAndStable(
       @ForAll @IntRange(max = 9) int bits,
       @ForAll @Size(min = 1, max = 30) List<@IntRange(max = 12) Integer> history,
       @ForAll @Size(value = 13) List<@IntRange(min = 1, max = 10) Integer> weights) {
@@ -133,7 +130,7 @@ final class PlanPropertiesTest {
   }
 
   @Property(tries = 300)
-  void severalShardsMayComeAndGoAtOnce(
+  void staysWithinBoundsWhenSeveralShardsChangeAtOnce(
       @ForAll @IntRange(max = 9) int bits,
       @ForAll @Size(max = 20) List<@IntRange(max = 30) Integer> before,
       @ForAll @Size(min = 1, max = 20) List<@IntRange(max = 30) Integer> after) {
@@ -147,7 +144,7 @@ final class PlanPropertiesTest {
   }
 
   @Property(tries = 300)
-  void thePlanFitsAnyPresentAssignment(
+  void balancesAnyCurrentAssignment(
       @ForAll @IntRange(max = 7) int bits,
       @ForAll @Size(min = 1, max = 8) List<@IntRange(min = 1, max = 10) Integer> weights,
       @ForAll long seed) {

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 
-/** A plan that is done in steps, each planned anew by a controller that remembers nothing. */
+/** Tests executing a plan in steps, each planned from scratch by a stateless controller. */
 final class PlanStepsTest {
 
   private static List<Shard> shards(int count) {
@@ -25,19 +25,19 @@ final class PlanStepsTest {
     return AssignmentPlanner.plan(shards(shards), Assignment.empty(rangeCount)).target();
   }
 
-  /** Plans and does steps until nothing is left; every range arrives before the next step. */
+  /** Plans and executes steps until none is left; every move completes before the next step. */
   private static List<Move> moves(
-      List<Shard> members, Set<String> draining, Assignment before, int atOnce) {
+      List<Shard> members, Set<String> draining, Assignment before, int maxConcurrent) {
     List<Move> moves = new ArrayList<>();
     Assignment current = before;
     while (true) {
       AssignmentPlan step =
-          AssignmentPlanner.plan(members, draining, current).step(Set.of(), atOnce);
+          AssignmentPlanner.plan(members, draining, current).step(Set.of(), maxConcurrent);
       if (step.moves().isEmpty()) {
         assertThat(AssignmentPlanner.plan(members, draining, current).moves()).isEmpty();
         return moves;
       }
-      assertThat(step.moves()).hasSizeLessThanOrEqualTo(atOnce);
+      assertThat(step.moves()).hasSizeLessThanOrEqualTo(maxConcurrent);
       moves.addAll(step.moves());
       assertThat(moves).hasSizeLessThanOrEqualTo(before.rangeCount());
       current = step.target();
@@ -45,11 +45,12 @@ final class PlanStepsTest {
   }
 
   @Property(tries = 200)
-  void aShardThatJoinsInStepsMovesNoMoreThanAtOnce(
+  void stepwiseJoinMovesNoMoreRangesThanASinglePlan(
       @ForAll @IntRange(max = 9) int bits,
       @ForAll @IntRange(min = 1, max = 20) int others,
-      @ForAll @IntRange(min = 1, max = 9) int atOnce) {
-    List<Move> moves = moves(shards(others + 1), Set.of(), assigned(others, 1 << bits), atOnce);
+      @ForAll @IntRange(min = 1, max = 9) int maxConcurrent) {
+    List<Move> moves =
+        moves(shards(others + 1), Set.of(), assigned(others, 1 << bits), maxConcurrent);
     assertThat(moves).hasSize((1 << bits) / (others + 1));
     assertThat(moves).allSatisfy(move -> assertThat(move.to()).isEqualTo("shard-" + others));
     assertThat(moves).extracting(Move::rangeId).doesNotHaveDuplicates();
@@ -59,9 +60,9 @@ final class PlanStepsTest {
   void aShardIsDrainedInStepsAndNothingElseMoves(
       @ForAll @IntRange(max = 9) int bits,
       @ForAll @IntRange(min = 2, max = 20) int count,
-      @ForAll @IntRange(min = 1, max = 9) int atOnce) {
+      @ForAll @IntRange(min = 1, max = 9) int maxConcurrent) {
     Assignment before = assigned(count, 1 << bits);
-    List<Move> moves = moves(shards(count), Set.of("shard-1"), before, atOnce);
+    List<Move> moves = moves(shards(count), Set.of("shard-1"), before, maxConcurrent);
     assertThat(moves)
         .extracting(Move::rangeId)
         .containsExactlyInAnyOrderElementsOf(before.rangesOf("shard-1"));
@@ -70,7 +71,7 @@ final class PlanStepsTest {
   }
 
   @Test
-  void rangesOnTheMoveTakeUpRoomAndAreNotMovedAgain() {
+  void movingRangesCountTowardsTheLimitAndAreNotMovedAgain() {
     Assignment before = assigned(3, 64);
     AssignmentPlan plan = AssignmentPlanner.plan(shards(3), Set.of("shard-1"), before);
     Set<Integer> moving = new HashSet<>(before.rangesOf("shard-1").subList(0, 3));
@@ -81,7 +82,7 @@ final class PlanStepsTest {
   }
 
   @Test
-  void whatHasNoLiveOwnerGoesAtOnceWhateverIsOnTheMove() {
+  void rangesWithoutALiveOwnerIgnoreTheMoveLimit() {
     Assignment before = assigned(3, 64);
     Set<Integer> all = new HashSet<>(IntStream.range(0, 64).boxed().toList());
     AssignmentPlan step = AssignmentPlanner.plan(shards(2), Set.of("shard-1"), before).step(all, 8);
@@ -92,7 +93,7 @@ final class PlanStepsTest {
   }
 
   @Test
-  void whatIsDrainedGoesBeforeWhatIsEvenedOut() {
+  void drainMovesPrecedeRebalanceMoves() {
     Assignment before = assigned(3, 64);
     AssignmentPlan step =
         AssignmentPlanner.plan(shards(5), Set.of("shard-1"), before).step(Set.of(), 21);
@@ -101,7 +102,7 @@ final class PlanStepsTest {
   }
 
   @Test
-  void whenAllAreDrainedOnlyWhatHasNoOwnerMoves() {
+  void ownedRangesStayWhenAllShardsAreDraining() {
     Assignment before = assigned(2, 64);
     AssignmentPlan plan =
         AssignmentPlanner.plan(shards(3), Set.of("shard-0", "shard-1", "shard-2"), before);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.assignment.Shard;
 
-/** Heavy ranges are moved apart when it pays, within the numbers that a plan keeps. */
+/** Tests that hot ranges are spread only when it lowers the load, and within the quotas. */
 final class SpreadingTest {
 
   private static final int EAGER = AssignmentPlanner.TOLERANCE_PERCENT_WHEN_ASKED;
@@ -35,14 +35,14 @@ final class SpreadingTest {
   }
 
   private static AssignmentPlan spread(
-      List<Shard> shards, Assignment current, long[] rates, int tolerancePercent, int atMost) {
+      List<Shard> shards, Assignment current, long[] rates, int tolerancePercent, int maxMoves) {
     return AssignmentPlanner.spread(
         shards,
         Set.of(),
         current,
         RangeLoads.of(rates, new long[rates.length]),
         tolerancePercent,
-        atMost);
+        maxMoves);
   }
 
   private static long rateOf(Assignment assignment, Shard shard, long[] rates) {
@@ -50,7 +50,7 @@ final class SpreadingTest {
   }
 
   @Test
-  void twoHeavyRangesOfOneShardArePartedByAnExchange() {
+  void separatesTwoHotRangesByAnExchange() {
     List<Shard> shards = shards(List.of(1, 1));
     Assignment current = assigned(shards, 16);
     long[] rates = new long[16];
@@ -79,7 +79,7 @@ final class SpreadingTest {
   }
 
   @Test
-  void anIdleClusterIsLeftAlone() {
+  void movesNothingInAnIdleCluster() {
     List<Shard> shards = shards(List.of(1, 1));
     Assignment current = assigned(shards, 16);
     long[] rates = new long[16];
@@ -87,7 +87,7 @@ final class SpreadingTest {
 
     assertThat(spread(shards, current, rates, EAGER, 8).moves()).isEmpty();
     long[] bytes = new long[16];
-    Arrays.fill(bytes, RangeLoads.LEAST_BYTES / 17);
+    Arrays.fill(bytes, RangeLoads.MIN_TOTAL_BYTES / 17);
     assertThat(RangeLoads.of(rates, bytes).costOf(0)).isZero();
   }
 
@@ -98,7 +98,7 @@ final class SpreadingTest {
   }
 
   @Test
-  void onlyWhatIsNotDrainedIsGivenAnything() {
+  void drainingShardReceivesNoRanges() {
     List<Shard> shards = shards(List.of(1, 1, 1));
     Assignment current =
         AssignmentPlanner.plan(shards, Set.of("shard-2"), Assignment.empty(16)).target();
@@ -112,7 +112,7 @@ final class SpreadingTest {
   }
 
   @Test
-  void loadsOfAnotherNumberOfRangesAreRefused() {
+  void rejectsLoadsWithADifferentRangeCount() {
     List<Shard> shards = shards(List.of(1));
     assertThatThrownBy(() -> spread(shards, assigned(shards, 16), new long[8], EAGER, 8))
         .isInstanceOf(IllegalArgumentException.class)
@@ -122,10 +122,10 @@ final class SpreadingTest {
   }
 
   @Property(tries = 300)
-  void whateverTheLoadsAPlanIsShortGainsKeepsTheNumbersAndComesToAnEnd(
+  void plansRespectLimitsLowerTheLoadAndConverge(
       @ForAll @IntRange(max = 8) int bits,
       @ForAll @Size(min = 1, max = 9) List<@IntRange(min = 1, max = 4) Integer> weights,
-      @ForAll @IntRange(min = 1, max = 9) int atMost,
+      @ForAll @IntRange(min = 1, max = 9) int maxMoves,
       @ForAll long seed) {
     Random random = new Random(seed);
     List<Shard> shards = shards(weights);
@@ -134,8 +134,8 @@ final class SpreadingTest {
     Arrays.setAll(rates, range -> (long) (1_000 / (random.nextDouble() + 0.001)));
     int plans = 0;
     while (true) {
-      AssignmentPlan plan = spread(shards, current, rates, EAGER, atMost);
-      assertThat(plan.moves()).hasSizeLessThanOrEqualTo(atMost);
+      AssignmentPlan plan = spread(shards, current, rates, EAGER, maxMoves);
+      assertThat(plan.moves()).hasSizeLessThanOrEqualTo(maxMoves);
       assertThat(plan.moves()).extracting(Move::rangeId).doesNotHaveDuplicates();
       assertThat(AssignmentPlanner.plan(shards, plan.target()).moves())
           .as("what a plan by numbers would undo")
@@ -153,7 +153,8 @@ final class SpreadingTest {
   }
 
   /**
-   * What shards do for their weight, the highest first. An order in which nothing falls for ever.
+   * The load per weight of each shard, highest first. Its lexicographic order cannot decrease
+   * forever.
    */
   private static double[] loads(List<Shard> shards, Assignment assignment, long[] rates) {
     return shards.stream()

@@ -14,15 +14,14 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class RangeTableTest {
 
   @Property
-  void everyRangeHoldsTheSamePartOfTheRing(
-      @ForAll long hash, @ForAll @IntRange(max = 14) int bits) {
-    BigInteger place = new BigInteger(Long.toUnsignedString(hash));
+  void rangesSplitTheRingEqually(@ForAll long hash, @ForAll @IntRange(max = 14) int bits) {
+    BigInteger position = new BigInteger(Long.toUnsignedString(hash));
     assertThat(new RangeTable(1 << bits).rangeOf(hash))
-        .isEqualTo(place.shiftLeft(bits).shiftRight(64).intValueExact());
+        .isEqualTo(position.shiftLeft(bits).shiftRight(64).intValueExact());
   }
 
   @Test
-  void theBordersOfFourRangesAreTheQuartersOfTheRing() {
+  void fourRangesAreTheQuartersOfTheRing() {
     RangeTable table = new RangeTable(4);
     assertThat(table.rangeOf(0)).isZero();
     assertThat(table.rangeOf(0x3FFF_FFFF_FFFF_FFFFL)).isZero();
@@ -41,7 +40,7 @@ final class RangeTableTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Integer.MIN_VALUE, -1, 0, 3, 63, 32_768})
-  void aCountThatIsNoPowerOfTwoWithinBoundsIsRefused(int count) {
+  void rejectsAnInvalidRangeCount(int count) {
     assertThatThrownBy(() -> new RangeTable(count))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("rangeCount: " + count + " (expected: a power of two, 1..16384)");

@@ -25,7 +25,7 @@ final class HashRingTest {
   }
 
   @Property(tries = 200)
-  void aShardThatJoinsOnlyTakes(
+  void joinMovesPositionsOnlyToTheNewShard(
       @ForAll @IntRange(min = 1, max = 20) int count, @ForAll List<Long> positions) {
     HashRing before = new HashRing(shards(count));
     HashRing after = new HashRing(shards(count + 1));
@@ -49,7 +49,7 @@ final class HashRingTest {
   }
 
   @Property(tries = 100)
-  void theFirstShardIsTheOneAtTheLeastDistance(
+  void firstShardIsTheNearest(
       @ForAll @IntRange(min = 1, max = 8) int count, @ForAll List<Long> positions) {
     HashRing ring = new HashRing(shards(count));
     for (long position : positions) {
@@ -64,7 +64,7 @@ final class HashRingTest {
   }
 
   @Test
-  void aWalkPassesOverShardsThatAreNotEligible() {
+  void skipsIneligibleShards() {
     HashRing ring = new HashRing(shards(3));
     for (int range = 0; range < 64; range++) {
       long position = HashRing.positionOf(range);
@@ -88,7 +88,7 @@ final class HashRingTest {
   }
 
   @Test
-  void piecesOfTheCircleFollowTheWeights() {
+  void sharesOfTheRingAreProportionalToWeights() {
     List<Shard> shards = shards(9);
     HashRing ring = new HashRing(shards);
     int[] hits = new int[9];
@@ -105,7 +105,7 @@ final class HashRingTest {
   }
 
   @Test
-  void twoShardsOfOneNameAreRefused() {
+  void rejectsDuplicateShardIds() {
     assertThatThrownBy(() -> new HashRing(List.of(new Shard("a", 1, "x"), new Shard("a", 2, "y"))))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("shard: a twice (expected: distinct ids)");

@@ -44,7 +44,7 @@ final class PlacementTest {
   }
 
   @Property(tries = 200)
-  void eveningOutEndsBetweenTheShareRoundedDownAndTheBound(
+  void evenLeavesEachShardBetweenItsRoundedDownShareAndItsBound(
       @ForAll @Size(min = 1, max = 8) List<@IntRange(min = 1, max = 9) Integer> weights,
       @ForAll @IntRange(max = 7) int bits,
       @ForAll long seed) {
@@ -78,7 +78,7 @@ final class PlacementTest {
   }
 
   @Test
-  void aShardThatIsFullIsPassedOver() {
+  void skipsAFullShard() {
     List<Shard> shards = shards(List.of(1, 1));
     HashRing ring = new HashRing(shards);
     List<Integer> ranges = new ArrayList<>(IntStream.range(0, 64).boxed().toList());
@@ -104,7 +104,7 @@ final class PlacementTest {
   }
 
   @Test
-  void withoutShardsThereIsNoPlacement() {
+  void requiresAtLeastOneShard() {
     assertThatThrownBy(() -> new Placement(List.of(), 64))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("shards: none (expected: at least one)");

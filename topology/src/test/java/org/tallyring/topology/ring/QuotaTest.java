@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 final class QuotaTest {
 
   @Test
-  void sixtyFourRangesOnThreeShards() {
+  void roundsAFractionalShareDownAndUp() {
     Quota quota = new Quota(64, 1, 3);
     assertThat(quota.least()).isEqualTo(21);
     assertThat(quota.most()).isEqualTo(22);
@@ -22,7 +22,7 @@ final class QuotaTest {
   }
 
   @Test
-  void aWholeShareIsNotRounded() {
+  void integerShareIsNotRounded() {
     Quota quota = new Quota(64, 2, 4);
     assertThat(quota.least()).isEqualTo(32);
     assertThat(quota.most()).isEqualTo(32);
@@ -31,7 +31,7 @@ final class QuotaTest {
   }
 
   @Property
-  void thereIsAlwaysRoomForEveryRange(
+  void quotasCoverAllRanges(
       @ForAll @IntRange(max = 14) int bits,
       @ForAll @Size(min = 1, max = 50) List<@IntRange(min = 1, max = 100) Integer> weights) {
     int rangeCount = 1 << bits;

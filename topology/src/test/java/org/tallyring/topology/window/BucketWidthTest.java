@@ -17,7 +17,7 @@ final class BucketWidthTest {
   private static final long HOUR = 3_600_000;
 
   @Test
-  void aMetricCanChooseWhatDividesAMinuteOrAnHour() {
+  void allowsDivisorsOfAMinuteOrAnHour() {
     assertThat(LongStream.rangeClosed(-1, HOUR + 1).filter(BucketWidth::isChoice))
         .containsExactly(
             1_000L,
@@ -47,13 +47,13 @@ final class BucketWidthTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, -1_000, 7_000, 7_200_000, Long.MAX_VALUE, Long.MIN_VALUE})
-  void whatDoesNotDivideAnHourIsNone(long millis) {
+  void rejectsAWidthThatDoesNotDivideAnHour(long millis) {
     assertThat(BucketWidth.isChoice(millis)).isFalse();
     assertThatIllegalArgumentException().isThrownBy(() -> new BucketWidth(millis));
   }
 
   @Property
-  void finestBucketsLieWithinHours(
+  void baseBucketsNestWithinHours(
       @ForAll @LongRange(min = WindowLevel.MIN_TIME_MILLIS, max = WindowLevel.MAX_TIME_MILLIS)
           long time,
       @ForAll @LongRange(min = 1, max = HOUR) long millis) {
@@ -72,7 +72,7 @@ final class BucketWidthTest {
 
   @ParameterizedTest
   @CsvSource({"4000, 6000, 12000", "10000, 60000, 60000", "1, 900000, 900000"})
-  void theCommonWidthIsTheLeastThatBothDivide(long one, long other, long common) {
+  void commonWidthIsTheLeastCommonMultiple(long one, long other, long common) {
     assertThat(new BucketWidth(one).common(new BucketWidth(other)))
         .isEqualTo(new BucketWidth(other).common(new BucketWidth(one)))
         .isEqualTo(new BucketWidth(common));
@@ -80,7 +80,7 @@ final class BucketWidthTest {
 
   @ParameterizedTest
   @CsvSource({"1, 1ms", "1000, 1s", "90000, 90s", "60000, 1m", "3600000, 1h"})
-  void itIsWrittenAsPeopleDo(long millis, String text) {
+  void formatsInTheLargestExactUnit(long millis, String text) {
     assertThat(new BucketWidth(millis)).hasToString(text);
   }
 }

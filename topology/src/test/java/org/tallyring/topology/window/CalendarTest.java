@@ -17,16 +17,16 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The clocks of places, beside those of java.time. */
+/** Compares {@link Calendar} with java.time. */
 class CalendarTest {
 
   private static final long MINUTE = 60_000;
   private static final long HOUR = 60 * MINUTE;
 
-  /** One of 20 minutes, to see that finest buckets end with the hour. */
-  private static final long PART = 20 * MINUTE;
+  /** A base resolution of 20 minutes, to check that base buckets end with the hour. */
+  private static final long BASE_RESOLUTION = 20 * MINUTE;
 
-  /** Finest first. All time has no borders. */
+  /** Finest first. All time is omitted, because it has no boundaries. */
   private static final WindowLevel[] LEVELS = {
     WindowLevel.MINUTE, WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH
   };
@@ -36,10 +36,10 @@ class CalendarTest {
   }
 
   private static BucketWidth buckets(String zone) {
-    return new BucketWidth(PART, Zones.calendar(zone));
+    return new BucketWidth(BASE_RESOLUTION, Zones.calendar(zone));
   }
 
-  /** Moments of two centuries, and those around the changes of the clock. */
+  /** Random instants from 1840 to 2100, and instants around each offset transition. */
   private static LongStream moments(String zone) {
     Random random = new Random(zone.hashCode());
     long[] changes =
@@ -83,7 +83,7 @@ class CalendarTest {
         "Etc/GMT+5",
         "UTC"
       })
-  void bucketsPartTimeAsThePeopleThereDo(String name) {
+  void bucketsPartitionTimeAndMatchJavaTime(String name) {
     BucketWidth buckets = buckets(name);
     ZoneId zone = ZoneId.of(name);
     moments(name)
@@ -124,7 +124,7 @@ class CalendarTest {
             });
   }
 
-  /** The latest date that has begun: after a clock was put back over midnight it shows another. */
+  /** The latest date that has begun. It is not the local date after an overlap across midnight. */
   private static LocalDate dateBegun(ZoneId zone, long time) {
     LocalDate date = LocalDate.ofInstant(Instant.ofEpochMilli(time), zone);
     return begin(zone, date.plusDays(1)) <= time ? date.plusDays(1) : date;
@@ -143,7 +143,8 @@ class CalendarTest {
     "Australia/Lord_Howe, HOUR, 2026-04-04T15:10:00Z, PT30M",
     "Asia/Kolkata, HOUR, 2026-10-25T10:40:00Z, PT1H"
   })
-  void daysAreAsLongAsTheyAre(String zone, WindowLevel level, String time, Duration length) {
+  void bucketLengthsFollowOffsetTransitions(
+      String zone, WindowLevel level, String time, Duration length) {
     BucketWidth buckets = buckets(zone);
     long start = buckets.start(level, millis(time));
 
@@ -151,7 +152,7 @@ class CalendarTest {
   }
 
   @Test
-  void aDateThatWasLeftOutHasNoDay() {
+  void skippedDateHasNoBucket() {
     BucketWidth apia = buckets("Pacific/Apia");
     long last = apia.start(WindowLevel.DAY, millis("2011-12-30T09:00:00Z"));
 
@@ -161,7 +162,7 @@ class CalendarTest {
   }
 
   @Test
-  void aClockWithoutAnOffsetForEachTimeIsRefused() {
+  void rejectsMissingOffsetsAndUnorderedTransitions() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Calendar.of("Mars/Base", new long[] {1}, new long[] {0}))
         .withMessageStartingWith("time_zone: Mars/Base (expected: ");

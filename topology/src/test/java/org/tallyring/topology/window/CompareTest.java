@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Which time stands beside which. All of it happens on Monday, 2026-12-21 at 14:20:30. */
+/** Tests the choice of the earlier period. The current time is Monday, 2026-12-21T14:20:30Z. */
 class CompareTest {
 
   private static final long NOW = millis("2026-12-21T14:20:30Z");
   private static final long LATENESS = 60_000;
 
-  /** Minutes of 26 hours, hours of 40 days, days of 400 days. */
+  /** Minutes are retained for 26 hours, hours for 40 days, and days for 400 days. */
   private static final KeptBuckets KEPT =
       KeptBuckets.EVERYTHING
           .butOf(WindowLevel.MINUTE, millis("2026-12-20T12:20:00Z"))
@@ -34,21 +34,21 @@ class CompareTest {
         + Instant.ofEpochMilli(interval.endMillis());
   }
 
-  private static TimeSelection selection(String what, String at) {
+  private static TimeSelection selection(String levelOrLength, String at) {
     Moment moment =
         switch (at) {
           case "current" -> Moment.CURRENT;
           case "sealed" -> Moment.SEALED;
           default -> Moment.at(millis(at));
         };
-    return what.startsWith("PT")
-        ? TimeSelection.span(Duration.parse(what), moment)
-        : TimeSelection.window(WindowLevel.valueOf(what), moment);
+    return levelOrLength.startsWith("PT")
+        ? TimeSelection.span(Duration.parse(levelOrLength), moment)
+        : TimeSelection.window(WindowLevel.valueOf(levelOrLength), moment);
   }
 
   @ParameterizedTest
   @CsvSource({
-    // What has ended stands beside what is as long, to the edge.
+    // A completed window is compared with a whole earlier one.
     "DAY, sealed, WEEK, DAY 2026-12-20T00:00:00Z 2026-12-21T00:00:00Z,"
         + " DAY 2026-12-13T00:00:00Z 2026-12-14T00:00:00Z",
     "DAY, sealed, YEAR, DAY 2026-12-20T00:00:00Z 2026-12-21T00:00:00Z,"
@@ -59,7 +59,7 @@ class CompareTest {
         + " MONTH 2026-10-01T00:00:00Z 2026-11-01T00:00:00Z",
     "MONTH, sealed, YEAR, MONTH 2026-11-01T00:00:00Z 2026-12-01T00:00:00Z,"
         + " MONTH 2025-11-01T00:00:00Z 2025-12-01T00:00:00Z",
-    // What is under way has only its part that has passed: by the minute, or by the hour.
+    // A window in progress is truncated to its elapsed minutes, hours or days.
     "DAY, current, PERIOD, HOUR 2026-12-21T00:00:00Z 2026-12-21T14:00:00Z,"
         + " HOUR 2026-12-20T00:00:00Z 2026-12-20T14:00:00Z",
     "DAY, current, WEEK, HOUR 2026-12-21T00:00:00Z 2026-12-21T14:00:00Z,"
@@ -68,7 +68,8 @@ class CompareTest {
         + " MINUTE 2026-12-21T13:00:00Z 2026-12-21T13:20:00Z",
     "MONTH, current, PERIOD, DAY 2026-12-01T00:00:00Z 2026-12-21T00:00:00Z,"
         + " DAY 2026-11-01T00:00:00Z 2026-11-21T00:00:00Z",
-    // A span that ends now is as long as asked for, up to the last full bucket that both have.
+    // A span that ends now keeps its length, and ends with the last complete bucket that both
+    // retain.
     "PT1H, current, PERIOD, MINUTE 2026-12-21T13:20:00Z 2026-12-21T14:20:00Z,"
         + " MINUTE 2026-12-21T12:20:00Z 2026-12-21T13:20:00Z",
     "PT1H, current, WEEK, HOUR 2026-12-21T13:00:00Z 2026-12-21T14:00:00Z,"
@@ -86,10 +87,10 @@ class CompareTest {
     "PT2H, 2026-12-21T12:00:00Z, WEEK, MINUTE 2026-12-21T10:00:00Z 2026-12-21T12:00:00Z,"
         + " HOUR 2026-12-14T10:00:00Z 2026-12-14T12:00:00Z"
   })
-  void aTimeStandsBesideTheSamePartOfAnEarlierOne(
-      String what, String at, Earlier with, String present, String before) {
+  void comparesWithTheSamePartOfTheEarlierPeriod(
+      String levelOrLength, String at, Earlier with, String present, String before) {
     Comparison comparison =
-        selection(what, at).compare(with, NOW, LATENESS, BucketWidth.MINUTE, KEPT);
+        selection(levelOrLength, at).compare(with, NOW, LATENESS, BucketWidth.MINUTE, KEPT);
 
     assertThat(text(comparison.present().interval())).isEqualTo(present);
     assertThat(comparison.before()).isNotNull().extracting(CompareTest::text).isEqualTo(before);
@@ -102,7 +103,7 @@ class CompareTest {
     "MONTH, 2026-10-01T00:00:00Z, 2026-12-01T00:00:00Z, PERIOD, 2026-08-01T00:00:00Z 2026-10-01T00:00:00Z",
     "MONTH, 2026-02-01T00:00:00Z, 2026-04-01T00:00:00Z, YEAR, 2025-02-01T00:00:00Z 2025-04-01T00:00:00Z"
   })
-  void aSeriesStandsBesideAsManyBuckets(
+  void comparesASeriesWithTheSameNumberOfBuckets(
       WindowLevel step, String start, String end, Earlier with, String before) {
     Interval series = new Interval(step, millis(start), millis(end));
 
@@ -112,7 +113,7 @@ class CompareTest {
 
   @ParameterizedTest
   @CsvSource({
-    // The clock was put back in the night of 2026-10-25, and forward in that of 2026-03-29.
+    // Daylight saving time ended on 2026-10-25, and began on 2026-03-29.
     "DAY, 2026-10-26T12:00:00Z, WEEK, 2026-10-18T22:00:00Z 2026-10-19T22:00:00Z",
     "DAY, 2026-10-25T12:00:00Z, WEEK, 2026-10-17T22:00:00Z 2026-10-18T22:00:00Z",
     "DAY, 2026-10-26T12:00:00Z, PERIOD, 2026-10-24T22:00:00Z 2026-10-25T23:00:00Z",
@@ -125,21 +126,23 @@ class CompareTest {
     "MONTH, 2026-10-25T12:00:00Z, PERIOD, 2026-08-31T22:00:00Z 2026-09-30T22:00:00Z",
     "PT24H, 2026-10-26T09:00:00Z, WEEK, 2026-10-18T08:00:00Z 2026-10-19T08:00:00Z"
   })
-  void whatTheClockShowsStandsBesideWhatItShowed(
-      String what, String at, Earlier with, String before) {
+  void comparesByLocalTimeAcrossDaylightSavingTransitions(
+      String levelOrLength, String at, Earlier with, String before) {
     BucketWidth berlin = BucketWidth.MINUTE.in(Zones.calendar("Europe/Berlin"));
 
     Interval found =
-        selection(what, at).compare(with, NOW, LATENESS, berlin, KeptBuckets.EVERYTHING).before();
+        selection(levelOrLength, at)
+            .compare(with, NOW, LATENESS, berlin, KeptBuckets.EVERYTHING)
+            .before();
 
     assertThat(found == null ? "none" : text(found).replaceFirst(".* (.* )", "$1"))
         .isEqualTo(before);
   }
 
   @Test
-  void theHoursOfASeriesStandBesideThoseThatTheClockShowed() {
+  void alignsSeriesHoursByLocalTime() {
     BucketWidth berlin = BucketWidth.MINUTE.in(Zones.calendar("Europe/Berlin"));
-    // From midnight to five o'clock; two o'clock came twice.
+    // From midnight to 05:00; the hour from 02:00 was repeated.
     Interval putBack =
         new Interval(
             WindowLevel.HOUR,
@@ -151,7 +154,7 @@ class CompareTest {
     assertThat(text(before)).isEqualTo("HOUR 2026-10-17T22:00:00Z 2026-10-18T03:00:00Z");
     assertThat(Earlier.WEEK.places(putBack, before)).containsExactly(0, 1, 2, 2, 3, 4);
 
-    // A week after the night without two o'clock.
+    // A week after the night that skipped 02:00.
     Interval after =
         new Interval(
             WindowLevel.HOUR,
@@ -162,7 +165,7 @@ class CompareTest {
   }
 
   @Test
-  void whatIsNotKeptIsNotComparedWith() {
+  void omitsAnExpiredEarlierPeriod() {
     Comparison comparison =
         selection("HOUR", "sealed").compare(Earlier.YEAR, NOW, LATENESS, BucketWidth.MINUTE, KEPT);
 
@@ -176,7 +179,7 @@ class CompareTest {
     "ALL, WEEK, compare: cannot be used with all time",
     "MONTH, WEEK, compare: week (expected: "
   })
-  void someTimesHaveNoneBefore(String level, Earlier with, String message) {
+  void rejectsAComparisonWithoutAnEarlierPeriod(String level, Earlier with, String message) {
     TimeSelection selection = selection(level, "current");
 
     assertThatIllegalArgumentException()

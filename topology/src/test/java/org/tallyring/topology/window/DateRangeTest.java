@@ -44,7 +44,7 @@ final class DateRangeTest {
   }
 
   @Test
-  void aWeekInProgressIsCutAtTheLastHour() {
+  void weekInProgressIsTruncatedToTheLastHour() {
     Comparison weeks = compare(CalendarPeriod.WEEK, Earlier.PERIOD);
 
     assertThat(text(weeks.present().interval())).isEqualTo("2024-11-18T00:00 2024-11-20T14:00");
@@ -52,7 +52,7 @@ final class DateRangeTest {
   }
 
   @Test
-  void aQuarterInProgressIsCutAtTheLastDayIfEarlierHoursHaveExpired() {
+  void quarterInProgressIsTruncatedToTheLastDayIfEarlierHoursHaveExpired() {
     Comparison quarters = compare(CalendarPeriod.QUARTER, Earlier.PERIOD);
 
     assertThat(text(quarters.present().interval())).isEqualTo("2024-10-01T00:00 2024-11-20T00:00");

@@ -32,7 +32,7 @@ final class IntervalTest {
   }
 
   @Test
-  void tooManyBucketsToNumberAreAnError() {
+  void sizeThrowsOnIntOverflow() {
     Interval minutes =
         new Interval(WindowLevel.MINUTE, WindowLevel.MIN_TIME_MILLIS, WindowLevel.MAX_TIME_MILLIS);
 
@@ -40,7 +40,7 @@ final class IntervalTest {
   }
 
   @Test
-  void edgesThatAreNotEdgesOfBucketsAreRefused() {
+  void rejectsUnalignedAndEmptyIntervals() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> new Interval(WindowLevel.HOUR, 0, 60_000));
     assertThatIllegalArgumentException()

@@ -17,14 +17,14 @@ final class SeriesPeriodTest {
     "HOUR, 2026-01-15T09:00:00Z, 2026-01-15T10:00:00Z, 2026-01-15T09:00:00Z, 2026-01-15T10:00:00Z",
     "MONTH, 2024-02-29T00:00:00Z, 2024-03-01T00:00:00.001Z, 2024-02-01T00:00:00Z, 2024-04-01T00:00:00Z",
   })
-  void aSeriesHasTheBucketsThatThePeriodTouches(
+  void includesEveryBucketThatOverlapsThePeriod(
       WindowLevel step, Instant start, Instant end, Instant first, Instant last) {
     assertThat(SeriesPeriod.of(step, BucketWidth.MINUTE, start.toEpochMilli(), end.toEpochMilli()))
         .isEqualTo(new Interval(step, first.toEpochMilli(), last.toEpochMilli()));
   }
 
   @Test
-  void tenThousandPointsAreTheMost() {
+  void rejectsMoreThanTenThousandPoints() {
     SeriesPeriod.of(WindowLevel.MINUTE, BucketWidth.MINUTE, 0, 600_000_000);
     assertThatThrownBy(
             () -> SeriesPeriod.of(WindowLevel.MINUTE, BucketWidth.MINUTE, 0, 600_000_001))
@@ -42,7 +42,7 @@ final class SeriesPeriodTest {
   }
 
   @Test
-  void aSeriesByTheMetricsOwnBucketsHasTheirLength() {
+  void bucketStepUsesTheBaseResolution() {
     Interval period = SeriesPeriod.of(WindowLevel.MINUTE, new BucketWidth(10_000), 5_000, 40_001);
 
     assertThat(period)
@@ -54,7 +54,7 @@ final class SeriesPeriodTest {
   }
 
   @Test
-  void aPeriodThatCannotBeIsRefused() {
+  void rejectsAnInvalidPeriod() {
     assertThatThrownBy(() -> SeriesPeriod.of(WindowLevel.HOUR, BucketWidth.MINUTE, 5, 5))
         .hasMessage(
             "start_time: 1970-01-01T00:00:00.005Z (expected: before end_time,"
@@ -67,7 +67,7 @@ final class SeriesPeriodTest {
   }
 
   @Test
-  void whatIsNotKeptIsCutOff() {
+  void omitsExpiredBuckets() {
     Interval period = SeriesPeriod.of(WindowLevel.HOUR, BucketWidth.MINUTE, 0, 10 * 3_600_000);
     KeptBuckets kept = KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, 9 * 3_600_000);
 

@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Spans of which the finest buckets are not kept any more. */
+/** Tests spans whose base buckets have expired. */
 final class SpanTest {
 
   private static final long MINUTE = 60_000;
   private static final long LATENESS = 60_000;
   private static final long NOW = millis("2026-12-15T10:30:20Z");
 
-  /** What is left of October once events of December have come. */
+  /** The retention cutoffs in December, when only days remain of early October. */
   private static final KeptBuckets DAYS_OF_OCTOBER =
       KeptBuckets.EVERYTHING
           .butOf(WindowLevel.MINUTE, millis("2026-11-30T16:00:00Z"))
@@ -36,7 +36,7 @@ final class SpanTest {
       List.of(WindowLevel.MINUTE, WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH);
 
   @Test
-  void theDayOfSomebodyInLosAngelesIsNotAnsweredByAnotherDay() {
+  void losAngelesDayIsNotServedFromUtcDaysUnlessWidened() {
     TimeSelection day = last("P1D", "2026-10-02T07:00:00Z");
 
     assertThatThrownBy(() -> resolve(day, DAYS_OF_OCTOBER))
@@ -45,7 +45,7 @@ final class SpanTest {
             "last: PT24H until 2026-10-02T07:00:00Z (expected: whole UTC days, because finer buckets of that time have expired; nearest: last=1d at=2026-10-02T00:00:00Z,"
                 + " last=1d at=2026-10-03T00:00:00Z, align=around for 2026-10-01T00:00:00Z to"
                 + " 2026-10-03T00:00:00Z)")
-        .extracting(refused -> ((NotKeptException) refused).keptFromMillis())
+        .extracting(expired -> ((NotKeptException) expired).keptFromMillis())
         .isEqualTo(millis("2026-11-30T16:00:00Z"));
     assertThat(resolve(day.around(), DAYS_OF_OCTOBER))
         .isEqualTo(
@@ -64,24 +64,24 @@ final class SpanTest {
     "P31D,  2026-11-01T00:00:00Z, DAY, 2026-10-01T00:00:00Z",
     "PT5H,  2026-11-01T05:00:00Z, HOUR, 2026-11-01T00:00:00Z",
   })
-  void coarserBucketsAnswerWhatHasTheirEdges(
+  void coarserBucketsServeAnAlignedSpan(
       Duration length, Instant end, WindowLevel level, Instant start) {
     TimeSelection selection = TimeSelection.span(length, Moment.at(end.toEpochMilli()));
-    Resolved answered = resolve(selection, DAYS_OF_OCTOBER);
+    Resolved resolved = resolve(selection, DAYS_OF_OCTOBER);
 
-    assertThat(answered.interval())
+    assertThat(resolved.interval())
         .isEqualTo(
             new Interval(
                 level, start.toEpochMilli(), WindowLevel.MINUTE.endAtOrAfter(end.toEpochMilli())));
-    assertThat(answered.isWider()).isFalse();
-    assertThat(resolve(selection.around(), DAYS_OF_OCTOBER)).isEqualTo(answered);
+    assertThat(resolved.isWider()).isFalse();
+    assertThat(resolve(selection.around(), DAYS_OF_OCTOBER)).isEqualTo(resolved);
   }
 
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
       value = {
-        // length, end, what is named
+        // length, end, suggestion in the error
         "PT36H | 2026-10-03T00:00:00Z | last=2d at=2026-10-03T00:00:00Z, last=1d"
             + " at=2026-10-03T00:00:00Z,",
         "PT1M  | 2026-11-02T05:30:00Z | nearest: align=around for 2026-11-02T05:00:00Z to"
@@ -89,14 +89,14 @@ final class SpanTest {
         "PT90M | 2026-11-02T05:30:00Z | last=1h at=2026-11-02T05:00:00Z, last=2h"
             + " at=2026-11-02T06:00:00Z,",
       })
-  void whatIsNearestIsNamed(String length, String end, String named) {
+  void errorSuggestsTheNearestSpans(String length, String end, String suggestion) {
     assertThatThrownBy(() -> resolve(last(length, end), DAYS_OF_OCTOBER))
         .isInstanceOf(NotKeptException.class)
-        .hasMessageContaining(named);
+        .hasMessageContaining(suggestion);
   }
 
   @Test
-  void aSpanThatEndsNowEndsWithTheBucketThatIsFilling() {
+  void spanEndingNowIncludesTheOpenBucket() {
     Interval week = interval(WindowLevel.HOUR, "2026-12-08T11:00:00Z", "2026-12-15T11:00:00Z");
     for (Moment now :
         List.of(
@@ -114,7 +114,7 @@ final class SpanTest {
   }
 
   @Test
-  void aSpanThatEndsNowDoesNotReachFurtherBackThanAskedFor() {
+  void spanEndingNowStartsNoEarlierThanRequested() {
     KeptBuckets days = keptFrom(WindowLevel.HOUR, NOW).and(keptFrom(WindowLevel.MINUTE, NOW));
     TimeSelection dayAndHalf = TimeSelection.span(Duration.ofHours(36), Moment.CURRENT);
 
@@ -129,14 +129,14 @@ final class SpanTest {
   }
 
   @Test
-  void onlyASpanHasSomethingAroundIt() {
+  void rejectsAlignAroundForAWindow() {
     assertThatThrownBy(() -> TimeSelection.window(WindowLevel.DAY, Moment.CURRENT).around())
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("align: around requires last or start");
   }
 
   @Test
-  void aSpanIsComparedWithTheOneBeforeInBucketsThatAreKeptForBoth() {
+  void comparesAtALevelThatBothSpansRetain() {
     KeptBuckets kept = keptFrom(WindowLevel.MINUTE, NOW - Duration.ofHours(26).toMillis());
     TimeSelection day = TimeSelection.span(Duration.ofDays(1), Moment.CURRENT);
 
@@ -151,14 +151,14 @@ final class SpanTest {
   }
 
   @Test
-  void whereNothingBeforeIsKeptThePresentIsAnsweredAlone() {
+  void omitsThePrecedingPeriodIfItHasExpired() {
     KeptBuckets kept = keptFrom(WindowLevel.MINUTE, NOW - Duration.ofHours(26).toMillis());
     Comparison atMinute = compare(last("P1D", "2026-12-15T10:15:00Z"), kept);
     assertThat(atMinute.present().interval())
         .isEqualTo(interval(WindowLevel.MINUTE, "2026-12-14T10:15:00Z", "2026-12-15T10:15:00Z"));
     assertThat(atMinute.before()).isNull();
 
-    // Of the day that is filling too little is there yet.
+    // The open day is too incomplete to compare.
     KeptBuckets brief = kept.butOf(WindowLevel.HOUR, NOW - Duration.ofHours(26).toMillis());
     Comparison present = compare(TimeSelection.span(Duration.ofDays(1), Moment.CURRENT), brief);
     assertThat(present.present().interval().level()).isEqualTo(WindowLevel.MINUTE);
@@ -172,28 +172,29 @@ final class SpanTest {
   }
 
   @Property
-  void aSpanWithAGivenEndCoversWhatWasAskedForAndNothingElse(@ForAll("questions") Question asked) {
-    Resolved answered = asked.answer(TimeSelection.span(asked.length(), Moment.at(asked.at())));
+  void spanWithAnExplicitEndCoversExactlyTheRequestedTime(@ForAll("questions") SpanQuery query) {
+    Resolved resolved =
+        query.resolveOrNull(TimeSelection.span(query.length(), Moment.at(query.at())));
 
-    if (answered == null) {
+    if (resolved == null) {
       assertThat(LEVELS)
           .as("levels that could have answered")
           .noneMatch(
               level ->
-                  asked.kept().from(level) <= asked.start()
-                      && asked.width().start(level, asked.start()) == asked.start()
-                      && asked.width().start(level, asked.end()) == asked.end());
+                  query.kept().from(level) <= query.start()
+                      && query.width().start(level, query.start()) == query.start()
+                      && query.width().start(level, query.end()) == query.end());
     } else {
-      assertThat(answered.interval().startMillis()).isEqualTo(asked.start());
-      assertThat(answered.interval().endMillis()).isEqualTo(asked.end());
-      assertThat(asked.kept().keeps(answered.interval())).isTrue();
-      assertThat(answered.isWider()).isFalse();
+      assertThat(resolved.interval().startMillis()).isEqualTo(query.start());
+      assertThat(resolved.interval().endMillis()).isEqualTo(query.end());
+      assertThat(query.kept().keeps(resolved.interval())).isTrue();
+      assertThat(resolved.isWider()).isFalse();
     }
   }
 
   @Property
-  void aroundItLieTheFewestWholeBuckets(@ForAll("questions") Question asked) {
-    Resolved answered = asked.around(Moment.at(asked.at()));
+  void alignAroundSelectsTheSmallestEnclosingInterval(@ForAll("questions") SpanQuery query) {
+    Resolved resolved = query.around(Moment.at(query.at()));
 
     List<Interval> around =
         LEVELS.stream()
@@ -201,62 +202,65 @@ final class SpanTest {
                 level ->
                     new Interval(
                         level,
-                        asked.width(),
-                        asked.width().start(level, asked.start()),
-                        asked.width().endAtOrAfter(level, asked.end())))
-            .filter(asked.kept()::keeps)
+                        query.width(),
+                        query.width().start(level, query.start()),
+                        query.width().endAtOrAfter(level, query.end())))
+            .filter(query.kept()::keeps)
             .toList();
-    Interval interval = answered.interval();
+    Interval interval = resolved.interval();
     assertThat(around).contains(interval);
-    assertThat(answered.isFinal()).isEqualTo(interval.endMillis() + LATENESS <= asked.now());
+    assertThat(resolved.isFinal()).isEqualTo(interval.endMillis() + LATENESS <= query.now());
     assertThat(around)
         .allMatch(
             other ->
                 other.startMillis() <= interval.startMillis()
                     && other.endMillis() >= interval.endMillis());
-    assertThat(answered.isWider())
-        .isEqualTo(interval.startMillis() < asked.start() || interval.endMillis() > asked.end());
+    assertThat(resolved.isWider())
+        .isEqualTo(interval.startMillis() < query.start() || interval.endMillis() > query.end());
   }
 
   @Property
-  void aSpanThatEndsNowCoversNothingFromBefore(@ForAll("questions") Question asked) {
+  void spanEndingNowExceedsItsLengthByLessThanOneBucket(@ForAll("questions") SpanQuery query) {
     for (Moment moment : List.of(Moment.CURRENT, Moment.SEALED)) {
-      TimeSelection selection = TimeSelection.span(asked.length(), moment);
-      Resolved answered = asked.answer(selection);
-      if (answered != null) {
-        Interval interval = answered.interval();
+      TimeSelection selection = TimeSelection.span(query.length(), moment);
+      Resolved resolved = query.resolveOrNull(selection);
+      if (resolved != null) {
+        Interval interval = resolved.interval();
         long length = interval.endMillis() - interval.startMillis();
-        assertThat(length).isGreaterThanOrEqualTo(asked.length().toMillis());
-        assertThat(length - asked.length().toMillis()).isLessThan(asked.width().millis());
-        assertThat(answered.isWider()).isFalse();
+        assertThat(length).isGreaterThanOrEqualTo(query.length().toMillis());
+        assertThat(length - query.length().toMillis()).isLessThan(query.width().millis());
+        assertThat(resolved.isWider()).isFalse();
       }
     }
-    Resolved around = asked.around(Moment.CURRENT);
+    Resolved around = query.around(Moment.CURRENT);
     assertThat(around.interval().startMillis())
-        .isLessThanOrEqualTo(asked.now() - asked.length().toMillis() + asked.width().millis());
-    assertThat(around.interval().endMillis()).isGreaterThanOrEqualTo(asked.now());
+        .isLessThanOrEqualTo(query.now() - query.length().toMillis() + query.width().millis());
+    assertThat(around.interval().endMillis()).isGreaterThanOrEqualTo(query.now());
   }
 
   @Property
-  void theSpansThatARefusalNamesCanBeHad(@ForAll("questions") Question asked) {
-    for (Moment moment : List.of(Moment.at(asked.at()), Moment.CURRENT, Moment.SEALED)) {
-      String message = asked.refusal(TimeSelection.span(asked.length(), moment));
-      Matcher named = Pattern.compile("last=(\\d+)([dh]) at=([^ ,)]+)").matcher(message);
-      while (named.find()) {
-        long count = Long.parseLong(named.group(1));
+  void suggestedSpansAreResolvable(@ForAll("questions") SpanQuery query) {
+    for (Moment moment : List.of(Moment.at(query.at()), Moment.CURRENT, Moment.SEALED)) {
+      String message = query.errorMessage(TimeSelection.span(query.length(), moment));
+      Matcher suggestion = Pattern.compile("last=(\\d+)([dh]) at=([^ ,)]+)").matcher(message);
+      while (suggestion.find()) {
+        long count = Long.parseLong(suggestion.group(1));
         Duration length =
-            named.group(2).equals("d") ? Duration.ofDays(count) : Duration.ofHours(count);
+            suggestion.group(2).equals("d") ? Duration.ofDays(count) : Duration.ofHours(count);
         Moment at =
-            named.group(3).equals("current") ? Moment.CURRENT : Moment.at(millis(named.group(3)));
-        assertThat(asked.answer(TimeSelection.span(length, at))).as(message).isNotNull();
+            suggestion.group(3).equals("current")
+                ? Moment.CURRENT
+                : Moment.at(millis(suggestion.group(3)));
+        assertThat(query.resolveOrNull(TimeSelection.span(length, at))).as(message).isNotNull();
       }
     }
   }
 
-  /** A span with a given end, how a metric counts and what is left of it. */
-  private record Question(Duration length, long at, long now, BucketWidth width, KeptBuckets kept) {
+  /** A span with an explicit end, and the metric's base resolution and retention. */
+  private record SpanQuery(
+      Duration length, long at, long now, BucketWidth width, KeptBuckets kept) {
 
-    /** What the span is by the metric's finest buckets. */
+    /** The span's end at base resolution. */
     long end() {
       return width.endAtOrAfter(WindowLevel.MINUTE, at);
     }
@@ -265,35 +269,35 @@ final class SpanTest {
       return width.start(WindowLevel.MINUTE, end() - length.toMillis());
     }
 
-    /** Months are always kept, so there is something around every span. */
+    /** Months never expire, so every span has enclosing buckets. */
     Resolved around(Moment moment) {
       return TimeSelection.span(length, moment).around().resolve(now, LATENESS, width, kept);
     }
 
-    @Nullable Resolved answer(TimeSelection selection) {
+    @Nullable Resolved resolveOrNull(TimeSelection selection) {
       try {
         return selection.resolve(now, LATENESS, width, kept);
-      } catch (NotKeptException refused) {
+      } catch (NotKeptException expired) {
         return null;
       }
     }
 
-    String refusal(TimeSelection selection) {
+    String errorMessage(TimeSelection selection) {
       try {
         selection.resolve(now, LATENESS, width, kept);
         return "";
-      } catch (NotKeptException refused) {
-        return String.valueOf(refused.getMessage());
+      } catch (NotKeptException expired) {
+        return String.valueOf(expired.getMessage());
       }
     }
   }
 
   /**
-   * Retention about as long as spans are, else every span would be kept or none. Half of the spans
-   * are whole hours from edge to edge, else coarser buckets would never fit.
+   * Retention is about as long as the spans; otherwise all or none would be retained. Many spans
+   * are aligned to hours or days; otherwise coarser buckets would never fit.
    */
   @Provide
-  Arbitrary<Question> questions() {
+  Arbitrary<SpanQuery> questions() {
     Arbitrary<Long> retention =
         Arbitraries.longs().between(MINUTE, Duration.ofDays(401).toMillis());
     Arbitrary<KeptBuckets> kept =
@@ -314,7 +318,7 @@ final class SpanTest {
             kept)
         .as(
             (length, ago, unit, width, all) ->
-                new Question(
+                new SpanQuery(
                     Duration.ofMillis((length + unit - 1) / unit * unit),
                     (NOW - ago) / unit * unit,
                     NOW,

@@ -30,7 +30,7 @@ final class TimeSelectionTest {
     "PT1M0.000000001S, 2026-01-15T10:30:00Z, 2026-01-15T10:28:00Z, 2026-01-15T10:30:00Z",
     "P400D,   2026-01-15T00:00:00Z, 2024-12-11T00:00:00Z, 2026-01-15T00:00:00Z",
   })
-  void aSpanIsWholeMinutesUpToTheOneThatContainsItsEnd(
+  void spanIsRoundedUpToWholeMinutes(
       Duration length, Instant end, Instant start, Instant coveredEnd) {
     Resolved span = span(length, Moment.at(end.toEpochMilli()), KeptBuckets.EVERYTHING);
 
@@ -42,12 +42,12 @@ final class TimeSelectionTest {
 
   @ParameterizedTest
   @CsvSource({
-    // minutes kept from, hours from, days from, level, start of the interval, its end
+    // minute cutoff, hour cutoff, day cutoff, level, start of the interval, its end
     "2026-01-12T10:31:00Z, , , MINUTE, 2026-01-12T10:31:00Z, 2026-01-15T10:31:00Z",
     "2026-01-12T10:32:00Z, 2026-01-12T11:00:00Z, , HOUR, 2026-01-12T11:00:00Z, 2026-01-15T11:00:00Z",
     "2026-01-15T10:00:00Z, 2026-01-12T12:00:00Z, , DAY, 2026-01-13T00:00:00Z, 2026-01-16T00:00:00Z",
   })
-  void aSpanRestsOnTheFinestBucketsThatAreKeptAtItsStart(
+  void spanUsesTheFinestLevelRetainedAtItsStart(
       Instant minutes, Instant hours, Instant days, WindowLevel level, Instant start, Instant end) {
     KeptBuckets kept =
         KeptBuckets.EVERYTHING
@@ -86,23 +86,25 @@ final class TimeSelectionTest {
   }
 
   @Property
-  void aSpanOfWholeBucketsThatEndsAtAnEdgeIsExactlyAsLongAsAskedFor(
+  void alignedSpanHasExactlyTheRequestedLength(
       @ForAll @LongRange(min = 1, max = 400 * 24 * 60) long minutes,
       @ForAll
           @LongRange(
               min = WindowLevel.MIN_TIME_MILLIS + MINUTE,
               max = WindowLevel.MAX_TIME_MILLIS - 1)
           long end) {
-    long edge = WindowLevel.MINUTE.start(end);
+    long boundary = WindowLevel.MINUTE.start(end);
     Interval covered =
-        span(Duration.ofMinutes(minutes), Moment.at(edge), edge, KeptBuckets.EVERYTHING).interval();
+        span(Duration.ofMinutes(minutes), Moment.at(boundary), boundary, KeptBuckets.EVERYTHING)
+            .interval();
 
-    assertThat(covered).isEqualTo(new Interval(WindowLevel.MINUTE, edge - minutes * MINUTE, edge));
+    assertThat(covered)
+        .isEqualTo(new Interval(WindowLevel.MINUTE, boundary - minutes * MINUTE, boundary));
   }
 
   @ParameterizedTest
   @CsvSource({"PT0S", "PT0.000999999S", "PT-24H", "P400DT0.000000001S", "P3650D"})
-  void aSpanThatIsTooShortOrTooLongIsRefused(Duration length) {
+  void rejectsASpanThatIsTooShortOrTooLong(Duration length) {
     assertThatThrownBy(() -> TimeSelection.span(length, Moment.CURRENT))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("last: " + length + " (expected: 1 ms to 400 days)");
@@ -119,7 +121,7 @@ final class TimeSelectionTest {
     "900000,  PT1H, 2026-01-15T10:16:00Z, 2026-01-15T09:30:00Z, 2026-01-15T10:30:00Z",
     "3600000, PT61M, 2026-01-15T10:16:00Z, 2026-01-15T09:00:00Z, 2026-01-15T11:00:00Z",
   })
-  void aSpanOfAMetricWithItsOwnBucketsIsWholeBucketsOfTheirLength(
+  void spanIsAlignedToACustomBaseResolution(
       long bucket, Duration length, Instant end, Instant start, Instant coveredEnd) {
     BucketWidth width = new BucketWidth(bucket);
 
@@ -133,7 +135,7 @@ final class TimeSelectionTest {
   }
 
   @Test
-  void aSpanShorterThanTheMetricsFinestBucketIsRefusedWithItsLength() {
+  void rejectsASpanShorterThanTheBaseResolution() {
     TimeSelection short30 = TimeSelection.span(Duration.ofSeconds(30), Moment.CURRENT);
     assertThatThrownBy(
             () -> short30.resolve(NOW, LATENESS, BucketWidth.MINUTE, KeptBuckets.EVERYTHING))
@@ -148,7 +150,7 @@ final class TimeSelectionTest {
   }
 
   @Test
-  void aTimeInTheFutureIsToldByTheClockOfTheNamespace() {
+  void reportsAFutureTimeInTheNamespaceTimeZone() {
     BucketWidth kolkata = BucketWidth.MINUTE.in(Zones.calendar("Asia/Kolkata"));
     TimeSelection tomorrow =
         TimeSelection.window(
@@ -159,7 +161,7 @@ final class TimeSelectionTest {
   }
 
   @Test
-  void aTimeInTheFutureIsRefusedAndFiveMinutesAreNot() {
+  void rejectsATimeMoreThanFiveMinutesAhead() {
     long ahead = NOW + 5 * MINUTE;
     assertThat(span(Duration.ofHours(1), Moment.at(ahead), KeptBuckets.EVERYTHING).isFinal())
         .isFalse();
@@ -212,13 +214,13 @@ final class TimeSelectionTest {
   }
 
   @Test
-  void aWindowThatIsNotKeptIsToldWithTheFirstThatIs() {
+  void expiredWindowErrorNamesTheRetentionCutoff() {
     KeptBuckets kept =
         KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, millis("2012-07-05T00:00:00Z"));
-    TimeSelection gone =
+    TimeSelection expired =
         TimeSelection.window(WindowLevel.HOUR, Moment.at(millis("2012-07-04T23:59:59Z")));
 
-    assertThatThrownBy(() -> gone.resolve(NOW, LATENESS, BucketWidth.MINUTE, kept))
+    assertThatThrownBy(() -> expired.resolve(NOW, LATENESS, BucketWidth.MINUTE, kept))
         .isInstanceOf(NotKeptException.class)
         .hasMessage(
             "window: hour of 2012-07-04T23:00:00Z (expected: 2012-07-05T00:00:00Z or later; earlier hours have expired)");
@@ -240,7 +242,7 @@ final class TimeSelectionTest {
   }
 
   @Test
-  void aTimeOutsideOfTheYearsThatAreCountedIsRefused() {
+  void rejectsAnOutOfRangeTimeAndAMinuteWindow() {
     assertThatThrownBy(() -> Moment.at(WindowLevel.MIN_TIME_MILLIS - 1))
         .hasMessage("window.time: -62135596800001 ms (expected: in the years 1 to 9999)");
     assertThatThrownBy(() -> Moment.at(WindowLevel.MAX_TIME_MILLIS))

@@ -36,7 +36,7 @@ final class WindowLevelTest {
     "MONTH, 0001-01-01T00:00:00Z, 0001-01-01T00:00:00Z, 0001-02-01T00:00:00Z",
     "MONTH, 9999-12-31T23:59:59.999Z, 9999-12-01T00:00:00Z, +10000-01-01T00:00:00Z",
   })
-  void aTimeLiesInTheWindowOfTheUtcCalendar(
+  void windowBoundariesFollowTheUtcCalendar(
       WindowLevel level, Instant time, Instant start, Instant end) {
     long windowStart = level.start(time.toEpochMilli());
     assertThat(Instant.ofEpochMilli(windowStart)).isEqualTo(start);
@@ -84,7 +84,7 @@ final class WindowLevelTest {
   }
 
   @Property
-  void aWindowContainsTheTimesThatItIsTheWindowOf(
+  void windowOfATimeContainsThatTime(
       @ForAll("tumblingLevels") WindowLevel level, @ForAll("times") long time) {
     long start = level.start(time);
     assertThat(start).isLessThanOrEqualTo(time);
