@@ -20,21 +20,21 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 /**
- * What was sent or stored by a release is read by every later one. {@code released-api.txt} has all
- * fields, values and methods of the last release, a line each; one that is gone or changed breaks a
- * caller, or what lies in somebody's journal.
+ * Checks backward compatibility of the protobuf API. {@code released-api.txt} lists every field,
+ * enum value and method of the last release. Removing or changing one would break clients or stored
+ * journals.
  *
- * <p>New ones are free until they are released: then {@code target/released-api.txt}, which this
- * test writes, takes the place of the file.
+ * <p>Additions may change until they are released. At a release, replace the file with {@code
+ * target/released-api.txt}, which this test writes.
  */
 final class ReleasedApiTest {
 
-  private static final Path PRESENT = Path.of("target", "released-api.txt");
+  private static final Path CURRENT_API_FILE = Path.of("target", "released-api.txt");
 
-  private final Set<String> present = new TreeSet<>();
+  private final Set<String> currentApi = new TreeSet<>();
 
   @Test
-  void nothingThatWasReleasedIsGoneOrChanged() throws IOException {
+  void releasedApiIsUnchanged() throws IOException {
     for (FileDescriptorProto file :
         FileDescriptorSet.parseFrom(resource("/META-INF/armeria/grpc/tallyring.dsc"))
             .getFileList()) {
@@ -42,9 +42,9 @@ final class ReleasedApiTest {
         describe(file);
       }
     }
-    Files.write(PRESENT, present);
+    Files.write(CURRENT_API_FILE, currentApi);
 
-    assertThat(present).containsAll(released());
+    assertThat(currentApi).containsAll(released());
   }
 
   private static List<String> released() throws IOException {
@@ -71,15 +71,15 @@ final class ReleasedApiTest {
 
   private void describe(String scope, DescriptorProto message) {
     String name = scope + "." + message.getName();
-    present.add("message " + name);
+    currentApi.add("message " + name);
     for (FieldDescriptorProto field : message.getFieldList()) {
       String type = field.hasTypeName() ? field.getTypeName() : field.getType().name().substring(5);
-      // An optional field is in a oneof of its own, whose name nobody sees.
+      // An optional field has a synthetic oneof, whose name is not part of the API.
       String oneof =
           field.hasOneofIndex() && !field.getProto3Optional()
               ? " in " + message.getOneofDecl(field.getOneofIndex()).getName()
               : "";
-      present.add(
+      currentApi.add(
           "%s.%s = %d %s %s%s%s"
               .formatted(
                   name,
@@ -99,13 +99,13 @@ final class ReleasedApiTest {
         .getValueList()
         .forEach(
             value ->
-                present.add(
+                currentApi.add(
                     "enum %s.%s.%s = %d"
                         .formatted(scope, values.getName(), value.getName(), value.getNumber())));
   }
 
   private void describe(String service, MethodDescriptorProto method) {
-    present.add(
+    currentApi.add(
         "rpc %s/%s(%s%s) returns (%s%s)"
             .formatted(
                 service,

@@ -7,15 +7,15 @@ import io.grpc.ClientStreamTracer.StreamInfo;
 import io.grpc.Metadata;
 
 /**
- * Whether a call ever had a connection to leave on. Nobody can have heard one that had none, so it
- * may be made again, whatever it does. The error of a call does not tell: it is {@code UNAVAILABLE}
- * in either case.
+ * Tracks whether a call may have been sent. A call that never had a connection cannot have reached
+ * the server, so it is safe to retry even if it is not idempotent. The status does not show this:
+ * it is {@code UNAVAILABLE} in both cases.
  */
 public final class Departure {
 
   private volatile boolean possible;
 
-  /** The options with which to make the call. */
+  /** Returns call options that attach this tracker. */
   public CallOptions with(CallOptions options) {
     return options.withStreamTracerFactory(
         new ClientStreamTracer.Factory() {
@@ -26,14 +26,14 @@ public final class Departure {
         });
   }
 
-  /** Whether somebody may have heard the call, or may yet. */
+  /** Returns whether the server may have received the call, or still may. */
   public boolean wasPossible() {
     return possible;
   }
 
   private final class Tracer extends ClientStreamTracer {
 
-    /** Comes before anything is written. */
+    /** gRPC calls this before it writes anything. */
     @Override
     public void streamCreated(Attributes connection, Metadata headers) {
       possible = true;

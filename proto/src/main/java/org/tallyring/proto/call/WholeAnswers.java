@@ -9,27 +9,26 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Asks again while an answer lacks ranges that are on their way from one shard to another. Nobody
- * serves such a range for a tenth of a second, and who asks should not have to know that it moves.
- * Thread-safe and never blocking.
+ * Retries a query while its response lacks ranges that are moving between shards. Such a range is
+ * unavailable for about 100 ms, which callers should not notice. Thread-safe and non-blocking.
  */
 public final class WholeAnswers {
 
-  /**
-   * The wait before the first repetition. Each one doubles the next, as questions cost something.
-   */
+  /** The delay before the first retry. It doubles with each retry, to limit the extra load. */
   private static final Duration FIRST_DELAY = Duration.ofMillis(25);
 
-  /** With the waits that makes 775 ms; a range that takes longer has no owner to wait for. */
-  private static final int REPETITIONS = 5;
+  /** The delays add up to 775 ms. A range that is missing for longer has no owner to wait for. */
+  private static final int MAX_RETRIES = 5;
 
-  /** Where answers take long the shards have enough to do: after so much time nobody asks again. */
-  private static final long PATIENCE_NANOS = 1_000_000_000;
+  /**
+   * No retry is scheduled after this time, because slow responses mean that the shards are busy.
+   */
+  private static final long RETRY_TIMEOUT_NANOS = 1_000_000_000;
 
   private final BiConsumer<Runnable, Duration> schedule;
 
   /**
-   * Asks as often as it takes, within limits.
+   * Creates a retry policy.
    *
    * @param schedule runs a task after a delay
    */
@@ -38,59 +37,60 @@ public final class WholeAnswers {
   }
 
   /**
-   * The first whole answer, or the last one if none is. A question that fails is not asked again.
+   * Returns the first complete response, or the last one if none is. Failures are not retried.
    *
-   * @param question asks once
-   * @param isWhole whether there is nothing to wait for
+   * @param query makes one attempt
+   * @param isComplete tests whether a response needs no retry
    */
   public <T> CompletableFuture<T> ask(
-      Supplier<CompletableFuture<T>> question, Predicate<T> isWhole) {
-    return ask(question, (earlier, newest) -> newest, isWhole);
+      Supplier<CompletableFuture<T>> query, Predicate<T> isComplete) {
+    return ask(query, (earlier, newest) -> newest, isComplete);
   }
 
   /**
-   * What the answers make together, as soon as that is whole. Where ranges move one after the other
-   * there may never be a moment at which all are served.
+   * Merges the responses of successive attempts until the result is complete or the retries run
+   * out. While ranges move one after another, no single response may cover them all.
    *
-   * @param question asks once
-   * @param together what an earlier answer and the newest one make
-   * @param isWhole whether there is nothing to wait for
+   * @param query makes one attempt
+   * @param merge combines the result so far with the newest response
+   * @param isComplete tests whether a result needs no retry
    */
   public <T> CompletableFuture<T> ask(
-      Supplier<CompletableFuture<T>> question, BinaryOperator<T> together, Predicate<T> isWhole) {
-    long begunNanos = System.nanoTime();
-    BooleanSupplier isPatient = () -> System.nanoTime() - begunNanos < PATIENCE_NANOS;
-    return question
+      Supplier<CompletableFuture<T>> query, BinaryOperator<T> merge, Predicate<T> isComplete) {
+    long startNanos = System.nanoTime();
+    BooleanSupplier hasTimeLeft = () -> System.nanoTime() - startNanos < RETRY_TIMEOUT_NANOS;
+    return query
         .get()
         .thenCompose(
-            answer ->
-                complete(answer, question, together, isWhole, isPatient, FIRST_DELAY, REPETITIONS));
+            response ->
+                complete(
+                    response, query, merge, isComplete, hasTimeLeft, FIRST_DELAY, MAX_RETRIES));
   }
 
   private <T> CompletableFuture<T> complete(
-      T answer,
-      Supplier<CompletableFuture<T>> question,
-      BinaryOperator<T> together,
-      Predicate<T> isWhole,
-      BooleanSupplier isPatient,
+      T response,
+      Supplier<CompletableFuture<T>> query,
+      BinaryOperator<T> merge,
+      Predicate<T> isComplete,
+      BooleanSupplier hasTimeLeft,
       Duration delay,
-      int left) {
-    if (left == 0 || isWhole.test(answer) || !isPatient.getAsBoolean()) {
-      return CompletableFuture.completedFuture(answer);
+      int retriesLeft) {
+    if (retriesLeft == 0 || isComplete.test(response) || !hasTimeLeft.getAsBoolean()) {
+      return CompletableFuture.completedFuture(response);
     }
     CompletableFuture<Void> later = new CompletableFuture<>();
     schedule.accept(() -> later.complete(null), delay);
     return later
-        .thenCompose(over -> question.get())
+        .thenCompose(ignored -> query.get())
         .thenCompose(
             newest ->
                 complete(
-                    together.apply(answer, newest),
-                    question,
-                    together,
-                    isWhole,
-                    isPatient,
+                    merge.apply(response, newest),
+                    query,
+                    merge,
+                    isComplete,
+                    hasTimeLeft,
                     delay.multipliedBy(2),
-                    left - 1));
+                    retriesLeft - 1));
   }
 }

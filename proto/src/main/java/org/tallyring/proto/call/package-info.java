@@ -1,6 +1,6 @@
 /**
- * RPC helpers shared by servers and clients: retries of incomplete responses and detection of
- * disconnected callers.
+ * RPC helpers shared by servers and clients: retries of incomplete responses and detection of calls
+ * that were never sent.
  */
 @NullMarked
 package org.tallyring.proto.call;

@@ -22,13 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The certificate that a process shows, and the authorities whose certificates it accepts, out of
- * PEM files. Connections made after {@link #readAgain()} use what is in the files then; those that
- * exist go on. Thread-safe.
+ * A process's TLS certificate and trusted CAs, loaded from PEM files. {@link #readAgain()} affects
+ * new connections only. Thread-safe.
  */
 public final class CertificateFiles {
 
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
 
   private final @Nullable Path certificate;
   private final @Nullable Path key;
@@ -36,11 +35,11 @@ public final class CertificateFiles {
   private final @Nullable AdvancedTlsX509KeyManager keys;
   private final @Nullable AdvancedTlsX509TrustManager trust;
 
-  /** What was in the files when they were last read, taken or not. */
-  private Contents seen;
+  /** The contents at the last read, valid or not. */
+  private Contents lastRead;
 
-  /** Whether {@link #seen} is wrong and nobody has been told. */
-  private boolean untold;
+  /** Whether {@link #lastRead} is invalid and this has not been logged yet. */
+  private boolean warningPending;
 
   private volatile @Nullable X509Certificate own;
 
@@ -52,22 +51,21 @@ public final class CertificateFiles {
     keys = certificate == null ? null : new AdvancedTlsX509KeyManager();
     try {
       trust = authorities == null ? null : AdvancedTlsX509TrustManager.newBuilder().build();
-      seen = read();
-      take(seen);
+      lastRead = read();
+      install(lastRead);
     } catch (GeneralSecurityException | IOException e) {
       throw new IllegalArgumentException("certificates: cannot be used: " + e.getMessage(), e);
     }
   }
 
   /**
-   * Reads the files.
+   * Loads the files.
    *
-   * @param certificate the certificate to show, with those between it and its authority; null for
-   *     none
+   * @param certificate the certificate, followed by any intermediate certificates; null for none
    * @param key its private key; null for none
-   * @param authorities whose certificates are accepted; null for those that the system knows
-   * @throws IllegalArgumentException if one cannot be read, is no longer valid, or does not fit the
-   *     others
+   * @param authorities the trusted CA certificates; null for the system's trust store
+   * @throws IllegalArgumentException if a file is unreadable, the certificate is not currently
+   *     valid, or the key does not match it
    */
   public static CertificateFiles open(
       @Nullable Path certificate, @Nullable Path key, @Nullable Path authorities) {
@@ -82,17 +80,17 @@ public final class CertificateFiles {
     return new CertificateFiles(certificate, key, authorities);
   }
 
-  /** Shows the certificate; null if there is none. */
+  /** Returns the key manager; null if there is no certificate. */
   public @Nullable X509ExtendedKeyManager keyManager() {
     return keys;
   }
 
-  /** Accepts certificates of the authorities; null if those of the system are meant. */
+  /** Returns the trust manager; null if the system's trust store applies. */
   public @Nullable X509ExtendedTrustManager trustManager() {
     return trust;
   }
 
-  /** Both, for whoever makes connections by Java's own means. */
+  /** Returns a context with both managers, for connections that do not use gRPC. */
   public SSLContext context() {
     try {
       SSLContext context = SSLContext.getInstance("TLS");
@@ -106,46 +104,46 @@ public final class CertificateFiles {
     }
   }
 
-  /** When the certificate ends; empty if there is none. */
+  /** Returns when the certificate expires; empty if there is none. */
   public Optional<Instant> end() {
-    return own().map(shown -> shown.getNotAfter().toInstant());
+    return own().map(leaf -> leaf.getNotAfter().toInstant());
   }
 
-  /** The certificate that is shown; empty if there is none. */
+  /** Returns this process's certificate; empty if there is none. */
   public Optional<X509Certificate> own() {
     return Optional.ofNullable(own);
   }
 
   /**
-   * Takes what is in the files now, if it has changed and fits together. What is wrong is told
-   * once, and not at first: files that are replaced one after the other do not fit for a moment.
+   * Reloads the files if they have changed and are valid. Invalid contents are logged once, on the
+   * second read, because files that are replaced one by one are briefly inconsistent.
    */
   public synchronized void readAgain() {
-    Contents now;
+    Contents current;
     try {
-      now = read();
+      current = read();
     } catch (IllegalArgumentException e) {
-      now = new Contents(NOTHING, NOTHING, NOTHING, e.getMessage());
+      current = new Contents(EMPTY, EMPTY, EMPTY, e.getMessage());
     }
-    if (now.equals(seen) && !untold) {
+    if (current.equals(lastRead) && !warningPending) {
       return;
     }
     try {
-      take(now);
-      seen = now;
-      untold = false;
+      install(current);
+      lastRead = current;
+      warningPending = false;
       log()
           .info(
               "Reloaded the certificates{}",
               end().map(end -> "; this process's certificate expires at " + end).orElse(""));
     } catch (IllegalArgumentException | GeneralSecurityException | IOException e) {
-      if (untold && now.equals(seen)) {
+      if (warningPending && current.equals(lastRead)) {
         log().warn("{}; the previous certificates stay in use", e.getMessage());
-        untold = false;
+        warningPending = false;
       } else {
-        untold = true;
+        warningPending = true;
       }
-      seen = now;
+      lastRead = current;
     }
   }
 
@@ -156,39 +154,39 @@ public final class CertificateFiles {
 
   private static byte[] content(String name, @Nullable Path file) {
     try {
-      return file == null ? NOTHING : Files.readAllBytes(file);
+      return file == null ? EMPTY : Files.readAllBytes(file);
     } catch (IOException e) {
       throw new IllegalArgumentException(name + ": " + file + " (expected: a readable file)", e);
     }
   }
 
-  /** Checks everything before anything is used. */
-  private void take(Contents contents) throws GeneralSecurityException, IOException {
-    if (contents.unreadable != null) {
-      throw new IllegalArgumentException(contents.unreadable);
+  /** Validates all contents before it installs any. */
+  private void install(Contents contents) throws GeneralSecurityException, IOException {
+    if (contents.readError != null) {
+      throw new IllegalArgumentException(contents.readError);
     }
-    X509Certificate[] accepted =
+    X509Certificate[] trusted =
         authorities == null ? null : Pem.certificates("ca", authorities, contents.authorities);
     if (keys != null && certificate != null && key != null) {
       X509Certificate[] chain = Pem.certificates("certificate", certificate, contents.certificate);
-      PrivateKey secret = Pem.key(key, contents.key, chain[0]);
-      Pem.requireUsable(certificate, chain[0], secret);
-      keys.updateIdentityCredentials(chain, secret);
+      PrivateKey privateKey = Pem.key(key, contents.key, chain[0]);
+      Pem.requireUsable(certificate, chain[0], privateKey);
+      keys.updateIdentityCredentials(chain, privateKey);
       own = chain[0];
     }
-    if (trust != null && accepted != null) {
-      trust.updateTrustCredentials(accepted);
+    if (trust != null && trusted != null) {
+      trust.updateTrustCredentials(trusted);
     }
   }
 
-  /** Asked for when there is something to say: setting logging up takes longer than a question. */
+  /** Looked up lazily, because initializing logging takes longer than a query. */
   private static Logger log() {
     return LoggerFactory.getLogger(CertificateFiles.class);
   }
 
-  /** What the files had in them, or why they could not be read. */
+  /** The contents of the files, or the error from reading them. */
   private record Contents(
-      byte[] certificate, byte[] key, byte[] authorities, @Nullable String unreadable) {
+      byte[] certificate, byte[] key, byte[] authorities, @Nullable String readError) {
 
     @Override
     public boolean equals(@Nullable Object other) {
@@ -196,7 +194,7 @@ public final class CertificateFiles {
           && Arrays.equals(certificate, that.certificate)
           && Arrays.equals(key, that.key)
           && Arrays.equals(authorities, that.authorities)
-          && Objects.equals(unreadable, that.unreadable);
+          && Objects.equals(readError, that.readError);
     }
 
     @Override

@@ -11,13 +11,13 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 import org.jspecify.annotations.Nullable;
 
-/** How a process reaches servers: encrypted or not, and as whom. Thread-safe. */
+/** The TLS settings and bearer token with which a process calls servers. Thread-safe. */
 public final class Credentials {
 
-  /** How often files are read again: a token that was revoked should not work for long. */
+  /** The reload interval for credential files. It is short, so that revocation is quick. */
   public static final Duration READ_EVERY = Duration.ofSeconds(5);
 
-  /** Not encrypted, and as nobody. */
+  /** Anonymous and plaintext. */
   public static final Credentials NONE = new Credentials(null, null);
 
   private final @Nullable CertificateFiles certificates;
@@ -29,58 +29,57 @@ public final class Credentials {
   }
 
   /**
-   * Credentials.
+   * Creates credentials.
    *
-   * @param certificates whose servers are trusted, and what is shown to them; null for connections
-   *     that are not encrypted
-   * @param token shown with each call; null for none
+   * @param certificates the trusted CAs and the client certificate; null for plaintext
+   * @param token sent with each call; null for none
    */
   public static Credentials of(
       @Nullable CertificateFiles certificates, @Nullable ShownToken token) {
     return certificates == null && token == null ? NONE : new Credentials(certificates, token);
   }
 
-  /** For a channel to a server. */
+  /** Returns the credentials for a gRPC channel. */
   public ChannelCredentials forChannel() {
     ChannelCredentials channel =
-        certificates == null ? InsecureChannelCredentials.create() : encrypted(certificates);
+        certificates == null ? InsecureChannelCredentials.create() : tls(certificates);
     return token == null ? channel : CompositeChannelCredentials.create(channel, token);
   }
 
-  private static ChannelCredentials encrypted(CertificateFiles certificates) {
+  private static ChannelCredentials tls(CertificateFiles certificates) {
     TlsChannelCredentials.Builder channel = TlsChannelCredentials.newBuilder();
-    KeyManager shown = certificates.keyManager();
-    if (shown != null) {
-      channel.keyManager(shown);
+    KeyManager keyManager = certificates.keyManager();
+    if (keyManager != null) {
+      channel.keyManager(keyManager);
     }
-    TrustManager trusted = certificates.trustManager();
-    if (trusted != null) {
-      channel.trustManager(trusted);
+    TrustManager trustManager = certificates.trustManager();
+    if (trustManager != null) {
+      channel.trustManager(trustManager);
     }
     return channel.build();
   }
 
-  /** Whether connections are encrypted. */
+  /** Returns whether connections use TLS. */
   public boolean isEncrypted() {
     return certificates != null;
   }
 
-  /** For encrypted connections that are no channels; empty if they are not encrypted. */
+  /** Returns the TLS context for connections that do not use gRPC; empty for plaintext. */
   public Optional<SSLContext> context() {
     return Optional.ofNullable(certificates).map(CertificateFiles::context);
   }
 
-  /** What is shown with each call; empty for no token. */
+  /** Returns the current bearer token; empty if there is none. */
   public Optional<String> token() {
     return Optional.ofNullable(token).map(ShownToken::text);
   }
 
-  /** Whether there is a file that may change. */
+  /** Returns whether there may be files to reload. */
   public boolean isFromFiles() {
     return this != NONE;
   }
 
-  /** Takes what is in the files now. */
+  /** Reloads the certificate and token files. */
   public void readAgain() {
     if (certificates != null) {
       certificates.readAgain();

@@ -21,7 +21,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Reads certificates and keys, and says in one sentence what is wrong with one. */
+/** Parses and validates PEM certificates and keys, with one-sentence errors. */
 final class Pem {
 
   private static final byte[] PROBE = {1};
@@ -37,9 +37,9 @@ final class Pem {
   private Pem() {}
 
   /**
-   * The certificates in a file.
+   * Parses the certificates of a file.
    *
-   * @param name what the file is called in an error
+   * @param name the setting's name, for error messages
    * @throws IllegalArgumentException if there are none
    */
   static X509Certificate[] certificates(String name, Path file, byte[] content) {
@@ -47,10 +47,10 @@ final class Pem {
     try {
       certificates = CertificateUtils.getX509Certificates(new ByteArrayInputStream(content));
     } catch (GeneralSecurityException e) {
-      throw wrong(name, file, "certificates in PEM", e);
+      throw invalid(name, file, "certificates in PEM", e);
     }
     if (certificates.length == 0) {
-      throw wrong(name, file, "certificates in PEM; it has none", null);
+      throw invalid(name, file, "certificates in PEM; it has none", null);
     }
     return certificates;
   }
@@ -64,7 +64,7 @@ final class Pem {
   static PrivateKey key(Path file, byte[] content, X509Certificate certificate) {
     Matcher block = KEY_BLOCK.matcher(new String(content, StandardCharsets.ISO_8859_1));
     if (!block.find()) {
-      throw wrong(
+      throw invalid(
           "key",
           file,
           "an unencrypted private key in PEM: PKCS #8, PKCS #1 or SEC1; openssl pkey removes a"
@@ -80,7 +80,7 @@ final class Pem {
       return KeyFactory.getInstance(publicKey.getAlgorithm())
           .generatePrivate(new PKCS8EncodedKeySpec(pkcs8));
     } catch (GeneralSecurityException | IOException | RuntimeException e) {
-      throw wrong("key", file, "the RSA or EC private key of the certificate", e);
+      throw invalid("key", file, "the RSA or EC private key of the certificate", e);
     }
   }
 
@@ -113,28 +113,28 @@ final class Pem {
   }
 
   /**
-   * Refuses a certificate that nobody would accept now.
+   * Checks that a certificate is currently valid and matches the key.
    *
-   * @throws IllegalArgumentException if it is not valid, or its key is another one
+   * @throws IllegalArgumentException otherwise
    */
   static void requireUsable(Path file, X509Certificate certificate, PrivateKey key) {
     try {
       certificate.checkValidity();
     } catch (CertificateExpiredException e) {
-      throw wrong(
+      throw invalid(
           "certificate",
           file,
           "a valid certificate; it expired at " + certificate.getNotAfter().toInstant(),
           null);
     } catch (CertificateNotYetValidException e) {
-      throw wrong(
+      throw invalid(
           "certificate",
           file,
           "a valid certificate; it is not valid before " + certificate.getNotBefore().toInstant(),
           null);
     }
     if (!isPair(certificate, key)) {
-      throw wrong("certificate", file, "the certificate that matches the private key", null);
+      throw invalid("certificate", file, "the certificate that matches the private key", null);
     }
   }
 
@@ -148,12 +148,12 @@ final class Pem {
       signature.initVerify(certificate.getPublicKey());
       signature.update(PROBE);
       return signature.verify(signed);
-    } catch (GeneralSecurityException another) {
+    } catch (GeneralSecurityException otherAlgorithm) {
       return false;
     }
   }
 
-  private static IllegalArgumentException wrong(
+  private static IllegalArgumentException invalid(
       String name, Path file, String rule, @Nullable Throwable cause) {
     return new IllegalArgumentException(name + ": " + file + " (expected: " + rule + ")", cause);
   }

@@ -10,10 +10,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** A token that is shown with each call. One out of a file follows the file. Thread-safe. */
+/**
+ * A bearer token that is sent with each call, either fixed or reloaded from a file. Thread-safe.
+ */
 public final class ShownToken extends CallCredentials {
 
-  /** Where it is shown, {@code Bearer} and the token. */
+  /** The header that carries {@code Bearer TOKEN}. */
   public static final Metadata.Key<String> AUTHORIZATION =
       Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
@@ -26,24 +28,24 @@ public final class ShownToken extends CallCredentials {
   }
 
   /**
-   * A token that stays as it is.
+   * Creates a fixed token.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException unless it is non-empty printable ASCII without spaces
    */
   public static ShownToken of(String token) {
     return new ShownToken(null, checked("given", token));
   }
 
   /**
-   * The token in a file.
+   * Reads a token from a file.
    *
-   * @throws IllegalArgumentException if the file cannot be read, or has none in it
+   * @throws IllegalArgumentException if the file is unreadable or has no valid token
    */
   public static ShownToken in(Path file) {
     return new ShownToken(file, read(file));
   }
 
-  /** Takes the token that is in the file now. */
+  /** Reloads the file, if any. On failure, logs a warning and keeps the previous token. */
   public void readAgain() {
     if (file == null) {
       return;
@@ -63,16 +65,16 @@ public final class ShownToken extends CallCredentials {
     }
   }
 
-  /** The token itself is never in a message. */
-  private static String checked(String where, String token) {
+  /** Validates a token. The error message never contains it. */
+  private static String checked(String origin, String token) {
     if (token.isEmpty() || !token.chars().allMatch(c -> c > ' ' && c < 0x7F)) {
       throw new IllegalArgumentException(
-          "token: " + where + " (expected: printable ASCII characters without spaces)");
+          "token: " + origin + " (expected: printable ASCII characters without spaces)");
     }
     return token;
   }
 
-  /** What is shown now. */
+  /** Returns the current token. */
   public String text() {
     return text;
   }
@@ -84,7 +86,7 @@ public final class ShownToken extends CallCredentials {
     applier.apply(headers);
   }
 
-  /** Asked for when there is something to say: setting logging up takes longer than a question. */
+  /** Looked up lazily, because initializing logging takes longer than a query. */
   private static Logger log() {
     return LoggerFactory.getLogger(ShownToken.class);
   }

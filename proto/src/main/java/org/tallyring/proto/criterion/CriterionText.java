@@ -15,19 +15,19 @@ import org.tallyring.proto.v1.Ratio;
 import org.tallyring.proto.v1.ScoreTerm;
 
 /**
- * Reads conditions ({@code purchases>=10,views<1000}) and scores ({@code 0.1*views+1*clicks}) and
- * writes scores. The one parser of these texts, for the REST interface and the command line.
+ * Parses conditions ({@code purchases>=10,views<1000}) and scores ({@code 0.1*views+1*clicks}) for
+ * REST and the command line, and formats scores.
  *
- * <p>Terms are joined by {@code +} only, since a minus may be a part of a metric's name; a negative
- * weight is written {@code views+-2*returns}. Whether metrics exist, and how many parts there may
- * be, is for the server to say. Stateless and thread-safe.
+ * <p>Terms are joined by {@code +} only, because a metric name may contain a minus; a negative
+ * weight is written {@code 1*views+-2*returns}. The server checks that the metrics exist and limits
+ * the number of terms. Stateless and thread-safe.
  *
- * <p>All methods that read fail with an {@link IllegalArgumentException} of the form {@code name:
- * value (expected: rule)}.
+ * <p>The parsing methods throw an {@link IllegalArgumentException} of the form {@code name: value
+ * (expected: rule)}.
  */
 public final class CriterionText {
 
-  /** How many digits a weight may have after the point. */
+  /** The maximum number of decimal places of a weight. */
   public static final int SCALE = 6;
 
   private static final Pattern FILTER =
@@ -36,7 +36,7 @@ public final class CriterionText {
   private static final Pattern LABEL =
       Pattern.compile("([a-z0-9][a-z0-9_-]*)=(.+)", Pattern.DOTALL);
 
-  /** A whole number as numbers are written; with a zero in front it is a text. */
+  /** A canonical integer. With a leading zero, the value is a string. */
   private static final Pattern COUNT = Pattern.compile("0|-?[1-9][0-9]{0,18}");
 
   private static final Pattern TERM =
@@ -47,22 +47,22 @@ public final class CriterionText {
 
   private CriterionText() {}
 
-  /** The names of a list: {@code views,purchases}. */
+  /** Splits a list of names, such as {@code views,purchases}. */
   public static List<String> names(String text) {
     return parts(text, ',');
   }
 
-  /** The conditions of a list. */
+  /** Parses comma-separated conditions on counts. */
   public static List<MetricFilter> filters(String text) {
     return parts(text, ',').stream().map(CriterionText::filter).toList();
   }
 
   /**
-   * The conditions of a list that may be about labels too: {@code country=DE}. A comma in a value
-   * is a part of it unless another condition follows.
+   * Parses conditions on counts and on labels ({@code country=DE}). A comma belongs to the value
+   * unless another condition follows it.
    *
-   * <p>A value that is a whole number ({@code postcode=80331}) makes a condition on a count. Who
-   * knows the metric knows whether there is a label of that name.
+   * <p>An integer value ({@code postcode=80331}) yields a condition on a count. Only code that has
+   * the metric's definition can tell whether the name is a label instead.
    */
   public static Conditions conditions(String text) {
     List<MetricFilter> filters = new ArrayList<>();
@@ -78,7 +78,7 @@ public final class CriterionText {
     return new Conditions(filters, labels);
   }
 
-  /** The conditions of a list that can be about labels only, by the names of the labels. */
+  /** Parses conditions on labels only, and returns the values by label name. */
   public static Map<String, String> labels(String text) {
     Map<String, String> labels = new LinkedHashMap<>();
     for (String part : conditionParts(text)) {
@@ -93,8 +93,8 @@ public final class CriterionText {
   }
 
   /**
-   * The conditions on labels of two texts, which must all hold. Of two different values of one
-   * label none could, and the one that came last would hide the other.
+   * Merges two sets of label conditions, which must all hold. Rejects two different values for one
+   * label, because they cannot both hold and the later would hide the earlier.
    */
   public static Map<String, String> both(Map<String, String> labels, Map<String, String> more) {
     Map<String, String> all = new LinkedHashMap<>(labels);
@@ -126,18 +126,18 @@ public final class CriterionText {
   }
 
   /**
-   * Conditions on counts, and on labels.
+   * Conditions on counts and on labels.
    *
-   * @param labels values by the names of the labels
+   * @param labels the required values by label name
    */
   public record Conditions(List<MetricFilter> filters, Map<String, String> labels) {}
 
-  /** The terms of a score. */
+  /** Parses the terms of a score. */
   public static List<ScoreTerm> score(String text) {
     return parts(text, '+').stream().map(CriterionText::term).toList();
   }
 
-  /** Sets the ratio ({@code purchases/views}) or else the score that a text names. */
+  /** Parses a ratio ({@code purchases/views}) or a score, and sets it on the request. */
   public static QueryRequest.Builder rankBy(String text, QueryRequest.Builder request) {
     Matcher ratio = RATIO.matcher(text);
     request.clearScore().clearRatio();
@@ -147,7 +147,7 @@ public final class CriterionText {
         : request.addAllScore(score(text));
   }
 
-  /** A score as a number: 1,500,000 millionths are 1.5. Exact. */
+  /** Converts a score from millionths, without rounding: 1,500,000 becomes 1.5. */
   public static BigDecimal decimal(long micros) {
     BigDecimal exact = BigDecimal.valueOf(micros, SCALE).stripTrailingZeros();
     return exact.scale() < 0 ? exact.setScale(0) : exact;
@@ -169,7 +169,7 @@ public final class CriterionText {
             .setValue(Long.parseLong(matcher.group(3)))
             .build();
       } catch (NumberFormatException tooLarge) {
-        // Told below.
+        // Reported below.
       }
     }
     throw new IllegalArgumentException(

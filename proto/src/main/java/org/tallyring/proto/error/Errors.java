@@ -17,14 +17,14 @@ import java.util.concurrent.CompletionException;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * The one place that builds and reads the errors of Tallyring's API.
+ * Builds and reads the errors of Tallyring's API.
  *
- * <p>An error is a {@code google.rpc.Status}: a status code, a message for people, and as its first
- * detail an {@link ErrorInfo} whose domain is {@value #DOMAIN} and whose reason is an {@link
+ * <p>An error is a {@code google.rpc.Status}: a status code, a human-readable message, and as its
+ * first detail an {@link ErrorInfo} whose domain is {@value #DOMAIN} and whose reason is an {@link
  * ErrorReason} without its prefix. Callers branch on the code and the reason, never on the message.
  *
- * <p>All methods are thread-safe. Those that read never fail on what a peer sent: a detail that is
- * damaged, of another domain or of a later version reads as absent.
+ * <p>Thread-safe. Reading never fails on a peer's input: a detail that is corrupt, from another
+ * domain or from a later version reads as absent.
  */
 public final class Errors {
 
@@ -32,9 +32,9 @@ public final class Errors {
   public static final String DOMAIN = "tallyring";
 
   /**
-   * Longer messages are cut. A refused argument may be quoted in a message, and the message travels
-   * up to three times in the trailers (percent-encoded, in the status, in a field violation), of
-   * which gRPC accepts 8 KiB: 400 characters stay below that even if each takes 3 bytes.
+   * Longer messages are truncated. A message may quote a rejected argument, and appears up to three
+   * times in the trailers (percent-encoded, in the status, and in a field violation). gRPC accepts
+   * 8 KiB of trailers, which fits 400 characters even at 3 bytes each.
    */
   static final int MAX_MESSAGE_CHARS = 400;
 
@@ -43,19 +43,20 @@ public final class Errors {
   private Errors() {}
 
   /**
-   * An error without metadata.
+   * Creates an error without metadata.
    *
-   * @throws IllegalArgumentException if the code is OK or the reason is not one of the named ones
+   * @throws IllegalArgumentException if the code is OK, or the reason is unspecified or
+   *     unrecognized
    */
   public static StatusRuntimeException of(Status.Code code, ErrorReason reason, String message) {
     return of(code, reason, message, Map.of());
   }
 
   /**
-   * An error with machine-readable facts; the comments of {@link ErrorReason} say which keys go
-   * with which reason.
+   * Creates an error with metadata. {@link ErrorReason} documents the keys of each reason.
    *
-   * @throws IllegalArgumentException if the code is OK or the reason is not one of the named ones
+   * @throws IllegalArgumentException if the code is OK, or the reason is unspecified or
+   *     unrecognized
    */
   public static StatusRuntimeException of(
       Status.Code code, ErrorReason reason, String message, Map<String, String> metadata) {
@@ -63,9 +64,10 @@ public final class Errors {
   }
 
   /**
-   * An error that goes away by itself: repeat the call after {@code retryAfter}.
+   * Creates a transient error, which the caller should retry after {@code retryAfter}.
    *
-   * @throws IllegalArgumentException if the code is OK or the reason is not one of the named ones
+   * @throws IllegalArgumentException if the code is OK, or the reason is unspecified or
+   *     unrecognized
    */
   public static StatusRuntimeException retryable(
       Status.Code code, ErrorReason reason, String message, Duration retryAfter) {
@@ -73,9 +75,10 @@ public final class Errors {
   }
 
   /**
-   * The same, with machine-readable facts.
+   * Creates a transient error with metadata.
    *
-   * @throws IllegalArgumentException if the code is OK or the reason is not one of the named ones
+   * @throws IllegalArgumentException if the code is OK, or the reason is unspecified or
+   *     unrecognized
    */
   public static StatusRuntimeException retryable(
       Status.Code code,
@@ -95,10 +98,10 @@ public final class Errors {
   }
 
   /**
-   * INVALID_ARGUMENT that names the field at fault.
+   * Creates an INVALID_ARGUMENT error that names the invalid field.
    *
    * @param field its path in the request, for example {@code increments[3].key}
-   * @throws IllegalArgumentException if the reason is not one of the named ones
+   * @throws IllegalArgumentException if the reason is unspecified or unrecognized
    */
   public static StatusRuntimeException invalid(ErrorReason reason, String field, String message) {
     BadRequest badRequest =
@@ -106,7 +109,7 @@ public final class Errors {
             .addFieldViolations(
                 BadRequest.FieldViolation.newBuilder()
                     .setField(field)
-                    .setDescription(shortened(message)))
+                    .setDescription(truncated(message)))
             .build();
     return fromProto(
         status(Status.Code.INVALID_ARGUMENT, reason, message, Map.of())
@@ -115,11 +118,11 @@ public final class Errors {
   }
 
   /**
-   * What to tell a caller about any failure. The status found first in the chain of causes is
-   * passed on. A failure without one is a defect: it becomes INTERNAL with a fixed message, since
-   * its own text may hold what is not the caller's business.
+   * Converts any failure to the status for a caller: the first status in its chain of causes. A
+   * failure without one is a bug. It becomes INTERNAL with a fixed message, because its own message
+   * could leak sensitive data.
    *
-   * <p>gRPC's own statuses carry no reason; one is added where the code leaves no doubt about it.
+   * <p>gRPC's own statuses carry no reason; one is added where the code is unambiguous.
    */
   public static com.google.rpc.Status toProto(Throwable failure) {
     com.google.rpc.Status status = StatusProto.fromThrowable(failure);
@@ -137,9 +140,9 @@ public final class Errors {
     ErrorReason reason =
         switch (Status.fromCodeValue(status.getCode()).getCode()) {
           case DEADLINE_EXCEEDED -> ErrorReason.ERROR_REASON_DEADLINE;
-          // The transport says this of a peer that it cannot connect to or that is going away.
+          // The transport uses this for a peer that is unreachable or shutting down.
           case UNAVAILABLE -> ErrorReason.ERROR_REASON_NOT_READY;
-          // The transport says this only of a message above the limit.
+          // The transport uses this only for a message above the size limit.
           case RESOURCE_EXHAUSTED -> ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE;
           case INTERNAL, UNKNOWN -> ErrorReason.ERROR_REASON_INTERNAL;
           default -> ErrorReason.ERROR_REASON_UNSPECIFIED;
@@ -150,8 +153,7 @@ public final class Errors {
   }
 
   /**
-   * The error to throw for a status received in a message. A code that gRPC does not know becomes
-   * UNKNOWN.
+   * Converts a status from a message to an exception. An unknown code becomes UNKNOWN.
    *
    * @throws IllegalArgumentException if the status is OK
    */
@@ -163,7 +165,7 @@ public final class Errors {
     return StatusProto.toStatusRuntimeException(status.toBuilder().setCode(known.value()).build());
   }
 
-  /** The failure itself, without what futures wrap it in. */
+  /** Strips the {@link CompletionException} wrappers from a failure. */
   public static Throwable unwrap(Throwable failure) {
     Throwable root = failure;
     while (root instanceof CompletionException && root.getCause() != null) {
@@ -173,8 +175,8 @@ public final class Errors {
   }
 
   /**
-   * The reason of the first status in the chain of causes; {@link
-   * ErrorReason#ERROR_REASON_UNSPECIFIED} if there is none or its reason is not known here.
+   * Returns the reason of the first status in the chain of causes; {@link
+   * ErrorReason#ERROR_REASON_UNSPECIFIED} if it is absent or unknown.
    */
   public static ErrorReason reasonOf(Throwable failure) {
     com.google.rpc.Status status = StatusProto.fromThrowable(failure);
@@ -182,8 +184,8 @@ public final class Errors {
   }
 
   /**
-   * The reason of a status; {@link ErrorReason#ERROR_REASON_UNSPECIFIED} if it has none that is
-   * known here.
+   * Returns the reason of a status; {@link ErrorReason#ERROR_REASON_UNSPECIFIED} if it is absent or
+   * unknown.
    */
   public static ErrorReason reasonOf(com.google.rpc.Status status) {
     return infoOf(status)
@@ -191,7 +193,7 @@ public final class Errors {
         .orElse(ErrorReason.ERROR_REASON_UNSPECIFIED);
   }
 
-  /** How long to wait before the call is repeated, if the failure says so. */
+  /** Returns the delay before a retry, if the failure specifies one. */
   public static Optional<Duration> retryDelayOf(Throwable failure) {
     com.google.rpc.Status status = StatusProto.fromThrowable(failure);
     return status == null
@@ -201,7 +203,7 @@ public final class Errors {
             .map(delay -> Duration.ofSeconds(delay.getSeconds(), delay.getNanos()));
   }
 
-  /** The machine-readable facts of a failure; empty if there are none. */
+  /** Returns the metadata of a failure; empty if it has none. */
   public static Map<String, String> metadataOf(Throwable failure) {
     com.google.rpc.Status status = StatusProto.fromThrowable(failure);
     return status == null
@@ -213,7 +215,7 @@ public final class Errors {
       Status.Code code, ErrorReason reason, String message, Map<String, String> metadata) {
     return com.google.rpc.Status.newBuilder()
         .setCode(code.value())
-        .setMessage(shortened(message))
+        .setMessage(truncated(message))
         .addDetails(Any.pack(info(reason, metadata)));
   }
 
@@ -243,8 +245,8 @@ public final class Errors {
       if (any.is(type)) {
         try {
           return Optional.of(any.unpack(type));
-        } catch (InvalidProtocolBufferException damaged) {
-          // Sent by a peer; the code and the message are still worth more than a failure of ours.
+        } catch (InvalidProtocolBufferException corrupt) {
+          // A peer sent a corrupt detail. The code and the message are still useful.
           return Optional.empty();
         }
       }
@@ -252,12 +254,12 @@ public final class Errors {
     return Optional.empty();
   }
 
-  private static String shortened(String message) {
+  private static String truncated(String message) {
     if (message.length() <= MAX_MESSAGE_CHARS) {
       return message;
     }
     int end = MAX_MESSAGE_CHARS - 1;
-    // Half a surrogate pair has no UTF-8.
+    // Do not split a surrogate pair: half of one cannot be encoded in UTF-8.
     if (Character.isHighSurrogate(message.charAt(end - 1))) {
       end--;
     }

@@ -17,8 +17,8 @@ import org.tallyring.proto.v1.ThresholdExceeded;
 import org.tallyring.proto.v1.Window;
 
 /**
- * Events as everybody is shown them, whether on a terminal, over HTTP or by a webhook: fields with
- * texts and numbers. Times are ISO-8601.
+ * Formats events as named strings and numbers, identically for the terminal, HTTP and webhooks.
+ * Times are in ISO 8601.
  */
 public final class EventText {
 
@@ -27,12 +27,12 @@ public final class EventText {
 
   private EventText() {}
 
-  /** What a kind is called, for example {@code window_sealed}. */
+  /** Returns the name of a kind, such as {@code window_sealed}. */
   public static String name(EventKind kind) {
     return kind.name().substring(KIND_PREFIX.length()).toLowerCase(Locale.ROOT);
   }
 
-  /** The kind that is called so; upper and lower case are one. */
+  /** Finds a kind by name, ignoring case. */
   public static Optional<EventKind> kind(String name) {
     for (EventKind known : EventKind.values()) {
       if (known != EventKind.UNRECOGNIZED
@@ -44,7 +44,7 @@ public final class EventText {
     return Optional.empty();
   }
 
-  /** All of an event. What is empty is left out. */
+  /** Returns all fields of an event, omitting an empty metric or key. */
   public static Map<String, Object> fields(Event event) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("kind", name(event.getKind()));
@@ -65,7 +65,7 @@ public final class EventText {
     return fields;
   }
 
-  /** What a watcher misses. */
+  /** Returns the fields of a gap, which reports the events that a watcher missed. */
   public static Map<String, Object> fields(EventGap gap) {
     Map<String, Object> fields = new LinkedHashMap<>();
     fields.put("kind", "gap");
@@ -75,7 +75,7 @@ public final class EventText {
     return fields;
   }
 
-  /** What only events of its kind have. */
+  /** Returns the fields that are specific to the event's kind. */
   public static Map<String, Object> details(Event event) {
     Map<String, Object> details = new LinkedHashMap<>();
     switch (event.getPayloadCase()) {
@@ -107,7 +107,7 @@ public final class EventText {
         details.put("snapshot", event.getSnapshotRestored().getSnapshot());
         details.put("keys", event.getSnapshotRestored().getKeys());
       }
-      // Of a later version: kind, place and number still tell something.
+      // A payload from a later version. The kind, range and number are still useful.
       case PAYLOAD_NOT_SET -> {}
     }
     return details;
@@ -144,7 +144,7 @@ public final class EventText {
     return window.name().substring(WINDOW_PREFIX.length()).toLowerCase(Locale.ROOT);
   }
 
-  /** A moment, given in milliseconds since 1970-01-01T00:00:00Z. */
+  /** Formats epoch milliseconds in ISO 8601. */
   public static String time(long millis) {
     return Instant.ofEpochMilli(millis).toString();
   }

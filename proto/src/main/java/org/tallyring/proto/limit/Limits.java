@@ -4,8 +4,8 @@ package org.tallyring.proto.limit;
 public final class Limits {
 
   /**
-   * How many places of a ranking can be asked for at once. Ranges publish as many and aggregators
-   * hold as many, so that such a question is answered from memory.
+   * The maximum number of ranking entries in one query. Ranges publish and aggregators cache this
+   * many, so that such a query is served from memory.
    */
   public static final int RANKED_KEYS = 1_000;
 

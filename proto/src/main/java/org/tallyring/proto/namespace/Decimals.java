@@ -31,7 +31,7 @@ public final class Decimals {
     return BigDecimal.valueOf(minorUnits, scale);
   }
 
-  /** Parses a number such as 3, 19.99 or 1e3; empty if the text is none. */
+  /** Parses a number such as 3, 19.99 or 1e3; empty if it is malformed. */
   public static Optional<BigDecimal> parse(String text) {
     try {
       return Optional.of(text)

@@ -8,18 +8,18 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** The refusals of what a namespace's limits do not allow. */
+/** Errors for requests that exceed a namespace's limits. */
 public final class LimitErrors {
 
-  /** Sooner than this nobody is asked to come again. */
-  private static final Duration SHORTEST_DELAY = Duration.ofMillis(10);
+  /** The minimum retry delay. */
+  private static final Duration MIN_RETRY_DELAY = Duration.ofMillis(10);
 
   private LimitErrors() {}
 
   /**
-   * More is asked for at a time than the limit; it passes.
+   * Creates a retryable error for an exceeded rate or concurrency limit.
    *
-   * @param delay when there will be room
+   * @param delay the time until there is capacity again
    */
   public static StatusRuntimeException busy(
       NamespaceDefinition namespace, NamespaceLimit limit, Duration delay) {
@@ -29,17 +29,17 @@ public final class LimitErrors {
         "%s: over %d %s in namespace %s; retry later, or raise the limit"
             .formatted(
                 limit.text(), limit.of(namespace.getLimits()), limit.unit(), namespace.getName()),
-        delay.compareTo(SHORTEST_DELAY) < 0 ? SHORTEST_DELAY : delay,
+        delay.compareTo(MIN_RETRY_DELAY) < 0 ? MIN_RETRY_DELAY : delay,
         metadata(limit));
   }
 
-  /** More would be held than the limit; that does not pass by itself. */
+  /** Creates a non-retryable error for an exceeded capacity limit. */
   public static StatusRuntimeException full(NamespaceLimit limit, String message) {
     return Errors.of(
         Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_NAMESPACE_FULL, message, metadata(limit));
   }
 
-  /** What an error says for programs to read. */
+  /** Returns the error metadata that names the limit. */
   public static Map<String, String> metadata(NamespaceLimit limit) {
     return Map.of("limit", limit.text());
   }

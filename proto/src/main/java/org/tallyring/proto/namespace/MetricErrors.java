@@ -8,15 +8,15 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 
-/** The refusals of questions about a metric. */
+/** Errors for queries about a metric. */
 public final class MetricErrors {
 
   private MetricErrors() {}
 
   /**
-   * There is no such metric.
+   * Creates the error for an unknown metric.
    *
-   * @param existing those of the namespace, of which the caller probably means one
+   * @param existing the namespace's metrics, which the message suggests
    */
   public static StatusRuntimeException notFound(String metric, Stream<MetricDefinition> existing) {
     return Errors.of(

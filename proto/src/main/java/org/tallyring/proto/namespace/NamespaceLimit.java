@@ -8,69 +8,66 @@ import java.util.function.ToLongFunction;
 import org.tallyring.proto.v1.GetNamespaceUseResponse;
 import org.tallyring.proto.v1.NamespaceLimits;
 
-/**
- * The limits that a namespace can have, under the one name that messages, REST and the command know
- * them by.
- */
+/** The limits of a namespace. Each has the same name in errors, REST and the command line. */
 public enum NamespaceLimit {
-  /** Increments a second. */
+  /** Increments per second. */
   MAX_RATE("increments per second", GetNamespaceUseResponse::getRate),
   /** Distinct keys. */
   MAX_KEYS("keys", GetNamespaceUseResponse::getKeys),
   /** Metrics. */
   MAX_METRICS("metrics", GetNamespaceUseResponse::getMetrics),
-  /** Who follows rankings or events. */
+  /** Subscribers to rankings or events. */
   MAX_WATCHERS("watchers", GetNamespaceUseResponse::getWatchers),
-  /** Bytes of batches that are not answered. */
+  /** Bytes of unacknowledged batches. */
   MAX_BYTES_IN_FLIGHT("bytes in flight", GetNamespaceUseResponse::getBytesInFlight);
 
   private final String unit;
   private final FieldDescriptor field;
-  private final ToLongFunction<GetNamespaceUseResponse> use;
+  private final ToLongFunction<GetNamespaceUseResponse> usage;
 
-  NamespaceLimit(String unit, ToLongFunction<GetNamespaceUseResponse> use) {
+  NamespaceLimit(String unit, ToLongFunction<GetNamespaceUseResponse> usage) {
     this.unit = unit;
     this.field = NamespaceLimits.getDescriptor().findFieldByName(name().toLowerCase(Locale.ROOT));
-    this.use = use;
+    this.usage = usage;
   }
 
-  /** The limit of a name, if there is one. */
+  /** Finds a limit by name. */
   public static Optional<NamespaceLimit> named(String name) {
     return Arrays.stream(values()).filter(limit -> limit.text().equals(name)).findFirst();
   }
 
-  /** Its name: {@code max_rate}. */
+  /** Returns the name, such as {@code max_rate}. */
   public String text() {
     return field.getName();
   }
 
-  /** What it counts, in words. */
+  /** Returns the unit, for messages. */
   public String unit() {
     return unit;
   }
 
-  /** Whether it is set. */
+  /** Returns whether this limit is set. */
   public boolean isSet(NamespaceLimits limits) {
     return limits.hasField(field);
   }
 
-  /** Its value; 0 if it is not set. */
+  /** Returns this limit's value; 0 if it is not set. */
   public long of(NamespaceLimits limits) {
     return (long) limits.getField(field);
   }
 
-  /** Sets it. */
+  /** Sets this limit. */
   public void set(NamespaceLimits.Builder limits, long value) {
     limits.setField(field, value);
   }
 
-  /** Takes it away. */
+  /** Clears this limit. */
   public void remove(NamespaceLimits.Builder limits) {
     limits.clearField(field);
   }
 
-  /** How much of what it is about is used. */
+  /** Returns the usage that this limit applies to. */
   public long useIn(GetNamespaceUseResponse used) {
-    return use.applyAsLong(used);
+    return usage.applyAsLong(used);
   }
 }

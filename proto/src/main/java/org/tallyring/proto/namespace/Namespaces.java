@@ -9,8 +9,8 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Calendar;
 
 /**
- * What a namespace's definition means where it leaves something unsaid; the one place for shards,
- * aggregators and the command. Pure functions of the definition. Times are in milliseconds.
+ * Reads namespace definitions and applies their defaults, identically for shards, aggregators and
+ * the command line. The getters are pure functions of the definition. Times are in milliseconds.
  */
 public final class Namespaces {
 
@@ -21,24 +21,21 @@ public final class Namespaces {
   private static final long DAY_MILLIS = 24 * HOUR_MILLIS;
   private static final long LATENESS_MILLIS = 60_000;
 
-  /** Of namespaces that do not say, which were made when this was what they got. */
-  private static final long EVENT_ID_HORIZON_MILLIS = HOUR_MILLIS;
+  /** Applies to definitions without a horizon, which were created when this was the default. */
+  private static final long LEGACY_EVENT_ID_HORIZON_MILLIS = HOUR_MILLIS;
 
-  /**
-   * The horizon of event ids that a new namespace gets unless it says another one: those who send
-   * webhooks repeat them for about a day.
-   */
+  /** The default deduplication window of a new namespace. Webhook senders retry for about a day. */
   public static final long NEW_EVENT_ID_HORIZON_MILLIS = DAY_MILLIS;
 
-  // Two hours more than a day of minutes, so that "the last 24 hours" to the minute stays
-  // answerable while events come late; likewise months of hours and a year of days.
+  // A day plus two hours, so that the last 24 hours can be queried by minute while events arrive
+  // late. Likewise a month of hours and a year of days, each with a margin.
   private static final long MINUTE_RETENTION_MILLIS = 26 * HOUR_MILLIS;
   private static final long HOUR_RETENTION_MILLIS = 40 * DAY_MILLIS;
   private static final long DAY_RETENTION_MILLIS = 400 * DAY_MILLIS;
 
   private Namespaces() {}
 
-  /** How long after its end a window of the namespace waits for late events. */
+  /** Returns how long after its end a window accepts late events. */
   public static long latenessMillis(NamespaceDefinition namespace) {
     return namespace.hasLatenessMillis() ? namespace.getLatenessMillis() : LATENESS_MILLIS;
   }
@@ -62,18 +59,18 @@ public final class Namespaces {
     }
   }
 
-  /** For how long an event id is known, in journal time. */
+  /** Returns the deduplication window for event ids, in journal time. */
   public static long eventIdHorizonMillis(NamespaceDefinition namespace) {
     return namespace.hasEventIdHorizonMillis()
         ? namespace.getEventIdHorizonMillis()
-        : EVENT_ID_HORIZON_MILLIS;
+        : LEGACY_EVENT_ID_HORIZON_MILLIS;
   }
 
   /**
-   * How long the finest buckets of a metric are: what the shortest span of it is, and spans are put
-   * together of while they are kept. A sliding window keeps each hit's own millisecond.
+   * Returns a metric's base resolution. It is the shortest possible span, and spans are built from
+   * such buckets while they are retained. A sliding window has a resolution of 1 ms.
    *
-   * @throws IllegalArgumentException if the definition was never accepted
+   * @throws IllegalArgumentException if the definition has an invalid bucket width
    */
   public static BucketWidth bucketWidth(MetricDefinition metric) {
     return switch (metric.getStrategyCase()) {
@@ -96,24 +93,24 @@ public final class Namespaces {
     return 0;
   }
 
-  /** Where its hours, days and months begin. */
+  /** Returns the calendar that defines the namespace's hours, days and months. */
   public static Calendar calendar(NamespaceDefinition namespace) {
     return Calendars.fromProto(namespace.getTimeZone());
   }
 
-  /** How long the finest buckets are kept. */
+  /** Returns the retention of base-resolution buckets. */
   public static long minuteRetentionMillis(NamespaceDefinition namespace) {
     Retention retention = namespace.getRetention();
     return retention.hasMinuteMillis() ? retention.getMinuteMillis() : MINUTE_RETENTION_MILLIS;
   }
 
-  /** How long hours are kept. */
+  /** Returns the retention of hour buckets. */
   public static long hourRetentionMillis(NamespaceDefinition namespace) {
     Retention retention = namespace.getRetention();
     return retention.hasHourMillis() ? retention.getHourMillis() : HOUR_RETENTION_MILLIS;
   }
 
-  /** How long days are kept. */
+  /** Returns the retention of day buckets. */
   public static long dayRetentionMillis(NamespaceDefinition namespace) {
     Retention retention = namespace.getRetention();
     return retention.hasDayMillis() ? retention.getDayMillis() : DAY_RETENTION_MILLIS;

@@ -8,7 +8,7 @@ import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.Retention;
 
-/** Retention as people write it: {@code minute=26h,hour=40d,day=400d}, each level once or never. */
+/** Parses and formats retention, such as {@code minute=26h,hour=40d,day=400d}. */
 public final class RetentionText {
 
   private static final String RULE = "minute, hour or day, each once, with =SPAN: hour=400d";
@@ -16,9 +16,10 @@ public final class RetentionText {
   private RetentionText() {}
 
   /**
-   * Reads what is given, level by level.
+   * Parses {@code level=duration} pairs. Each level is optional.
    *
-   * @throws IllegalArgumentException if a level is unknown or twice, or a span is none
+   * @throws IllegalArgumentException if a level is unknown or given twice, or a duration is
+   *     malformed
    */
   public static Retention parse(List<String> parts) {
     Retention.Builder retention = Retention.newBuilder();
@@ -27,24 +28,24 @@ public final class RetentionText {
       String[] levelAndSpan = part.split("=", 2);
       String level = levelAndSpan[0];
       if (levelAndSpan.length < 2 || !levels.add(level)) {
-        throw bad(part);
+        throw invalid(part);
       }
       long millis = DurationText.parse(levelAndSpan[1]).toMillis();
       switch (level) {
         case "minute" -> retention.setMinuteMillis(millis);
         case "hour" -> retention.setHourMillis(millis);
         case "day" -> retention.setDayMillis(millis);
-        default -> throw bad(part);
+        default -> throw invalid(part);
       }
     }
     return retention.build();
   }
 
-  private static IllegalArgumentException bad(String part) {
+  private static IllegalArgumentException invalid(String part) {
     return new IllegalArgumentException(part + " (expected: " + RULE + ")");
   }
 
-  /** What holds for a namespace, defaults included. */
+  /** Formats a namespace's effective retention, including defaults. */
   public static String format(NamespaceDefinition namespace) {
     return "minute="
         + text(Namespaces.minuteRetentionMillis(namespace))

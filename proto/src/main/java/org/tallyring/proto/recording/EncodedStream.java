@@ -7,13 +7,12 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
 /**
- * CounterService.RecordStream as its proto file says, but for how a producer's messages are written
- * and read: as {@link EncodedStreamRequest}, which is the same on the wire. Either side may use it
- * without the other's knowing.
+ * CounterService.RecordStream with requests marshalled as {@link EncodedStreamRequest}. The wire
+ * format is the same, so client and server can each use it independently.
  */
 public final class EncodedStream {
 
-  /** The method. */
+  /** The method descriptor. */
   public static final MethodDescriptor<EncodedStreamRequest, RecordStreamResponse> METHOD =
       CounterServiceGrpc.getRecordStreamMethod().toBuilder(
               ProtoUtils.marshaller(EncodedStreamRequest.getDefaultInstance()),

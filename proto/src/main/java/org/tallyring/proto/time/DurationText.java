@@ -4,10 +4,10 @@ import java.time.Duration;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Spans of time as people write them: {@code 500ms}, {@code 60s}, {@code 10m}, {@code 1h}. */
+/** Parses and formats durations such as {@code 500ms}, {@code 60s}, {@code 10m} and {@code 1h}. */
 public final class DurationText {
 
-  /** The rule, for messages. */
+  /** The syntax, for error messages. */
   public static final String RULE = "a number with ms, s, m, h or d, for example 60s";
 
   private static final Pattern PATTERN = Pattern.compile("(\\d{1,12})(ms|s|m|h|d)");
@@ -15,9 +15,9 @@ public final class DurationText {
   private DurationText() {}
 
   /**
-   * Reads a span.
+   * Parses a duration.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if it is malformed
    */
   public static Duration parse(String text) {
     Matcher matcher = PATTERN.matcher(text);
@@ -34,7 +34,7 @@ public final class DurationText {
     };
   }
 
-  /** The shortest text that {@link #parse} reads as this span; spans are whole milliseconds. */
+  /** Formats a duration for {@link #parse} in the largest exact unit, truncated to milliseconds. */
   public static String format(Duration duration) {
     long millis = duration.toMillis();
     if (millis % 1_000 != 0) {

@@ -5,11 +5,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recognises times that were counted from 1970 in another unit than milliseconds.
+ * Detects epoch timestamps that are in another unit than milliseconds.
  *
- * <p>A number is taken for one if it would be a time of the years 2000 to 2099 in that unit. In
- * milliseconds such numbers of seconds all lie between 11 January and 17 February 1970, and those
- * of smaller units after the year 9999, so no two units claim the same number.
+ * <p>A number matches a unit if, in that unit, it falls in the years 2000 to 2099. Read as
+ * milliseconds, such seconds lie between 11 January and 17 February 1970, and smaller units after
+ * the year 9999, so no number matches two units.
  */
 public final class EpochUnits {
 
@@ -18,14 +18,14 @@ public final class EpochUnits {
 
   private EpochUnits() {}
 
-  /** Whether a number that should be milliseconds looks like seconds. */
+  /** Returns whether a number that should be milliseconds looks like seconds. */
   public static boolean looksLikeSeconds(long millis) {
     return millis >= FROM_SECONDS && millis < TO_SECONDS;
   }
 
   /**
-   * Which unit a number that should be milliseconds seems to be in, for example {@code looks like
-   * seconds, of 2026-12-01T10:00:00Z}; null if it seems to be in none but milliseconds.
+   * Returns a hint about the apparent unit, such as {@code looks like seconds, of
+   * 2026-12-01T10:00:00Z}; null if the number matches no other unit than milliseconds.
    */
   public static @Nullable String mistaken(long millis) {
     if (looksLikeSeconds(millis)) {

@@ -4,9 +4,8 @@ import com.google.protobuf.Timestamp;
 import java.time.Duration;
 
 /**
- * Times of messages as milliseconds since 1970-01-01T00:00:00Z, and back. Unlike protobuf's own
- * conversions these know the year 10,000, in which the last window of 9999 ends, and never fail on
- * what a peer sent.
+ * Converts protobuf timestamps and durations. Unlike protobuf's own utilities, it supports the year
+ * 10000, in which the last window of 9999 ends, and never fails on a peer's input.
  */
 public final class ProtoTimes {
 
@@ -15,7 +14,7 @@ public final class ProtoTimes {
 
   private ProtoTimes() {}
 
-  /** A moment as a message. */
+  /** Converts epoch milliseconds to a timestamp. */
   public static Timestamp timestamp(long millis) {
     return Timestamp.newBuilder()
         .setSeconds(Math.floorDiv(millis, 1000))
@@ -24,8 +23,8 @@ public final class ProtoTimes {
   }
 
   /**
-   * The moment of a message, without the part of a millisecond. One that cannot be told so, or is
-   * malformed, becomes the least or the greatest number, which no rule for times allows.
+   * Converts a timestamp to epoch milliseconds, rounding down. A malformed or out-of-range one
+   * becomes {@code Long.MIN_VALUE} or {@code Long.MAX_VALUE}, which later validation rejects.
    */
   public static long millis(Timestamp time) {
     if (time.getSeconds() < -MAX_SECONDS) {
@@ -39,16 +38,16 @@ public final class ProtoTimes {
     return time.getSeconds() * 1000 + time.getNanos() / 1_000_000;
   }
 
-  /** A length of time as a message. */
+  /** Converts a duration to protobuf. */
   public static com.google.protobuf.Duration duration(Duration length) {
-    // The two differ in how they write negative ones, which no rule for lengths allows.
+    // The two types represent negative durations differently, but those are never valid here.
     return com.google.protobuf.Duration.newBuilder()
         .setSeconds(length.getSeconds())
         .setNanos(length.getNano())
         .build();
   }
 
-  /** The length of time of a message; one that is malformed becomes zero. */
+  /** Converts a duration from protobuf; a malformed one becomes zero. */
   public static Duration duration(com.google.protobuf.Duration length) {
     boolean wellFormed =
         length.getNanos() > -NANOS_PER_SECOND

@@ -15,8 +15,8 @@ import java.util.Locale;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Times as people write them: {@code 2012-07}, {@code 2012-07-04}, {@code 2012-07-04T07}, {@code
- * 2012-07-04T07:15:00.5Z}, with an offset or in UTC.
+ * Parses times such as {@code 2012-07}, {@code 2012-07-04}, {@code 2012-07-04T07} and {@code
+ * 2012-07-04T07:15:00.5Z}. A time without an offset is read as UTC.
  */
 public final class TimeText {
 
@@ -37,15 +37,15 @@ public final class TimeText {
 
   private TimeText() {}
 
-  /** Whether a time that can be read says how far its clock is ahead of UTC. */
+  /** Returns whether a well-formed time has an explicit UTC offset. */
   public static boolean hasOffset(String text) {
     return FORMAT.parse(text).query(TemporalQueries.zone()) != null;
   }
 
   /**
-   * Reads a time.
+   * Parses a time.
    *
-   * @throws DateTimeException if it is none, or lies outside of the years 1 to 9999
+   * @throws DateTimeException if it is malformed or outside the years 1 to 9999
    */
   public static Instant parse(String text) {
     TemporalAccessor parsed = FORMAT.parse(text);

@@ -3,14 +3,14 @@ package org.tallyring.proto.window;
 import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.topology.window.Calendar;
 
-/** The clocks of places between messages and topology, which cuts time by them. */
+/** Converts between {@link TimeZone} messages and {@link Calendar}. */
 public final class Calendars {
 
   private static final int SECOND_MILLIS = 1_000;
 
   private Calendars() {}
 
-  /** A clock as a message. */
+  /** Converts a calendar to a message. */
   public static TimeZone toProto(Calendar calendar) {
     TimeZone.Builder zone = TimeZone.newBuilder().setName(calendar.zone());
     calendar.changesMillis().forEach(change -> zone.addChangeSeconds(change / SECOND_MILLIS));
@@ -21,10 +21,10 @@ public final class Calendars {
   }
 
   /**
-   * The clock of a message.
+   * Converts a message to a calendar.
    *
-   * @return that of UTC if the message names no zone or has no times of its clock
-   * @throws IllegalArgumentException if the message is damaged
+   * @return UTC if the message has no offsets
+   * @throws IllegalArgumentException if the message is inconsistent
    */
   public static Calendar fromProto(TimeZone zone) {
     if (zone.getOffsetSecondsCount() == 0) {

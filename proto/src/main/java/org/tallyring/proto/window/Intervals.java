@@ -12,12 +12,12 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Intervals, and what ranges keep, on the wire between shards and aggregators. */
+/** Converts intervals and retention cutoffs to and from the messages of shards and aggregators. */
 public final class Intervals {
 
   private Intervals() {}
 
-  /** An interval as a message. */
+  /** Converts an interval to a message. */
   public static org.tallyring.proto.internal.v1.Interval toProto(Interval interval) {
     org.tallyring.proto.internal.v1.Interval.Builder message =
         org.tallyring.proto.internal.v1.Interval.newBuilder()
@@ -31,10 +31,10 @@ public final class Intervals {
   }
 
   /**
-   * The interval of a message.
+   * Converts a message to an interval.
    *
-   * @param calendar of the namespace
-   * @throws io.grpc.StatusRuntimeException BAD_WINDOW, if it is none
+   * @param calendar the namespace's calendar
+   * @throws io.grpc.StatusRuntimeException BAD_WINDOW if the interval is invalid
    */
   public static Interval fromProto(
       org.tallyring.proto.internal.v1.Interval message, Calendar calendar) {
@@ -59,18 +59,18 @@ public final class Intervals {
           BucketWidth.MINUTE.in(calendar),
           message.getStartMillis(),
           level == WindowLevel.ALL ? Long.MAX_VALUE : message.getEndMillis());
-    } catch (IllegalArgumentException notWhole) {
+    } catch (IllegalArgumentException invalid) {
       throw Errors.invalid(
-          ErrorReason.ERROR_REASON_BAD_WINDOW, "interval", String.valueOf(notWhole.getMessage()));
+          ErrorReason.ERROR_REASON_BAD_WINDOW, "interval", String.valueOf(invalid.getMessage()));
     }
   }
 
-  /** What an interval is put together of, as the API numbers it. */
+  /** Returns the API's enum value for an interval's buckets. */
   static Window bucket(Interval interval) {
     return interval.width().isMinute() ? Windows.window(interval.level()) : Window.WINDOW_BUCKET;
   }
 
-  /** An entry for each level of which a range keeps only a part. */
+  /** Returns an entry for each level at which the range has a retention cutoff. */
   public static List<KeptFrom> toProto(int rangeId, KeptBuckets kept) {
     List<KeptFrom> entries = new ArrayList<>();
     for (WindowLevel level : WindowLevel.values()) {
@@ -86,7 +86,7 @@ public final class Intervals {
     return entries;
   }
 
-  /** What all the ranges of some entries keep. */
+  /** Returns the buckets that all of the entries' ranges retain. */
   public static KeptBuckets fromProto(List<KeptFrom> entries) {
     KeptBuckets kept = KeptBuckets.EVERYTHING;
     for (KeptFrom entry : entries) {

@@ -29,15 +29,15 @@ import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Windows, spans and periods between the API and topology, which decides what they mean. What
- * topology refuses becomes an error of the API.
+ * Converts the API's windows, spans and periods to and from the topology module, which resolves
+ * them. Its exceptions become API errors.
  */
 public final class Selections {
 
   private Selections() {}
 
   /**
-   * What a selector says.
+   * Converts a selector.
    *
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW
    */
@@ -103,8 +103,8 @@ public final class Selections {
 
   private static Moment moment(WindowSelector selector, Moment otherwise) {
     return switch (selector.getAtCase()) {
-      case CURRENT -> isTrue("window.current", selector.getCurrent(), Moment.CURRENT);
-      case SEALED -> isTrue("window.sealed", selector.getSealed(), Moment.SEALED);
+      case CURRENT -> requireTrue("window.current", selector.getCurrent(), Moment.CURRENT);
+      case SEALED -> requireTrue("window.sealed", selector.getSealed(), Moment.SEALED);
       case TIME -> moment(selector.getTime(), selector.getLocal());
       case AT_NOT_SET -> otherwise;
     };
@@ -115,7 +115,7 @@ public final class Selections {
     return isLocal ? Moment.shown(millis) : Moment.at(millis);
   }
 
-  private static Moment isTrue(String field, boolean value, Moment moment) {
+  private static Moment requireTrue(String field, boolean value, Moment moment) {
     if (!value) {
       throw new IllegalArgumentException(field + ": false (expected: true, or another selector)");
     }
@@ -130,9 +130,9 @@ public final class Selections {
   }
 
   /**
-   * The buckets that a selection means now.
+   * Resolves a selection to buckets at the current time.
    *
-   * @param width how long the finest buckets of the metric are
+   * @param width the metric's base resolution
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW or WINDOW_NOT_RETAINED
    */
   public static Resolved resolve(
@@ -145,9 +145,9 @@ public final class Selections {
   }
 
   /**
-   * The buckets that a selection means now, and as many before them if they are kept.
+   * Resolves a selection and, if it is retained, the period before it.
    *
-   * @param width how long the finest buckets of the metric are
+   * @param width the metric's base resolution
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW or WINDOW_NOT_RETAINED
    */
   public static Comparison compare(
@@ -160,9 +160,9 @@ public final class Selections {
   }
 
   /**
-   * The buckets that a selection means now, and those of an earlier time if they are kept.
+   * Resolves a selection and, if it is retained, the earlier period to compare it with.
    *
-   * @param width how long the finest buckets of the metric are
+   * @param width the metric's base resolution
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW or WINDOW_NOT_RETAINED
    */
   public static Comparison compare(
@@ -177,7 +177,7 @@ public final class Selections {
   }
 
   /**
-   * As many buckets of an earlier time, to stand beside those of a series.
+   * Returns the earlier buckets with which a series is compared.
    *
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW
    */
@@ -186,9 +186,9 @@ public final class Selections {
   }
 
   /**
-   * Which of the earlier buckets stands beside each of a series; -1 if none does.
+   * Returns, for each bucket of a series, the index of its earlier counterpart; -1 for none.
    *
-   * @param before what {@link #earlier} says of it
+   * @param before the result of {@link #earlier(CompareWith, Interval)}
    */
   public static int[] places(CompareWith with, Interval period, Interval before) {
     return earlier(with).places(period, before);
@@ -206,9 +206,9 @@ public final class Selections {
   }
 
   /**
-   * The buckets of a series.
+   * Returns the buckets of a series.
    *
-   * @param width how long the finest buckets of the metric are
+   * @param width the metric's base resolution
    * @throws io.grpc.StatusRuntimeException BAD_WINDOW
    */
   public static Interval period(GetSeriesRequest request, BucketWidth width, long nowMillis) {
@@ -217,10 +217,10 @@ public final class Selections {
           if (!request.hasStartTime() && !request.hasLast()) {
             throw new IllegalArgumentException("start_time: none (expected: a time)");
           }
-          boolean own = request.getStep() == Window.WINDOW_BUCKET;
+          boolean isBaseResolution = request.getStep() == Window.WINDOW_BUCKET;
           WindowLevel step = step(request.getStep(), width);
           Calendar calendar = width.calendar();
-          BucketWidth buckets = own ? width : BucketWidth.MINUTE.in(calendar);
+          BucketWidth buckets = isBaseResolution ? width : BucketWidth.MINUTE.in(calendar);
           long end =
               request.hasEndTime()
                   ? time(request.getEndTime(), request.getLocalEnd(), calendar)
@@ -234,9 +234,10 @@ public final class Selections {
   }
 
   /**
-   * The level of a step that is one bucket.
+   * Returns the level of a step that is a single bucket.
    *
-   * @throws IllegalArgumentException if it is none, or the metric's buckets do not add up to it
+   * @throws IllegalArgumentException if the step is not one, or the base resolution does not divide
+   *     it
    */
   public static WindowLevel step(Window step, BucketWidth width) {
     if (step == Window.WINDOW_MINUTE && !width.divides(BucketWidth.MINUTE)) {
@@ -254,22 +255,22 @@ public final class Selections {
         : level("step", step, "bucket, minute, hour, day or month");
   }
 
-  /** A time in milliseconds, which was written without an offset if it is shown. */
-  public static long time(Timestamp time, boolean isShown, Calendar calendar) {
+  /** Converts a timestamp to epoch milliseconds; a local one is read in the calendar's zone. */
+  public static long time(Timestamp time, boolean isLocal, Calendar calendar) {
     long millis = ProtoTimes.millis(time);
-    return isShown ? calendar.firstAt(millis) : millis;
+    return isLocal ? calendar.firstAt(millis) : millis;
   }
 
   /**
-   * The part of a series that is kept.
+   * Returns the retained part of a series.
    *
-   * @throws io.grpc.StatusRuntimeException WINDOW_NOT_RETAINED, if nothing of it is
+   * @throws io.grpc.StatusRuntimeException WINDOW_NOT_RETAINED if all of it has expired
    */
   public static Interval kept(Interval period, KeptBuckets kept) {
     return translated(() -> SeriesPeriod.kept(period, kept));
   }
 
-  /** A label with what a resolved selection knows. */
+  /** Starts the response metadata for a resolved selection. */
   public static AnswerLabel.Builder label(Resolved resolved) {
     AnswerLabel.Builder label =
         label(resolved.interval(), resolved.isSpan())
@@ -279,7 +280,7 @@ public final class Selections {
     return period == null ? label : label.setWindow(Windows.window(period));
   }
 
-  /** A label with what an interval says: that of a window or a series, or of a span. */
+  /** Starts the response metadata for the interval of a window, series or span. */
   public static AnswerLabel.Builder label(Interval interval, boolean isSpan) {
     AnswerLabel.Builder label = AnswerLabel.newBuilder().setExact(true);
     Window bucket = Intervals.bucket(interval);
@@ -307,17 +308,17 @@ public final class Selections {
   }
 
   /** Runs a computation of topology, and turns its rejections into errors of the API. */
-  public static <T> T translated(Supplier<T> decision) {
+  public static <T> T translated(Supplier<T> computation) {
     try {
-      return decision.get();
-    } catch (NotKeptException gone) {
+      return computation.get();
+    } catch (NotKeptException expired) {
       throw Errors.of(
           Code.NOT_FOUND,
           ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
-          String.valueOf(gone.getMessage()),
-          Map.of("keptFromMillis", Long.toString(gone.keptFromMillis())));
-    } catch (IllegalArgumentException refused) {
-      String message = String.valueOf(refused.getMessage());
+          String.valueOf(expired.getMessage()),
+          Map.of("keptFromMillis", Long.toString(expired.keptFromMillis())));
+    } catch (IllegalArgumentException invalid) {
+      String message = String.valueOf(invalid.getMessage());
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_WINDOW,
           message.substring(0, Math.max(0, message.indexOf(':'))),

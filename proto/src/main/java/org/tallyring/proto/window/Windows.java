@@ -7,14 +7,14 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.topology.window.CalendarPeriod;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The kinds of bucket as the API numbers them. */
+/** Converts between the API's {@link Window} enum and bucket levels or calendar periods. */
 public final class Windows {
 
   private Windows() {}
 
   /**
-   * The kind that the API means; empty for one that does not exist, and for a metric's own buckets,
-   * which are no kind without the metric.
+   * Returns the level of a window; empty for calendar periods, for unknown values, and for {@code
+   * WINDOW_BUCKET}, which depends on the metric.
    */
   public static Optional<WindowLevel> level(Window window) {
     return switch (window) {
@@ -33,19 +33,19 @@ public final class Windows {
     };
   }
 
-  /** The calendar period that the API means; empty for all other kinds. */
+  /** Returns the calendar period of a window; empty for all other values. */
   public static Optional<CalendarPeriod> period(Window window) {
     return Arrays.stream(CalendarPeriod.values())
         .filter(period -> window(period) == window)
         .findFirst();
   }
 
-  /** The name of a kind in parameters and documents, such as {@code hour}. */
+  /** Returns the name used in parameters and documents, such as {@code hour}. */
   public static String name(Window window) {
     return window.name().substring(window.name().indexOf('_') + 1).toLowerCase(Locale.ROOT);
   }
 
-  /** How the API numbers a calendar period. */
+  /** Returns the API's value for a calendar period. */
   public static Window window(CalendarPeriod period) {
     return switch (period) {
       case WEEK -> Window.WINDOW_WEEK;
@@ -54,7 +54,7 @@ public final class Windows {
     };
   }
 
-  /** How the API numbers a kind. */
+  /** Returns the API's value for a level. */
   public static Window window(WindowLevel level) {
     return switch (level) {
       case MINUTE -> Window.WINDOW_MINUTE;

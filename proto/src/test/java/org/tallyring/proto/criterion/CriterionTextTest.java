@@ -15,7 +15,7 @@ import org.tallyring.proto.v1.ScoreTerm;
 final class CriterionTextTest {
 
   @Test
-  void conditionsAreReadWithEveryComparison() {
+  void parsesEveryComparisonOperator() {
     assertThat(CriterionText.filters("a>=10,b<=-3,c>0,a-b<7,2_c=9223372036854775807"))
         .isEqualTo(
             List.of(
@@ -27,7 +27,7 @@ final class CriterionTextTest {
   }
 
   @Test
-  void conditionsOnLabelsAreTexts() {
+  void parsesLabelValuesAsStrings() {
     CriterionText.Conditions conditions =
         CriterionText.conditions(
             "purchases>=10,country=Korea, Republic of,device=phone,postcode=01067,size=9");
@@ -46,7 +46,7 @@ final class CriterionTextTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"country", "country=", "country>=5", "=DE", "country=DE,country=FR"})
-  void aMalformedConditionOnALabelIsRefused(String text) {
+  void rejectsAMalformedLabelCondition(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> CriterionText.labels(text))
         .withMessageStartingWith("where: ")
@@ -54,7 +54,7 @@ final class CriterionTextTest {
   }
 
   @Test
-  void aLabelHasOneValueInAllTexts() {
+  void mergesLabelConditionsAndRejectsConflictingValues() {
     assertThat(CriterionText.both(Map.of("country", "DE"), Map.of("device", "phone")))
         .isEqualTo(Map.of("country", "DE", "device", "phone"));
     assertThat(CriterionText.both(Map.of("country", "DE"), Map.of("country", "DE")))
@@ -91,7 +91,7 @@ final class CriterionTextTest {
         "a>1;b>2",
         "_a>1"
       })
-  void aMalformedConditionIsRefused(String text) {
+  void rejectsAMalformedCondition(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> CriterionText.filters(text))
         .withMessageStartingWith("where: ")
@@ -118,7 +118,7 @@ final class CriterionTextTest {
         "NaN*views",
         "views*1"
       })
-  void aMalformedScoreIsRefused(String text) {
+  void rejectsAMalformedScore(String text) {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> CriterionText.score(text))
         .withMessageStartingWith("score: ")
@@ -126,7 +126,7 @@ final class CriterionTextTest {
   }
 
   @Test
-  void aScoreIsWrittenWithoutRoundingAndWithoutPowersOfTen() {
+  void formatsAScoreWithoutRoundingOrExponent() {
     assertThat(CriterionText.decimal(1_500_000)).hasToString("1.5");
     assertThat(CriterionText.decimal(-1)).hasToString("-0.000001");
     assertThat(CriterionText.decimal(100_000_000)).hasToString("100");

@@ -35,7 +35,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void anErrorCarriesCodeMessageReasonAndFacts() throws Exception {
+  void errorCarriesCodeMessageReasonAndMetadata() throws Exception {
     assertThat(NOT_OWNER.getStatus().getCode()).isEqualTo(Status.Code.ABORTED);
     assertThat(NOT_OWNER.getStatus().getDescription())
         .isEqualTo("range: 7 (expected: one that shard-1 owns)");
@@ -52,7 +52,7 @@ final class ErrorsTest {
   @EnumSource(
       mode = EnumSource.Mode.EXCLUDE,
       names = {"ERROR_REASON_UNSPECIFIED", "UNRECOGNIZED"})
-  void everyReasonComesBack(ErrorReason reason) {
+  void everyReasonRoundTrips(ErrorReason reason) {
     assertThat(Errors.reasonOf(Errors.of(Status.Code.INTERNAL, reason, "m"))).isEqualTo(reason);
   }
 
@@ -65,7 +65,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void okIsNoError() {
+  void rejectsStatusOk() {
     assertThatThrownBy(() -> Errors.of(Status.Code.OK, ErrorReason.ERROR_REASON_INTERNAL, "m"))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessage("status: OK (expected: an error)");
@@ -73,7 +73,7 @@ final class ErrorsTest {
 
   @ParameterizedTest
   @CsvSource({"PT0S", "PT0.000000001S", "PT0.2S", "PT90.5S"})
-  void theRetryDelayComesBack(Duration delay) {
+  void retryDelayRoundTrips(Duration delay) {
     StatusRuntimeException error =
         Errors.retryable(
             Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF, "m", delay);
@@ -98,7 +98,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void aLongMessageIsCutBetweenCharacters() {
+  void truncatesALongMessageWithoutSplittingASurrogatePair() {
     String message = "x".repeat(Errors.MAX_MESSAGE_CHARS - 2) + "🙂" + "x".repeat(10_000);
     StatusRuntimeException error =
         Errors.of(Status.Code.INTERNAL, ErrorReason.ERROR_REASON_INTERNAL, message);
@@ -117,8 +117,8 @@ final class ErrorsTest {
     StatusRuntimeException error =
         Errors.invalid(
             ErrorReason.ERROR_REASON_SEQUENCE_GAP, "increments[16383].key", "商".repeat(1_000));
-    // In trailers the status is in base64, and each byte of the message that is not ASCII takes
-    // three.
+    // In trailers the status is Base64, and each non-ASCII byte of the message is percent-encoded
+    // as three.
     int status = proto(error).getSerializedSize() * 4 / 3;
     int message =
         3
@@ -128,7 +128,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void aFailureIsReadThroughItsWrappers() {
+  void findsTheStatusInTheCauseChain() {
     Throwable wrapped =
         new CompletionException(new IllegalStateException("while routing", NOT_OWNER));
     assertThat(Errors.toProto(wrapped)).isEqualTo(proto(NOT_OWNER));
@@ -137,7 +137,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void aDefectTellsNothingOfItself() {
+  void hidesTheMessageOfAnUnexpectedException() {
     com.google.rpc.Status status =
         Errors.toProto(new IOException("/secret/path: password=1234 refused"));
     assertThat(status.getCode()).isEqualTo(Status.Code.INTERNAL.value());
@@ -147,7 +147,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void aFailureThatSaysOkIsADefect() {
+  void failureWithStatusOkBecomesInternal() {
     assertThat(Errors.toProto(Status.OK.asRuntimeException()).getCode())
         .isEqualTo(Status.Code.INTERNAL.value());
   }
@@ -162,7 +162,7 @@ final class ErrorsTest {
     "CANCELLED, ERROR_REASON_UNSPECIFIED",
     "UNIMPLEMENTED, ERROR_REASON_UNSPECIFIED",
   })
-  void aStatusOfTheTransportKeepsItsCode(Status.Code code, ErrorReason reason) {
+  void transportStatusKeepsItsCode(Status.Code code, ErrorReason reason) {
     com.google.rpc.Status status =
         Errors.toProto(code.toStatus().withDescription("said by gRPC").asRuntimeException());
     assertThat(status.getCode()).isEqualTo(code.value());
@@ -171,14 +171,14 @@ final class ErrorsTest {
   }
 
   @Test
-  void aStatusFromAMessageIsThrownAsItWasSent() {
+  void statusRoundTripsThroughProto() {
     StatusRuntimeException error = Errors.fromProto(Errors.toProto(NOT_OWNER));
     assertThat(proto(error)).isEqualTo(proto(NOT_OWNER));
   }
 
   @ParameterizedTest
   @CsvSource({"17", "-1", "1000000"})
-  void aCodeThatIsNotKnownBecomesUnknown(int code) {
+  void unrecognizedCodeBecomesUnknown(int code) {
     StatusRuntimeException error =
         Errors.fromProto(com.google.rpc.Status.newBuilder().setCode(code).setMessage("m").build());
     assertThat(error.getStatus().getCode()).isEqualTo(Status.Code.UNKNOWN);
@@ -186,7 +186,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void detailsThatAreNotOursReadAsAbsent() {
+  void ignoresForeignUnknownAndCorruptDetails() {
     ErrorInfo foreign = ErrorInfo.newBuilder().setDomain("elsewhere").setReason("BAD_K").build();
     ErrorInfo later = ErrorInfo.newBuilder().setDomain("tallyring").setReason("OF_2030").build();
     Any damaged =
@@ -205,7 +205,7 @@ final class ErrorsTest {
   }
 
   @Test
-  void aFailureThatIsNoStatusHasNoReason() {
+  void exceptionWithoutAStatusHasNoReason() {
     Throwable failure = new IllegalStateException("m");
     assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_UNSPECIFIED);
     assertThat(Errors.metadataOf(failure)).isEmpty();

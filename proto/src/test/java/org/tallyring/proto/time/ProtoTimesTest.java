@@ -13,7 +13,7 @@ final class ProtoTimesTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, -1, 1, 999, -1000, 253_402_300_800_000L, -62_135_596_800_001L})
-  void aMomentComesBack(long millis) {
+  void timestampRoundTrips(long millis) {
     assertThat(ProtoTimes.millis(ProtoTimes.timestamp(millis))).isEqualTo(millis);
     assertThat(ProtoTimes.timestamp(millis).getNanos()).isBetween(0, 999_000_000);
   }
@@ -26,7 +26,7 @@ final class ProtoTimesTest {
     "0, 1000000000, 9223372036854775807",
     "0, 1999999, 1",
   })
-  void whatIsNoMomentBecomesOneThatIsNeverAllowed(long seconds, int nanos, long millis) {
+  void invalidTimestampBecomesAnExtremeValue(long seconds, int nanos, long millis) {
     assertThat(
             ProtoTimes.millis(Timestamp.newBuilder().setSeconds(seconds).setNanos(nanos).build()))
         .isEqualTo(millis);
@@ -34,12 +34,12 @@ final class ProtoTimesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"PT0S", "PT0.000000001S", "PT24H", "P400D"})
-  void aLengthComesBack(Duration length) {
+  void durationRoundTrips(Duration length) {
     assertThat(ProtoTimes.duration(ProtoTimes.duration(length))).isEqualTo(length);
   }
 
   @Test
-  void whatIsNoLengthBecomesZero() {
+  void malformedDurationBecomesZero() {
     for (long seconds : new long[] {Long.MIN_VALUE, Long.MAX_VALUE}) {
       assertThat(ProtoTimes.duration(duration(seconds, 1))).isZero();
     }

@@ -24,7 +24,7 @@ final class TimeTextTest {
     "2012-07-04T07:15:30+02:00, 2012-07-04T05:15:30Z",
     "2012-07-04T07:15-05, 2012-07-04T12:15:00Z",
   })
-  void timesAreReadAsPeopleWriteThem(String text, Instant expected) {
+  void parsesPartialTimesAndOffsets(String text, Instant expected) {
     assertThat(TimeText.parse(text)).isEqualTo(expected);
   }
 
@@ -44,7 +44,7 @@ final class TimeTextTest {
         "-999999999-01-01T00:00:00Z",
         "0001-01-01T00:00:00+01:00"
       })
-  void whatIsNoTimeIsRefused(String text) {
+  void rejectsMalformedAndOutOfRangeTimes(String text) {
     assertThatThrownBy(() -> TimeText.parse(text)).isInstanceOf(DateTimeException.class);
   }
 }

@@ -31,7 +31,7 @@ final class SelectionsTest {
   private static final long LATENESS = 60_000;
 
   @Test
-  void aSpanEndsNowAndAWindowIsTheLatestFinalOneUnlessSaidOtherwise() {
+  void spanDefaultsToNowAndWindowToTheLatestFinalOne() {
     assertThat(resolved(last("PT1H")).interval())
         .isEqualTo(
             new Interval(
@@ -46,7 +46,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void theLabelOfASpanHasItsBucketsAndNoWindow() {
+  void spanMetadataHasABucketAndNoWindow() {
     AnswerLabel span = Selections.label(resolved(last("PT1H"))).build();
     assertThat(span.getBucket()).isEqualTo(Window.WINDOW_MINUTE);
     assertThat(span.getWindow()).isEqualTo(Window.WINDOW_UNSPECIFIED);
@@ -59,7 +59,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void theLabelOfASpanOfTheMetricsOwnBucketsHasTheirLength() {
+  void spanMetadataAtBaseResolutionHasTheBucketLength() {
     AnswerLabel span = Selections.label(resolved(last("PT1.5S"), BucketWidth.MILLISECOND)).build();
     assertThat(span.getBucket()).isEqualTo(Window.WINDOW_BUCKET);
     assertThat(ProtoTimes.duration(span.getBucketLength())).isEqualTo(Duration.ofMillis(1));
@@ -68,7 +68,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void aSeriesByMinutesNeedsBucketsThatDivideThem() {
+  void minuteStepRequiresAResolutionThatDividesAMinute() {
     GetSeriesRequest.Builder request =
         GetSeriesRequest.newBuilder()
             .setStep(Window.WINDOW_MINUTE)
@@ -86,7 +86,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void intervalsComeBackAsTheyWereSent() {
+  void intervalsRoundTripAndInvalidWidthsAreRejected() {
     for (Interval interval :
         List.of(
             new Interval(WindowLevel.MINUTE, BucketWidth.MILLISECOND, 17, 1_517),
@@ -115,7 +115,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void whatIsNoSelectionIsRefused() {
+  void rejectsInvalidSelectors() {
     assertBad(WindowSelector.newBuilder(), "window: WINDOW_UNSPECIFIED (expected: hour, day, ");
     assertBad(WindowSelector.newBuilder().setWindowValue(99), "window: UNRECOGNIZED (expected: ");
     assertBad(
@@ -137,7 +137,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void whatIsNotKeptIsNotFoundAndSaysFromWhenOnItIs() {
+  void expiredWindowIsNotFoundAndReportsTheRetentionCutoff() {
     KeptBuckets kept = KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, NOW);
     assertThatThrownBy(
             () ->
@@ -159,7 +159,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void aSeriesEndsNowUnlessSaidOtherwise() {
+  void seriesEndsNowByDefaultAndInvalidPeriodsAreRejected() {
     GetSeriesRequest.Builder request =
         GetSeriesRequest.newBuilder()
             .setStep(Window.WINDOW_HOUR)
@@ -185,7 +185,7 @@ final class SelectionsTest {
   }
 
   @Test
-  void whatRangesKeepComesBackAsTheLatestOfThem() {
+  void mergesRetentionCutoffsOfRangesToTheLatest() {
     KeptBuckets one =
         KeptBuckets.EVERYTHING.butOf(WindowLevel.MINUTE, 60_000).butOf(WindowLevel.HOUR, 0);
     KeptBuckets other = KeptBuckets.EVERYTHING.butOf(WindowLevel.MINUTE, 120_000);
