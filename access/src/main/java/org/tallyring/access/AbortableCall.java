@@ -75,9 +75,9 @@ public final class AbortableCall<Q, R> extends SimpleForwardingServerCall<Q, R> 
   /**
    * Wraps the handler's listener.
    *
-   * @param ended runs when the call is over, for any reason
+   * @param onEnd runs when the call is over, for any reason
    */
-  public Listener<Q> listener(Listener<Q> handler, Runnable ended) {
+  public Listener<Q> listener(Listener<Q> handler, Runnable onEnd) {
     return new SimpleForwardingServerCallListener<>(handler) {
       @Override
       public void onMessage(Q message) {
@@ -95,7 +95,7 @@ public final class AbortableCall<Q, R> extends SimpleForwardingServerCall<Q, R> 
 
       @Override
       public void onComplete() {
-        ended.run();
+        onEnd.run();
         if (aborted) {
           super.onCancel();
         } else {
@@ -105,7 +105,7 @@ public final class AbortableCall<Q, R> extends SimpleForwardingServerCall<Q, R> 
 
       @Override
       public void onCancel() {
-        ended.run();
+        onEnd.run();
         super.onCancel();
       }
     };

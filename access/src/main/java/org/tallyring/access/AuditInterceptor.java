@@ -22,9 +22,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a line of JSON for each call that changes more than counts: who, from where, what, how it
- * was, how it is, and how the call ended. Secrets, webhook URLs and contents of snapshots are left
- * out.
+ * Writes one JSON audit line per call that requires the admin role: caller, address, request,
+ * previous namespace definition, response and outcome. Secrets, webhook URLs and snapshot contents
+ * are omitted.
  */
 public final class AuditInterceptor implements ServerInterceptor {
 
@@ -33,24 +33,24 @@ public final class AuditInterceptor implements ServerInterceptor {
   private static final JsonFormat.Printer PRINTER =
       JsonFormat.printer().preservingProtoFieldNames().omittingInsignificantWhitespace();
 
-  /** Set in what shards ask of each other to answer one question: it was written down already. */
+  /** Marks a shard-to-shard request that is part of a call that is already audited. */
   private static final String LOCAL_ONLY = "local_only";
 
-  private final Function<String, Optional<? extends Message>> before;
+  private final Function<String, Optional<? extends Message>> definitions;
   private final InstantSource clock;
   private final Consumer<String> lines;
 
   /**
-   * Behind a server's gate.
+   * Creates an interceptor, which must run after {@link AuthInterceptor}.
    *
-   * @param before how the namespace of a name is now; empty if there is none
-   * @param lines takes each line
+   * @param definitions looks up a namespace's current definition; empty if it does not exist
+   * @param lines receives each audit line
    */
   public AuditInterceptor(
-      Function<String, Optional<? extends Message>> before,
+      Function<String, Optional<? extends Message>> definitions,
       InstantSource clock,
       Consumer<String> lines) {
-    this.before = before;
+    this.definitions = definitions;
     this.clock = clock;
     this.lines = lines;
   }
@@ -59,18 +59,18 @@ public final class AuditInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     String method = call.getMethodDescriptor().getFullMethodName();
-    RequiredPermission need = RpcPermissions.of(method);
+    RequiredPermission permission = RpcPermissions.of(method);
     CallContext context = CallContext.KEY.get();
-    if (need == null || need.role() != Role.ADMIN || context == null) {
+    if (permission == null || permission.role() != Role.ADMIN || context == null) {
       return next.startCall(call, headers);
     }
-    Entry entry = new Entry(method.substring(method.lastIndexOf('.') + 1), need, context);
+    Entry entry = new Entry(method.substring(method.lastIndexOf('.') + 1), permission, context);
     ServerCall.Listener<Q> listener =
         next.startCall(
             new SimpleForwardingServerCall<>(call) {
               @Override
               public void sendMessage(R message) {
-                entry.answer = (Message) message;
+                entry.response = (Message) message;
                 super.sendMessage(message);
               }
 
@@ -96,39 +96,39 @@ public final class AuditInterceptor implements ServerInterceptor {
     };
   }
 
-  /** What is known of one call so far. */
+  /** Collects the audit line of one call. */
   private final class Entry {
 
     private final String method;
-    private final RequiredPermission need;
+    private final RequiredPermission permission;
     private final CallContext context;
     private volatile @Nullable Message request;
-    private volatile @Nullable Message answer;
-    private volatile @Nullable Message replaced;
+    private volatile @Nullable Message response;
+    private volatile @Nullable Message previous;
     private boolean ended;
 
-    Entry(String method, RequiredPermission need, CallContext context) {
+    Entry(String method, RequiredPermission permission, CallContext context) {
       this.method = method;
-      this.need = need;
+      this.permission = permission;
       this.context = context;
     }
 
-    /** The first message says what it is about; further ones bring contents. */
+    /** Records the first message, which describes the request. Later ones only carry data. */
     void begin(Message message) {
       if (request == null) {
         request = message;
-        if (need.dependsOnNamespace()) {
+        if (permission.dependsOnNamespace()) {
           RequestNamespaces.each(
               message,
-              RequestNamespaces.ifNone(need),
-              namespace -> replaced = before.apply(namespace).orElse(null));
+              RequestNamespaces.fallback(permission),
+              namespace -> previous = definitions.apply(namespace).orElse(null));
         }
       }
     }
 
     synchronized void end(Status status) {
-      Message asked = request;
-      if (ended || asked == null || isOneShardsPart(asked)) {
+      Message received = request;
+      if (ended || received == null || isLocalOnly(received)) {
         return;
       }
       ended = true;
@@ -140,12 +140,12 @@ public final class AuditInterceptor implements ServerInterceptor {
               .put("address", context.address())
               .put("call", method);
       AuditRedaction redaction = new AuditRedaction();
-      line.set("request", document(redaction.of(asked)));
-      if (replaced != null) {
-        line.set("before", document(redaction.of(replaced)));
+      line.set("request", toJson(redaction.of(received)));
+      if (previous != null) {
+        line.set("before", toJson(redaction.of(previous)));
       }
-      if (status.isOk() && answer != null) {
-        line.set("after", document(redaction.of(answer)));
+      if (status.isOk() && response != null) {
+        line.set("after", toJson(redaction.of(response)));
       }
       line.put("outcome", status.getCode().name());
       if (!status.isOk()) {
@@ -156,20 +156,20 @@ public final class AuditInterceptor implements ServerInterceptor {
     }
   }
 
-  private static boolean isOneShardsPart(Message request) {
+  private static boolean isLocalOnly(Message request) {
     FieldDescriptor field = request.getDescriptorForType().findFieldByName(LOCAL_ONLY);
     return field != null && request.getField(field).equals(true);
   }
 
-  private static JsonNode document(Message message) {
-    Message.Builder shown = message.toBuilder();
+  private static JsonNode toJson(Message message) {
+    Message.Builder withoutBytes = message.toBuilder();
     for (FieldDescriptor field : message.getDescriptorForType().getFields()) {
       if (field.getType() == FieldDescriptor.Type.BYTES) {
-        shown.clearField(field);
+        withoutBytes.clearField(field);
       }
     }
     try {
-      return MAPPER.readTree(PRINTER.print(shown));
+      return MAPPER.readTree(PRINTER.print(withoutBytes));
     } catch (IOException impossible) {
       throw new UncheckedIOException(impossible);
     }

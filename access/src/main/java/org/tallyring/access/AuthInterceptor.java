@@ -19,52 +19,52 @@ import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Lets gRPC calls pass whose callers have what is needed. Each message is looked at, since a stream
- * may be about one namespace first and then about another.
+ * Authenticates and authorizes gRPC calls. Every request message is checked, because the messages
+ * of one stream may address different namespaces.
  */
 public final class AuthInterceptor implements ServerInterceptor {
 
-  private final Authenticator gate;
+  private final Authenticator authenticator;
 
-  /** In front of a server's services. */
-  public AuthInterceptor(Authenticator gate) {
-    this.gate = gate;
+  public AuthInterceptor(Authenticator authenticator) {
+    this.authenticator = authenticator;
   }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (gate.isOpen()) {
+    if (authenticator.isOpen()) {
       return inContext(Context.current(), Caller.ANYBODY, call, headers, next);
     }
     try {
       String method = call.getMethodDescriptor().getFullMethodName();
-      RequiredPermission need = RpcPermissions.of(method);
-      if (need == null) {
+      RequiredPermission permission = RpcPermissions.of(method);
+      if (permission == null) {
         throw Errors.of(
             Status.Code.PERMISSION_DENIED,
             ErrorReason.ERROR_REASON_NOT_PERMITTED,
             "call: " + method + " (expected: a method that this server allows)");
       }
-      if (need.where() == RequiredPermission.Where.NOWHERE) {
+      if (permission.where() == RequiredPermission.Where.NOWHERE) {
         return next.startCall(call, headers);
       }
-      AuthorizationContext passage =
+      AuthorizationContext authorization =
           AuthorizationContext.through(
-              gate,
-              need,
+              authenticator,
+              permission,
               headers.get(ShownToken.AUTHORIZATION),
               call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION));
-      GuardedCall<Q, R> guarded = new GuardedCall<>(new AbortableCall<>(call), need, passage);
+      GuardedCall<Q, R> guarded =
+          new GuardedCall<>(new AbortableCall<>(call), permission, authorization);
       return guarded.listener(
           inContext(
-              Context.current().withValue(AuthorizationContext.KEY, passage),
-              passage.caller(),
+              Context.current().withValue(AuthorizationContext.KEY, authorization),
+              authorization.caller(),
               guarded,
               headers,
               next));
-    } catch (StatusRuntimeException refused) {
-      close(call, refused);
+    } catch (StatusRuntimeException rejection) {
+      close(call, rejection);
       return new ServerCall.Listener<>() {};
     }
   }
@@ -82,26 +82,30 @@ public final class AuthInterceptor implements ServerInterceptor {
         next);
   }
 
-  private static void close(ServerCall<?, ?> call, StatusRuntimeException refused) {
-    Metadata trailers = refused.getTrailers();
-    call.close(refused.getStatus(), trailers == null ? new Metadata() : trailers);
+  private static void close(ServerCall<?, ?> call, StatusRuntimeException rejection) {
+    Metadata trailers = rejection.getTrailers();
+    call.close(rejection.getStatus(), trailers == null ? new Metadata() : trailers);
   }
 
   /** Authorizes each request and filters each response of a call. */
   private static final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final AbortableCall<Q, R> call;
-    private final RequiredPermission need;
+    private final RequiredPermission permission;
     private final AuthorizationContext authorization;
 
     GuardedCall(
-        AbortableCall<Q, R> call, RequiredPermission need, AuthorizationContext authorization) {
+        AbortableCall<Q, R> call,
+        RequiredPermission permission,
+        AuthorizationContext authorization) {
       super(call);
       this.call = call;
-      this.need = need;
+      this.permission = permission;
       this.authorization = authorization;
     }
 
-    /** A watch gets responses for days after its one request. */
+    /**
+     * Checks again before each response, because a watch can run for days after its one request.
+     */
     @Override
     public void sendMessage(R message) {
       try {
@@ -114,11 +118,11 @@ public final class AuthInterceptor implements ServerInterceptor {
     }
 
     ServerCall.Listener<Q> listener(ServerCall.Listener<Q> handler) {
-      Runnable ended =
+      Runnable onEnd =
           getMethodDescriptor().getType() == MethodType.UNARY
               ? () -> {}
               : authorization.onRevocation(call::abort);
-      return new SimpleForwardingServerCallListener<>(call.listener(handler, ended)) {
+      return new SimpleForwardingServerCallListener<>(call.listener(handler, onEnd)) {
         @Override
         public void onMessage(Q message) {
           Q permitted;
@@ -140,9 +144,10 @@ public final class AuthInterceptor implements ServerInterceptor {
         String name = SnapshotAccess.deletableBy(authorization.caller(), delete.getName());
         return (Q) delete.toBuilder().setName(name).build();
       }
-      // A shard rejects the batch and not its producer's stream.
-      if (need.dependsOnNamespace() && !(message instanceof EncodedStreamRequest)) {
-        RequestNamespaces.each(message, RequestNamespaces.ifNone(need), authorization::require);
+      // For a record stream, the shard rejects the single batch and keeps the stream open.
+      if (permission.dependsOnNamespace() && !(message instanceof EncodedStreamRequest)) {
+        RequestNamespaces.each(
+            message, RequestNamespaces.fallback(permission), authorization::require);
       }
       return message;
     }

@@ -4,13 +4,13 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * By what callers are known.
+ * Configures how callers are authenticated.
  *
- * @param callers the file of those who show a token or a certificate; null for none
- * @param signed whose signed tokens are taken; null for nobody's
+ * @param callers the callers file, which lists tokens and client certificates; null for none
+ * @param signed the JWT settings; null to reject JWTs
  */
 public record AuthSettings(@Nullable Path callers, @Nullable JwtSettings signed) {
 
-  /** Nobody is asked who he is. */
+  /** Disables authentication. */
   public static final AuthSettings NONE = new AuthSettings(null, null);
 }

@@ -29,10 +29,10 @@ import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** Knows who calls a server, by what he shows. Thread-safe. */
+/** Identifies callers by bearer token, JWT or client certificate. Thread-safe. */
 public final class Authenticator {
 
-  /** Lets everybody do everything. */
+  /** Disables authentication: every caller has every role. */
   public static final Authenticator OPEN =
       new Authenticator(AuthSettings.NONE, Map.of(), InstantSource.system());
 
@@ -41,38 +41,39 @@ public final class Authenticator {
   private static final String BEARER = "Bearer ";
 
   private final AuthSettings settings;
-  private final Map<String, Caller> always;
+  private final Map<String, Caller> builtInCallers;
   private final InstantSource clock;
-  private final @Nullable JwtVerifier signed;
+  private final @Nullable JwtVerifier jwtVerifier;
   private final Set<Runnable> streamChecks = ConcurrentHashMap.newKeySet();
 
-  /** By what they show, as {@link CallerLine} has it. */
+  /** Keyed by credential, in the format of {@link CallerLine}. */
   private volatile Map<String, Caller> callers = Map.of();
 
   private volatile long changes;
-  private String told = "";
+  private String loggedProblem = "";
 
-  private Authenticator(AuthSettings settings, Map<String, Caller> always, InstantSource clock) {
+  private Authenticator(
+      AuthSettings settings, Map<String, Caller> builtInCallers, InstantSource clock) {
     this.settings = settings;
-    this.always = always;
+    this.builtInCallers = builtInCallers;
     this.clock = clock;
-    signed = settings.signed() == null ? null : new JwtVerifier(settings.signed(), clock);
+    jwtVerifier = settings.signed() == null ? null : new JwtVerifier(settings.signed(), clock);
     callers = read();
   }
 
   /**
-   * A gate.
+   * Creates an authenticator.
    *
-   * @throws IllegalArgumentException if something named by the settings cannot be used
+   * @throws IllegalArgumentException if the callers file or the JWT keys are unusable
    */
   public static Authenticator of(AuthSettings settings, InstantSource clock) {
     return settings.equals(AuthSettings.NONE) ? OPEN : new Authenticator(settings, Map.of(), clock);
   }
 
   /**
-   * As above, for a process that has several servers of a cluster in it.
+   * Creates an authenticator for a process that hosts several servers of a cluster.
    *
-   * @param peerToken what these show each other
+   * @param peerToken the token with which these servers authenticate to each other
    */
   public static Authenticator of(AuthSettings settings, InstantSource clock, String peerToken) {
     Caller peer =
@@ -83,7 +84,7 @@ public final class Authenticator {
   }
 
   private Map<String, Caller> read() {
-    Map<String, Caller> known = new HashMap<>(always);
+    Map<String, Caller> known = new HashMap<>(builtInCallers);
     if (settings.callers() != null) {
       for (CallerLine line : new CallerFile(settings.callers()).read()) {
         known.put(line.shown(), line.caller());
@@ -92,7 +93,7 @@ public final class Authenticator {
     return Map.copyOf(known);
   }
 
-  /** Whether everybody may do everything. */
+  /** Returns whether authentication is disabled. */
   public boolean isOpen() {
     return this == OPEN;
   }
@@ -118,42 +119,43 @@ public final class Authenticator {
 
   /** An invalid file changes nothing, and is logged once. */
   private synchronized void reload() {
-    if (signed != null) {
-      signed.readAgain();
+    if (jwtVerifier != null) {
+      jwtVerifier.readAgain();
     }
     try {
       Map<String, Caller> now = read();
       if (!now.equals(callers)) {
         callers = now;
         changes++;
-        log.info("Reloaded the callers file, which has {} callers", now.size() - always.size());
+        log.info(
+            "Reloaded the callers file, which has {} callers", now.size() - builtInCallers.size());
       }
-      told = "";
+      loggedProblem = "";
     } catch (IllegalArgumentException e) {
       String problem = String.valueOf(e.getMessage());
-      if (!problem.equals(told)) {
-        told = problem;
+      if (!problem.equals(loggedProblem)) {
+        loggedProblem = problem;
         log.warn("{}; the previously loaded callers remain valid", problem);
       }
     }
   }
 
-  /** Rises whenever somebody may have lost or got a role. */
+  /** Returns a counter that increases whenever a reload changes the callers. */
   long changes() {
     return changes;
   }
 
-  /** Whether a caller's time has not ended. */
-  boolean isKnown(Caller caller) {
+  /** Returns whether the caller's credential has not expired. */
+  boolean isUnexpired(Caller caller) {
     return caller.until().equals(Instant.MAX) || clock.instant().isBefore(caller.until());
   }
 
   /**
-   * Finds out who calls.
+   * Authenticates a caller by token or, if there is no token, by client certificate.
    *
-   * @param authorization {@code Bearer} and a token; null for none
-   * @param connection the connection, which may know a certificate; null if it is not encrypted
-   * @throws StatusRuntimeException UNAUTHENTICATED if nobody known shows that
+   * @param authorization the {@code Bearer TOKEN} header value; null if absent
+   * @param connection the TLS session; null for a plaintext connection
+   * @throws StatusRuntimeException UNAUTHENTICATED if the credential is missing, invalid or expired
    */
   public Caller identify(@Nullable String authorization, @Nullable SSLSession connection) {
     if (isOpen()) {
@@ -162,22 +164,21 @@ public final class Authenticator {
     Optional<Caller> caller =
         authorization == null ? ofCertificate(connection) : ofToken(authorization);
     return caller
-        .filter(this::isKnown)
+        .filter(this::isUnexpired)
         .orElseThrow(
             () ->
-                unknown(
+                unauthenticated(
                     authorization == null
                         ? "authentication failed: no token; send the header Authorization: Bearer TOKEN"
                         : "authentication failed: the token is invalid or has expired"));
   }
 
   /**
-   * Whether a server that shows this would be known as one of the cluster: else no server would let
-   * another one in.
+   * Returns whether these credentials have the peer role, which servers need to call each other.
    */
-  boolean knowsAsPeer(Credentials shown, @Nullable CertificateFiles certificates) {
+  boolean acceptsAsPeer(Credentials presented, @Nullable CertificateFiles certificates) {
     Optional<Caller> caller =
-        shown
+        presented
             .token()
             .map(token -> ofToken(BEARER + token))
             .orElseGet(
@@ -188,7 +189,7 @@ public final class Authenticator {
     return isOpen() || caller.filter(Caller::isPeer).isPresent();
   }
 
-  private static StatusRuntimeException unknown(String message) {
+  private static StatusRuntimeException unauthenticated(String message) {
     return Errors.of(Status.Code.UNAUTHENTICATED, ErrorReason.ERROR_REASON_UNKNOWN_CALLER, message);
   }
 
@@ -201,7 +202,7 @@ public final class Authenticator {
     if (caller != null) {
       return Optional.of(caller);
     }
-    return signed == null ? Optional.empty() : signed.find(token);
+    return jwtVerifier == null ? Optional.empty() : jwtVerifier.find(token);
   }
 
   private Optional<Caller> ofCertificate(@Nullable SSLSession connection) {
@@ -209,8 +210,8 @@ public final class Authenticator {
       return Optional.empty();
     }
     try {
-      Certificate[] shown = connection.getPeerCertificates();
-      return shown.length > 0 && shown[0] instanceof X509Certificate certificate
+      Certificate[] presented = connection.getPeerCertificates();
+      return presented.length > 0 && presented[0] instanceof X509Certificate certificate
           ? ofCertificate(certificate)
           : Optional.empty();
     } catch (SSLPeerUnverifiedException none) {
@@ -225,7 +226,7 @@ public final class Authenticator {
         .findFirst();
   }
 
-  /** The common name, and the other names that are texts. */
+  /** Returns the common name and the subject alternative names that are strings. */
   private static List<String> names(X509Certificate certificate) {
     List<String> names = new ArrayList<>();
     try {
@@ -234,9 +235,9 @@ public final class Authenticator {
           names.add(part.getValue().toString());
         }
       }
-      Collection<List<?>> others = certificate.getSubjectAlternativeNames();
-      if (others != null) {
-        for (List<?> other : others) {
+      Collection<List<?>> alternativeNames = certificate.getSubjectAlternativeNames();
+      if (alternativeNames != null) {
+        for (List<?> other : alternativeNames) {
           if (other.get(1) instanceof String name) {
             names.add(name);
           }

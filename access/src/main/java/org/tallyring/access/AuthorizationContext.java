@@ -7,80 +7,80 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A caller's right to a call, as long as the call lasts. One that lives for days is looked at again
- * when callers have changed, so that nobody goes on after his token was taken back. Thread-safe.
+ * Holds the authorization of one call. A long-lived call is checked again when the callers change
+ * or its credential expires, so that it cannot outlive a revoked token. Thread-safe.
  */
 public final class AuthorizationContext {
 
-  /** That of the call at hand, on the thread that begins it. */
+  /** Set on the thread that starts the call. */
   static final Context.Key<AuthorizationContext> KEY = Context.key("tallyring-passage");
 
-  private final Authenticator gate;
-  private final RequiredPermission need;
+  private final Authenticator authenticator;
+  private final RequiredPermission permission;
   private final @Nullable String authorization;
   private final @Nullable SSLSession connection;
   private volatile Caller caller;
   private volatile long seenChanges;
 
-  /** The namespace asked for last, which is most often the next one too. */
+  /** The last namespace that passed the check, which is usually also the next one requested. */
   private volatile String permitted = "";
 
   private AuthorizationContext(
-      Authenticator gate,
-      RequiredPermission need,
+      Authenticator authenticator,
+      RequiredPermission permission,
       @Nullable String authorization,
       @Nullable SSLSession connection) {
-    this.gate = gate;
-    this.need = need;
+    this.authenticator = authenticator;
+    this.permission = permission;
     this.authorization = authorization;
     this.connection = connection;
-    seenChanges = gate.changes();
-    caller = gate.identify(authorization, connection);
+    seenChanges = authenticator.changes();
+    caller = authenticator.identify(authorization, connection);
   }
 
   /**
-   * Lets somebody begin a call.
+   * Authenticates the caller and checks permissions that do not depend on a namespace.
    *
-   * @param authorization {@code Bearer} and a token; null for none
-   * @param connection may know a certificate; null if it is not encrypted
-   * @throws StatusRuntimeException if nobody known shows that, or he may not make such calls
+   * @param authorization the {@code Bearer TOKEN} header value; null if absent
+   * @param connection the TLS session; null for a plaintext connection
+   * @throws StatusRuntimeException if authentication fails or the caller lacks the permission
    */
   public static AuthorizationContext through(
-      Authenticator gate,
-      RequiredPermission need,
+      Authenticator authenticator,
+      RequiredPermission permission,
       @Nullable String authorization,
       @Nullable SSLSession connection) {
-    AuthorizationContext passage = new AuthorizationContext(gate, need, authorization, connection);
-    passage.requireCluster();
-    return passage;
+    AuthorizationContext context =
+        new AuthorizationContext(authenticator, permission, authorization, connection);
+    context.requireCluster();
+    return context;
   }
 
   /**
-   * That of the call at hand, for a handler that looks at what it gets itself; null where everybody
-   * may do everything.
+   * Returns the context of the current call, for handlers that authorize messages themselves; null
+   * if authentication is disabled.
    */
   public static @Nullable AuthorizationContext current() {
     return KEY.get();
   }
 
-  /** Who calls. */
   public Caller caller() {
     return caller;
   }
 
   /**
-   * Looks at the caller again if he may have lost what he had.
+   * Authorizes the caller again if the callers have changed or the credential has expired.
    *
-   * @throws StatusRuntimeException if he has
+   * @throws StatusRuntimeException if the caller is no longer authorized
    */
   public void renew() {
-    long changes = gate.changes();
-    if (changes != seenChanges || !gate.isKnown(caller)) {
-      caller = gate.identify(authorization, connection);
+    long changes = authenticator.changes();
+    if (changes != seenChanges || !authenticator.isUnexpired(caller)) {
+      caller = authenticator.identify(authorization, connection);
       requireCluster();
-      String asked = permitted;
-      if (!asked.isEmpty()) {
-        need.require(caller, asked);
+      String lastNamespace = permitted;
+      if (!lastNamespace.isEmpty()) {
+        permission.require(caller, lastNamespace);
       }
       // Set last, so that a failed check fails again on every thread.
       seenChanges = changes;
@@ -95,7 +95,7 @@ public final class AuthorizationContext {
    * @return stops the checks; run it when the call ends
    */
   public Runnable onRevocation(Consumer<StatusRuntimeException> revoked) {
-    return gate.afterEachReload(
+    return authenticator.afterEachReload(
         () -> {
           try {
             renew();
@@ -106,19 +106,19 @@ public final class AuthorizationContext {
   }
 
   private void requireCluster() {
-    if (!need.dependsOnNamespace()) {
-      need.require(caller, Grant.EVERYWHERE);
+    if (!permission.dependsOnNamespace()) {
+      permission.require(caller, Grant.EVERYWHERE);
     }
   }
 
   /**
-   * Lets the call be about a namespace.
+   * Checks the call's permission in a namespace.
    *
    * @throws StatusRuntimeException if the caller lacks the role there
    */
   public void require(String namespace) {
     if (!namespace.equals(permitted)) {
-      need.require(caller, namespace);
+      permission.require(caller, namespace);
       permitted = namespace;
     }
   }

@@ -9,26 +9,26 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * For whom a call is made, and from where. A server that hands a call on for somebody says so in a
- * header, which is believed of servers of the cluster only.
+ * The original caller of a request. A server that forwards a call passes it in a header, which is
+ * trusted only from peers.
  *
  * @param caller the caller's name
- * @param address where he calls from; empty if that is not known
+ * @param address the caller's remote address; empty if unknown
  */
 public record CallContext(String caller, String address) {
 
-  /** For whom the call at hand is made, on the thread that begins it. */
+  /** Set on the thread that starts the call. */
   static final Context.Key<CallContext> KEY = Context.key("tallyring-caller");
 
   private static final Metadata.Key<byte[]> HEADER =
       Metadata.Key.of("tallyring-caller-bin", Metadata.BINARY_BYTE_MARSHALLER);
 
-  /** For whom the call at hand is made; null if this thread serves none over gRPC. */
+  /** Returns the current call's context; null if this thread is not serving a gRPC call. */
   public static @Nullable CallContext current() {
     return KEY.get();
   }
 
-  /** Adds to the headers of a call for whom it is made. */
+  /** Adds this caller to the headers of a forwarded call. */
   public void addTo(Metadata headers) {
     headers.put(HEADER, (caller + "\n" + address).getBytes(StandardCharsets.UTF_8));
   }
@@ -39,9 +39,9 @@ public record CallContext(String caller, String address) {
   }
 
   static CallContext of(Caller caller, ServerCall<?, ?> call, Metadata headers) {
-    byte[] said = headers.get(HEADER);
-    if (said != null && caller.isPeer()) {
-      String text = new String(said, StandardCharsets.UTF_8);
+    byte[] forwarded = headers.get(HEADER);
+    if (forwarded != null && caller.isPeer()) {
+      String text = new String(forwarded, StandardCharsets.UTF_8);
       int end = text.indexOf('\n');
       if (end >= 0) {
         return new CallContext(text.substring(0, end), text.substring(end + 1));

@@ -10,15 +10,13 @@ import io.grpc.StatusRuntimeException;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Refuses gRPC calls of callers while there are enough. Other servers of the cluster are not
- * counted, or a crowd would take it apart; nor are questions for a server's health, which are
- * answered at once.
+ * Rejects gRPC calls above the limit on calls in flight. Calls between servers are exempt, so that
+ * client overload cannot break up the cluster. So are unary health checks, which return at once.
  */
 public final class CallLimitInterceptor implements ServerInterceptor {
 
   private final InFlightCalls calls;
 
-  /** In front of a server's services. */
   public CallLimitInterceptor(InFlightCalls calls) {
     this.calls = calls;
   }
@@ -31,9 +29,9 @@ public final class CallLimitInterceptor implements ServerInterceptor {
     }
     try {
       calls.begin();
-    } catch (StatusRuntimeException enough) {
-      Metadata trailers = enough.getTrailers();
-      call.close(enough.getStatus(), trailers == null ? new Metadata() : trailers);
+    } catch (StatusRuntimeException overloaded) {
+      Metadata trailers = overloaded.getTrailers();
+      call.close(overloaded.getStatus(), trailers == null ? new Metadata() : trailers);
       return new ServerCall.Listener<>() {};
     }
     try {
@@ -45,18 +43,18 @@ public final class CallLimitInterceptor implements ServerInterceptor {
   }
 
   private static boolean isCounted(MethodDescriptor<?, ?> method) {
-    RequiredPermission need = RpcPermissions.of(method.getFullMethodName());
-    return need == null
-        || (need.role() != Role.PEER
-            && !(need.where() == RequiredPermission.Where.NOWHERE
+    RequiredPermission permission = RpcPermissions.of(method.getFullMethodName());
+    return permission == null
+        || (permission.role() != Role.PEER
+            && !(permission.where() == RequiredPermission.Where.NOWHERE
                 && method.getType() == MethodDescriptor.MethodType.UNARY));
   }
 
-  /** Hears of the end of a call, whoever ended it. */
+  /** Releases the call's slot exactly once, on completion or cancellation. */
   private static final class CountedListener<Q> extends SimpleForwardingServerCallListener<Q> {
 
     private final InFlightCalls calls;
-    private final AtomicBoolean over = new AtomicBoolean();
+    private final AtomicBoolean ended = new AtomicBoolean();
 
     CountedListener(ServerCall.Listener<Q> next, InFlightCalls calls) {
       super(next);
@@ -64,7 +62,7 @@ public final class CallLimitInterceptor implements ServerInterceptor {
     }
 
     private void end() {
-      if (over.compareAndSet(false, true)) {
+      if (ended.compareAndSet(false, true)) {
         calls.end();
       }
     }

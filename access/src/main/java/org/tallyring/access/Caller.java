@@ -4,24 +4,21 @@ import java.time.Instant;
 import java.util.List;
 
 /**
- * Somebody who calls, and what he may do. What is not granted is not allowed.
+ * An authenticated identity and its roles. Anything not granted is denied.
  *
- * @param name who it is
- * @param grants what is allowed
- * @param until when he is not known any more
+ * @param until when the credential expires
  */
 public record Caller(String name, List<Grant> grants, Instant until) {
 
-  /** Whoever it is, where nobody is asked who he is. */
+  /** The caller of every request when authentication is disabled. */
   public static final Caller ANYBODY =
       new Caller("anybody", List.of(new Grant(Role.PEER, Grant.EVERYWHERE)), Instant.MAX);
 
-  /** Keeps the grants as they are now. */
   public Caller {
     grants = List.copyOf(grants);
   }
 
-  /** Whether a role's work is allowed in a namespace, or with {@code *} in all and the cluster. */
+  /** Returns whether the caller has a role in a namespace; {@code *} means the whole cluster. */
   public boolean may(Role role, String namespace) {
     for (Grant grant : grants) {
       if (grant.allows(role, namespace)) {
@@ -31,13 +28,13 @@ public record Caller(String name, List<Grant> grants, Instant until) {
     return false;
   }
 
-  /** Whether there is anything that is allowed in a namespace. */
+  /** Returns whether the caller has any role in a namespace. */
   public boolean knows(String namespace) {
     return may(Role.READ, namespace) || may(Role.WRITE, namespace);
   }
 
-  /** The namespaces that its admin grants name. */
-  List<String> administered() {
+  /** Returns the namespaces of the caller's admin grants. */
+  List<String> adminNamespaces() {
     return grants.stream()
         .filter(grant -> grant.role() == Role.ADMIN)
         .map(Grant::namespace)
@@ -45,7 +42,7 @@ public record Caller(String name, List<Grant> grants, Instant until) {
         .toList();
   }
 
-  /** Whether it is a server of the cluster, which speaks for others. */
+  /** Returns whether the caller is a server of the cluster, which may forward others' calls. */
   public boolean isPeer() {
     return may(Role.PEER, Grant.EVERYWHERE);
   }

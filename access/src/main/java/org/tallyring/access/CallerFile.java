@@ -15,35 +15,35 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** A file of callers, one a line; lines that begin with {@code #} are comments. */
+/** Reads and edits the callers file: one caller per line, and {@code #} starts a comment line. */
 public final class CallerFile {
 
-  /** So that whoever finds one somewhere knows what it opens. */
+  /** Makes a leaked token recognizable. */
   private static final String TOKEN_PREFIX = "tallyring_";
 
   private static final int TOKEN_BYTES = 32;
 
-  private static final String HEADING =
+  private static final String HEADER =
       "# Callers: name, roles, credential, optional expiry date (the first day on which it is rejected).";
 
   private final Path path;
 
-  /** A file that may not exist yet. */
+  /** The file need not exist yet. */
   public CallerFile(Path path) {
     this.path = path;
   }
 
   /**
-   * Who is in it.
+   * Returns all callers in the file.
    *
-   * @throws IllegalArgumentException if it cannot be read, or a line says nothing
+   * @throws IllegalArgumentException if the file is unreadable or has an invalid line
    */
   public List<CallerLine> read() {
     List<CallerLine> callers = new ArrayList<>();
     Set<String> names = new HashSet<>();
-    int number = 0;
+    int lineNumber = 0;
     for (String line : lines()) {
-      number++;
+      lineNumber++;
       if (isComment(line)) {
         continue;
       }
@@ -55,7 +55,8 @@ public final class CallerFile {
         }
         callers.add(caller);
       } catch (IllegalArgumentException e) {
-        throw new IllegalArgumentException(path + ", line " + number + ": " + e.getMessage(), e);
+        throw new IllegalArgumentException(
+            path + ", line " + lineNumber + ": " + e.getMessage(), e);
       }
     }
     return callers;
@@ -74,9 +75,9 @@ public final class CallerFile {
   }
 
   /**
-   * Makes a token for somebody new, and adds him.
+   * Adds a caller with a new random token.
    *
-   * @return the token, which nobody can tell from the file
+   * @return the token, of which the file stores only the hash
    * @throws IllegalArgumentException if the name is taken, or the file cannot be written
    */
   public String add(String name, List<Grant> grants, @Nullable LocalDate end) {
@@ -88,9 +89,9 @@ public final class CallerFile {
   }
 
   /**
-   * Adds somebody new who shows a certificate.
+   * Adds a caller that authenticates with a client certificate.
    *
-   * @param certificate a name in it
+   * @param certificate its common name or one of its subject alternative names
    */
   public void addCertificate(String name, List<Grant> grants, String certificate) {
     add(new CallerLine(name, grants, CallerLine.ofCertificate(certificate), null));
@@ -105,16 +106,16 @@ public final class CallerFile {
       }
       lines.addAll(lines());
     } else {
-      lines.add(HEADING);
+      lines.add(HEADER);
     }
     lines.add(added.text());
     write(lines);
   }
 
   /**
-   * Takes somebody out.
+   * Removes a caller.
    *
-   * @throws IllegalArgumentException if he is not in it
+   * @throws IllegalArgumentException if the file has no such caller
    */
   public void remove(String name) {
     if (read().stream().noneMatch(each -> each.name().equals(name))) {
@@ -126,33 +127,33 @@ public final class CallerFile {
             .toList());
   }
 
-  /** Servers read it at any time, so it is replaced as a whole. */
+  /** Replaces the file atomically, because servers may read it at any time. */
   private void write(List<String> lines) {
-    Path written = path.resolveSibling(path.getFileName() + ".new");
+    Path temporary = path.resolveSibling(path.getFileName() + ".new");
     try {
       Path parent = path.toAbsolutePath().getParent();
       if (parent != null) {
         Files.createDirectories(parent);
       }
-      Files.write(written, lines);
-      if (Files.getFileStore(written).supportsFileAttributeView("posix")) {
+      Files.write(temporary, lines);
+      if (Files.getFileStore(temporary).supportsFileAttributeView("posix")) {
         Files.setPosixFilePermissions(
-            written,
+            temporary,
             Files.exists(path)
                 ? Files.getPosixFilePermissions(path)
                 : PosixFilePermissions.fromString("rw-r-----"));
       }
-      move(written);
+      move(temporary);
     } catch (IOException e) {
       throw new IllegalArgumentException("callers: " + path + " (expected: a writable file)", e);
     }
   }
 
-  private void move(Path written) throws IOException {
+  private void move(Path temporary) throws IOException {
     try {
-      Files.move(written, path, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
     } catch (AtomicMoveNotSupportedException e) {
-      Files.move(written, path, StandardCopyOption.REPLACE_EXISTING);
+      Files.move(temporary, path, StandardCopyOption.REPLACE_EXISTING);
     }
   }
 }

@@ -13,18 +13,15 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A line of a file of callers: name, grants, what is shown, and the day from which it is not known
- * any more.
+ * One line of the callers file: name, grants, credential and optional expiry date.
  *
  * <pre>
- * checkout   write:shop,read:shop   sha256:5e88…              2027-01-31
- * billing    read:*                 certificate:billing.example
+ * checkout  write:shop,read:shop  sha256:5e88…  2027-01-31
+ * billing   read:*                certificate:billing.example
  * </pre>
  *
- * @param name who it is
- * @param grants what is allowed
- * @param shown a token's hash, or a name in a certificate, with its kind in front
- * @param end the first day, in UTC, on which it is not known; null for never
+ * @param shown the credential: a token's hash or a name in a certificate, prefixed with its type
+ * @param end the first day, in UTC, on which the credential is rejected; null if it never expires
  */
 public record CallerLine(String name, List<Grant> grants, String shown, @Nullable LocalDate end) {
 
@@ -33,13 +30,12 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
   private static final Pattern NAME = Pattern.compile("[A-Za-z0-9][A-Za-z0-9._@-]{0,63}");
   private static final Pattern HASH_VALUE = Pattern.compile("[0-9a-f]{64}");
 
-  /** What a name has to look like. */
   private static final String NAME_RULE = "1-64 letters, digits and . _ @ -";
 
   /**
-   * Refuses a name that would break the line.
+   * Validates the name, so that the line can be parsed again.
    *
-   * @throws IllegalArgumentException if the name has other characters
+   * @throws IllegalArgumentException if the name is invalid
    */
   public CallerLine {
     if (!NAME.matcher(name).matches()) {
@@ -48,16 +44,16 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
     grants = List.copyOf(grants);
   }
 
-  /** A caller who shows a token. Only the token's hash is kept. */
+  /** Creates the line for a token. Only the token's hash is stored. */
   public static CallerLine ofToken(
       String name, List<Grant> grants, String token, @Nullable LocalDate end) {
     return new CallerLine(name, grants, hashOf(token), end);
   }
 
   /**
-   * Reads a line.
+   * Parses a line.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if it is malformed
    */
   static CallerLine parse(String line) {
     String[] fields = line.strip().split("\\s+", -1);
@@ -80,10 +76,10 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
         fields[0],
         Grant.parse("roles", fields[1]),
         shown,
-        fields.length == 4 ? day(fields[3]) : null);
+        fields.length == 4 ? parseDate(fields[3]) : null);
   }
 
-  private static LocalDate day(String text) {
+  private static LocalDate parseDate(String text) {
     try {
       return LocalDate.parse(text);
     } catch (DateTimeParseException e) {
@@ -92,7 +88,7 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
     }
   }
 
-  /** What a token is kept as. It is long and random, so that a plain hash gives nothing away. */
+  /** Returns the stored form of a token. Tokens are long and random, so the hash needs no salt. */
   static String hashOf(String token) {
     try {
       return HASH
@@ -105,7 +101,7 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
     }
   }
 
-  /** What a name in a certificate is kept as. */
+  /** Returns the stored form of a name in a certificate. */
   static String ofCertificate(String name) {
     return CERTIFICATE + name;
   }
@@ -115,7 +111,7 @@ public record CallerLine(String name, List<Grant> grants, String shown, @Nullabl
         name, grants, end == null ? Instant.MAX : end.atStartOfDay(ZoneOffset.UTC).toInstant());
   }
 
-  /** As it stands in the file. */
+  /** Formats the line for the file. */
   String text() {
     return name + "  " + Grant.text(grants) + "  " + shown + (end == null ? "" : "  " + end);
   }

@@ -15,7 +15,6 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 public final class DeniedCallInterceptor implements ServerInterceptor {
   private final DeniedCallLog log;
 
-  /** Creates an interceptor that writes to a log. */
   public DeniedCallInterceptor(DeniedCallLog log) {
     this.log = log;
   }

@@ -36,7 +36,6 @@ public final class DeniedCallLog {
   private int written;
   private long omitted;
 
-  /** Creates the log of one server. */
   public DeniedCallLog(ServerSecurity security, InstantSource clock) {
     Consumer<String> audit = security.audit();
     this.authenticator = security.gate();

@@ -6,31 +6,30 @@ import java.util.stream.Collectors;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * A role in a namespace, {@code write:shop}.
+ * A role in a namespace, such as {@code write:shop}.
  *
- * @param role what may be done
- * @param namespace where; {@value #EVERYWHERE} for all namespaces and the cluster itself
+ * @param namespace a namespace, or {@value #EVERYWHERE} for all namespaces and the cluster itself
  */
 public record Grant(Role role, String namespace) {
 
-  /** All namespaces, those that are yet to come among them, and the cluster itself. */
+  /** Matches all present and future namespaces, and the cluster itself. */
   public static final String EVERYWHERE = "*";
 
-  /** What a text of grants has to look like. */
+  /** The syntax of grants, for error messages. */
   public static final String RULE =
       "read, write or admin of a namespace or *, for example write:shop,read:*; or peer";
 
   /**
-   * Reads grants as people write them.
+   * Parses comma-separated grants.
    *
-   * @param name what the text is called in an error
-   * @throws IllegalArgumentException if there are none, or one says nothing
+   * @param name the field name for error messages
+   * @throws IllegalArgumentException if the string is empty or a grant is invalid
    */
   public static List<Grant> parse(String name, String text) {
-    return Arrays.stream(text.split(",", -1)).map(each -> one(name, each.strip())).toList();
+    return Arrays.stream(text.split(",", -1)).map(each -> parseOne(name, each.strip())).toList();
   }
 
-  private static Grant one(String name, String text) {
+  private static Grant parseOne(String name, String text) {
     if (text.equals(Role.PEER.text())) {
       return new Grant(Role.PEER, EVERYWHERE);
     }
@@ -50,13 +49,13 @@ public record Grant(Role role, String namespace) {
     return text.equals(EVERYWHERE) || NameRules.violation("namespace", text) == null;
   }
 
-  /** Grants as {@link #parse} reads them. */
+  /** Formats grants for {@link #parse}. */
   public static String text(List<Grant> grants) {
     return grants.stream().map(Grant::toString).collect(Collectors.joining(","));
   }
 
-  boolean allows(Role wanted, String where) {
-    return role.covers(wanted) && (namespace.equals(EVERYWHERE) || namespace.equals(where));
+  boolean allows(Role required, String target) {
+    return role.covers(required) && (namespace.equals(EVERYWHERE) || namespace.equals(target));
   }
 
   @Override

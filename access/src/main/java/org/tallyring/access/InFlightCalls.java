@@ -8,44 +8,39 @@ import java.util.concurrent.atomic.LongAdder;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** How many calls a server answers just now, and when these are enough. Thread-safe. */
+/** Counts and limits the calls in flight on one server. Thread-safe. */
 public final class InFlightCalls {
 
-  private static final Duration TRY_AGAIN_AFTER = Duration.ofSeconds(1);
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-  private final int most;
+  private final int limit;
   private final AtomicInteger open = new AtomicInteger();
-  private final LongAdder refused = new LongAdder();
+  private final LongAdder rejected = new LongAdder();
 
-  /**
-   * None yet.
-   *
-   * @param most how many there may be
-   */
-  public InFlightCalls(int most) {
-    this.most = most;
+  public InFlightCalls(int limit) {
+    this.limit = limit;
   }
 
   /**
-   * Counts a call that begins; whoever did so says when it {@link #end ends}.
+   * Admits a call. The caller must invoke {@link #end} when it finishes.
    *
-   * @throws StatusRuntimeException RESOURCE_EXHAUSTED if there are enough
+   * @throws StatusRuntimeException RESOURCE_EXHAUSTED if the limit is reached
    */
   public void begin() {
-    if (open.incrementAndGet() > most) {
+    if (open.incrementAndGet() > limit) {
       open.decrementAndGet();
-      refused.increment();
+      rejected.increment();
       throw Errors.retryable(
           Status.Code.RESOURCE_EXHAUSTED,
           ErrorReason.ERROR_REASON_OVERLOADED,
           "the server has reached its limit of "
-              + most
+              + limit
               + " calls in flight; retry later, or raise limits.calls",
-          TRY_AGAIN_AFTER);
+          RETRY_DELAY);
     }
   }
 
-  /** Counts a call that is over. */
+  /** Releases the slot of a finished call. */
   public void end() {
     open.decrementAndGet();
   }
@@ -54,11 +49,11 @@ public final class InFlightCalls {
     return open.get();
   }
 
-  int most() {
-    return most;
+  int limit() {
+    return limit;
   }
 
-  long refused() {
-    return refused.sum();
+  long rejected() {
+    return rejected.sum();
   }
 }

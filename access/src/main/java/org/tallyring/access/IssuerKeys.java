@@ -36,11 +36,11 @@ final class IssuerKeys {
 
   private static final Logger log = LoggerFactory.getLogger(IssuerKeys.class);
 
-  private static final int FETCH_MILLIS = 5_000;
-  private static final int KEYS_AT_MOST_BYTES = 1 << 20;
+  private static final int FETCH_TIMEOUT_MILLIS = 5_000;
+  private static final int MAX_JWKS_BYTES = 1 << 20;
 
   /** Bounds how long a key that the issuer has withdrawn is still accepted. */
-  private static final Duration FETCH_EVERY = Duration.ofMinutes(5);
+  private static final Duration REFRESH_INTERVAL = Duration.ofMinutes(5);
 
   /** Nimbus allows two fetches per interval, however many tokens have unknown keys. */
   private static final Duration RATE_LIMIT_INTERVAL = Duration.ofSeconds(10);
@@ -107,7 +107,7 @@ final class IssuerKeys {
 
   /** Starts a fetch if the keys are missing or old. Does not wait. */
   void refreshIfDue() {
-    if (!loaded || Elapsed.atLeast(FETCH_EVERY.toMillis(), fetchedMillis, clock.millis())) {
+    if (!loaded || Elapsed.atLeast(REFRESH_INTERVAL.toMillis(), fetchedMillis, clock.millis())) {
       start();
     }
   }
@@ -159,7 +159,7 @@ final class IssuerKeys {
     String scheme = address.getScheme();
     return scheme == null || scheme.equals("file")
         ? JWKSet.load(Path.of(address.getPath()).toFile())
-        : JWKSet.load(address.toURL(), FETCH_MILLIS, FETCH_MILLIS, KEYS_AT_MOST_BYTES);
+        : JWKSet.load(address.toURL(), FETCH_TIMEOUT_MILLIS, FETCH_TIMEOUT_MILLIS, MAX_JWKS_BYTES);
   }
 
   private final class Loader implements JWKSetSource<SecurityContext> {

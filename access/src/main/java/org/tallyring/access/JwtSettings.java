@@ -3,15 +3,15 @@ package org.tallyring.access;
 import java.net.URI;
 
 /**
- * Whose signed tokens (JWT) are taken, and where they say what.
+ * Configures which JWTs are accepted and how their claims are read.
  *
- * @param keys the address of the issuer's public keys (JWKS), or a file of them
- * @param issuer who must have issued a token; empty for whoever has the keys
- * @param audience whom a token must be for; empty for anybody
- * @param subject the claim that says who it is
- * @param roles the claim that says what is allowed, a list or a text with blanks; dots lead into
- *     objects
- * @param prefix what roles for us begin with there
+ * @param keys the URL or file of the issuer's public keys (JWKS)
+ * @param issuer the required {@code iss} claim; empty to accept any
+ * @param audience the required {@code aud} claim; empty to accept any
+ * @param subject the claim that names the caller
+ * @param roles the claim that holds the roles, as a list or a space-separated string; dots select
+ *     nested fields
+ * @param prefix the prefix of Tallyring's roles in that claim
  */
 public record JwtSettings(
     URI keys, String issuer, String audience, String subject, String roles, String prefix) {}

@@ -50,7 +50,7 @@ final class JwtVerifier {
   private static final Duration CACHE_IDLE_TIME = Duration.ofMinutes(10);
   private static final Duration RETRY_AFTER = Duration.ofSeconds(1);
 
-  /** Only public keys: whoever can check a token must not be able to make one. */
+  /** Asymmetric algorithms only, so that a verifier cannot forge tokens. */
   private static final Set<JWSAlgorithm> ALGORITHMS = new HashSet<>();
 
   static {
@@ -96,21 +96,21 @@ final class JwtVerifier {
   }
 
   private DefaultJWTProcessor<SecurityContext> processor(JWKSet keys) {
-    DefaultJWTProcessor<SecurityContext> made = new DefaultJWTProcessor<>();
+    DefaultJWTProcessor<SecurityContext> processor = new DefaultJWTProcessor<>();
     // RFC 9068 gives access tokens their own type.
-    made.setJWSTypeVerifier(
+    processor.setJWSTypeVerifier(
         new DefaultJOSEObjectTypeVerifier<>(
             JOSEObjectType.JWT,
             new JOSEObjectType("at+jwt"),
             new JOSEObjectType("application/at+jwt"),
             null));
-    made.setJWSKeySelector(
+    processor.setJWSKeySelector(
         new JWSVerificationKeySelector<>(ALGORITHMS, new ImmutableJWKSet<>(keys)));
     JWTClaimsSet.Builder exact = new JWTClaimsSet.Builder();
     if (!settings.issuer().isEmpty()) {
       exact.issuer(settings.issuer());
     }
-    made.setJWTClaimsSetVerifier(
+    processor.setJWTClaimsSetVerifier(
         new DefaultJWTClaimsVerifier<>(
             settings.audience().isEmpty() ? null : settings.audience(),
             exact.build(),
@@ -120,7 +120,7 @@ final class JwtVerifier {
             return Date.from(clock.instant());
           }
         });
-    return made;
+    return processor;
   }
 
   /** Fetches the keys again when that is due. Does not wait for them. */
@@ -169,7 +169,7 @@ final class JwtVerifier {
 
   private Caller verify(Generation generation, String token, SignedJWT jwt)
       throws BadJOSEException, JOSEException {
-    Caller caller = read(generation.processor().process(jwt, null));
+    Caller caller = toCaller(generation.processor().process(jwt, null));
     generation.callers().put(token, caller);
     return caller;
   }
@@ -183,7 +183,7 @@ final class JwtVerifier {
             : known.keys().getKeyByKeyId(id) == null);
   }
 
-  private Caller read(JWTClaimsSet claims) {
+  private Caller toCaller(JWTClaimsSet claims) {
     Object name = claim(claims.getClaims(), settings.subject());
     List<Grant> grants = new ArrayList<>();
     for (String role : words(claim(claims.getClaims(), settings.roles()))) {
@@ -195,13 +195,13 @@ final class JwtVerifier {
         name == null ? "unnamed" : name.toString(), grants, claims.getExpirationTime().toInstant());
   }
 
-  /** Tokens name roles of other systems too. Nobody becomes a server of the cluster by one. */
+  /** Ignores the roles of other systems, and the peer role, which a JWT must never grant. */
   private static Optional<Grant> grantOf(String role) {
     try {
       return Grant.parse("role", role).stream()
           .filter(each -> each.role() != Role.PEER)
           .findFirst();
-    } catch (IllegalArgumentException another) {
+    } catch (IllegalArgumentException foreignRole) {
       return Optional.empty();
     }
   }
@@ -212,7 +212,7 @@ final class JwtVerifier {
     }
     int dot = path.indexOf('.');
     if (dot > 0 && claims.get(path.substring(0, dot)) instanceof Map<?, ?> inner) {
-      @SuppressWarnings("unchecked") // JSON objects have texts as names.
+      @SuppressWarnings("unchecked") // The keys of a JSON object are strings.
       Map<String, Object> fields = (Map<String, Object>) inner;
       return claim(fields, path.substring(dot + 1));
     }

@@ -6,16 +6,16 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Tags;
 import java.util.function.Supplier;
 
-/** How much a server has under way, beside how much it takes. */
+/** Metrics for a server's calls in flight and connections, and for their limits. */
 public final class LoadMeters {
 
   private LoadMeters() {}
 
   /**
-   * Shows them.
+   * Registers the metrics.
    *
-   * @param server its name, since a process may have several
-   * @param connections how many are open
+   * @param server the value of the {@code server} tag, because a process may host several servers
+   * @param connections supplies the number of open connections
    */
   public static void register(
       MeterRegistry registry,
@@ -29,11 +29,11 @@ public final class LoadMeters {
         .description("Calls in flight, including streams")
         .tags(tags)
         .register(registry);
-    Gauge.builder("tallyring.max.calls", calls, InFlightCalls::most)
+    Gauge.builder("tallyring.max.calls", calls, InFlightCalls::limit)
         .description("Limit on calls in flight, above which calls are rejected")
         .tags(tags)
         .register(registry);
-    FunctionCounter.builder("tallyring.refused.calls", calls, InFlightCalls::refused)
+    FunctionCounter.builder("tallyring.refused.calls", calls, InFlightCalls::rejected)
         .description("Calls rejected because of the limit on calls in flight")
         .tags(tags)
         .register(registry);

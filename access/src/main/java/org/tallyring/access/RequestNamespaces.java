@@ -7,27 +7,27 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamRequest;
 
-/** Finds out which namespaces a message is about. */
+/** Extracts the namespaces that a request addresses. */
 final class RequestNamespaces {
 
   private RequestNamespaces() {}
 
   /**
-   * Tells each namespace that a message is about.
+   * Passes each namespace of a request to a consumer.
    *
-   * @param ifNone what is told where the message names none
+   * @param fallback used where the request names none
    */
-  static void each(Object message, String ifNone, Consumer<String> namespace) {
+  static void each(Object message, String fallback, Consumer<String> namespace) {
     if (message instanceof RecordStreamRequest request) {
-      namespace.accept(named(request.getBatch().getNamespace(), ifNone));
-      request.getTogetherList().forEach(more -> each(more, ifNone, namespace));
+      namespace.accept(orFallback(request.getBatch().getNamespace(), fallback));
+      request.getTogetherList().forEach(more -> each(more, fallback, namespace));
     } else {
-      namespace.accept(named(ofField((Message) message), ifNone));
+      namespace.accept(orFallback(ofField((Message) message), fallback));
     }
   }
 
-  private static String named(String namespace, String ifNone) {
-    return namespace.isEmpty() ? ifNone : namespace;
+  private static String orFallback(String namespace, String fallback) {
+    return namespace.isEmpty() ? fallback : namespace;
   }
 
   private static String ofField(Message message) {
@@ -39,9 +39,9 @@ final class RequestNamespaces {
     return value instanceof NamespaceDefinition defined ? defined.getName() : value.toString();
   }
 
-  /** What a message without a namespace is about. */
-  static String ifNone(RequiredPermission need) {
-    return need.where() == RequiredPermission.Where.NAMESPACE_OR_ALL
+  /** Returns the namespace to check for a request that names none. */
+  static String fallback(RequiredPermission permission) {
+    return permission.where() == RequiredPermission.Where.NAMESPACE_OR_ALL
         ? Grant.EVERYWHERE
         : Namespaces.DEFAULT;
   }

@@ -5,53 +5,48 @@ import io.grpc.StatusRuntimeException;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
-/**
- * What a caller needs for a call.
- *
- * @param where in what the role is needed
- * @param role the role
- */
+/** The role that a call requires, and the scope in which the caller must have it. */
 public record RequiredPermission(Where where, Role role) {
 
-  /** In what a role is needed. */
+  /** The scope of a required role. */
   public enum Where {
-    /** In nothing: everybody may call, also without a name. */
+    /** No authentication is required. */
     NOWHERE,
-    /** In anything: whoever is known may call, and gets what he may see. */
+    /** Any authenticated caller is allowed; the response is filtered by its roles. */
     ANYWHERE,
-    /** In the namespace that the call is about, whatever the role. */
+    /** Any role in the request's namespace. */
     NAMESPACE_BY_ANY_ROLE,
-    /** In the namespace that the call is about. */
+    /** The role in the request's namespace. */
     NAMESPACE,
-    /** In the namespace that the call names; in all of them if it names none. */
+    /** The role in the request's namespace, or in all namespaces if the request names none. */
     NAMESPACE_OR_ALL,
-    /** In the cluster as a whole. */
+    /** The role in the whole cluster. */
     CLUSTER,
-    /** In the cluster; an admin of some namespaces may also call, and is limited to those. */
+    /** The role in the whole cluster. An admin of some namespaces is allowed, limited to those. */
     CLUSTER_OR_OWN_NAMESPACES
   }
 
-  /** Nothing at all. */
+  /** Allows anonymous callers. */
   public static final RequiredPermission NOTHING = new RequiredPermission(Where.NOWHERE, Role.READ);
 
-  /** To be known. */
+  /** Requires authentication, but no role. */
   public static final RequiredPermission A_NAME = new RequiredPermission(Where.ANYWHERE, Role.READ);
 
-  /** Any role in the namespace of the call. */
+  /** Requires any role in the request's namespace. */
   public static final RequiredPermission A_ROLE =
       new RequiredPermission(Where.NAMESPACE_BY_ANY_ROLE, Role.READ);
 
-  /** A role in the namespace of the call. */
+  /** Requires a role in the request's namespace. */
   public static RequiredPermission of(Role role) {
     return new RequiredPermission(Where.NAMESPACE, role);
   }
 
-  /** A role in the cluster. */
+  /** Requires a role in the whole cluster. */
   public static RequiredPermission ofCluster(Role role) {
     return new RequiredPermission(Where.CLUSTER, role);
   }
 
-  /** Whether the call's message has to be looked at. */
+  /** Returns whether the check needs the request's namespace. */
   public boolean dependsOnNamespace() {
     return where == Where.NAMESPACE
         || where == Where.NAMESPACE_OR_ALL
@@ -59,9 +54,9 @@ public record RequiredPermission(Where where, Role role) {
   }
 
   /**
-   * Refuses a caller who lacks what is needed.
+   * Checks that a caller has this permission.
    *
-   * @param namespace the one that the call is about; without meaning where none matters
+   * @param namespace the request's namespace; ignored unless {@link #dependsOnNamespace}
    * @throws StatusRuntimeException PERMISSION_DENIED
    */
   public void require(Caller caller, String namespace) {
@@ -75,7 +70,7 @@ public record RequiredPermission(Where where, Role role) {
       case NAMESPACE, NAMESPACE_OR_ALL -> require(caller, role, namespace);
       case CLUSTER -> require(caller, role, Grant.EVERYWHERE);
       case CLUSTER_OR_OWN_NAMESPACES -> {
-        if (caller.administered().isEmpty()) {
+        if (caller.adminNamespaces().isEmpty()) {
           require(caller, role, Grant.EVERYWHERE);
         }
       }
@@ -83,9 +78,9 @@ public record RequiredPermission(Where where, Role role) {
   }
 
   /**
-   * Refuses a caller who lacks the role.
+   * Checks that a caller has a role.
    *
-   * @param namespace where it is needed; {@code *} for the cluster
+   * @param namespace the namespace, or {@code *} for the whole cluster
    * @throws StatusRuntimeException PERMISSION_DENIED
    */
   public static void require(Caller caller, Role role, String namespace) {

@@ -2,23 +2,23 @@ package org.tallyring.access;
 
 import java.util.Locale;
 
-/** What a caller may do in a namespace, or in all of them. */
+/** A set of permissions, granted in one namespace or in all. */
 public enum Role {
-  /** Ask for counts, rankings and events. */
+  /** Query counts, rankings and events. */
   READ,
   /** Record increments. */
   WRITE,
-  /** Change and delete what there is, and all that the others may. */
+  /** Change and delete definitions and data. Includes {@link #READ} and {@link #WRITE}. */
   ADMIN,
-  /** Be a server of the cluster: everything, and what servers ask of each other. */
+  /** Held by the cluster's servers. Includes all other roles and the internal RPCs. */
   PEER;
 
-  /** Whether who has this role may do what another one is for. */
+  /** Returns whether this role includes another. */
   boolean covers(Role other) {
     return this == other || this == PEER || (this == ADMIN && other != PEER);
   }
 
-  /** As it is written, {@code read}. */
+  /** Returns the name used in grants, such as {@code read}. */
   String text() {
     return name().toLowerCase(Locale.ROOT);
   }

@@ -7,7 +7,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.concurrent.TimeUnit;
 
-/** What an operator is to be warned of before it hurts. */
+/** Metrics for alerts on unprotected ports and expiring certificates. */
 public final class SecurityMeters {
 
   private static final String OPEN = "tallyring.open.access";
@@ -15,9 +15,9 @@ public final class SecurityMeters {
   private SecurityMeters() {}
 
   /**
-   * Shows how a process stands; once, however many servers it has.
+   * Registers the metrics once per process, even if it hosts several servers.
    *
-   * @param host where it listens
+   * @param host the listen address
    */
   public static void register(MeterRegistry registry, ServerSecurity security, String host) {
     if (registry.find(OPEN).gauge() != null) {
@@ -30,13 +30,16 @@ public final class SecurityMeters {
         .register(registry);
     if (security.certificates() != null) {
       TimeGauge.builder(
-              "tallyring.certificate.left", security, TimeUnit.MILLISECONDS, SecurityMeters::left)
+              "tallyring.certificate.left",
+              security,
+              TimeUnit.MILLISECONDS,
+              SecurityMeters::millisToExpiry)
           .description("Time until the server's certificate expires")
           .register(registry);
     }
   }
 
-  private static double left(ServerSecurity security) {
+  private static double millisToExpiry(ServerSecurity security) {
     return security
         .certificateEnd()
         .map(end -> (double) Duration.between(Instant.now(), end).toMillis())

@@ -4,23 +4,22 @@ import com.sun.management.UnixOperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 
 /**
- * How much a server takes at a time, whoever asks. Far above what a cluster in good order sees:
- * they keep a process alive that everybody turns to at once.
+ * Overload limits of a server, across all callers. They are far above the load of a healthy
+ * cluster, and keep the process alive when all clients call it at once.
  *
- * @param calls calls and requests under way, streams among them
- * @param connections open connections; 0 for {@link #mostConnections() as many as there is room
- *     for}
- * @param headerBytes the headers of one call or request
+ * @param calls the maximum number of calls and HTTP requests in flight, including streams
+ * @param connections the maximum number of open connections; 0 to {@linkplain #mostConnections()
+ *     derive it} from the file descriptor limit
+ * @param headerBytes the maximum size of one request's headers
  */
 public record ServerLimits(int calls, int connections, int headerBytes) {
 
-  /** Headers of this size have room for a signed token with many roles in it. */
+  /** The header limit fits a JWT with many roles. */
   public static final ServerLimits DEFAULT = new ServerLimits(50_000, 0, 16 << 10);
 
-  /** Where the system does not say how many files a process may have open. */
-  private static final long UNKNOWN_FILES = 16_384;
+  /** Assumed if the operating system reports no file descriptor limit. */
+  private static final long DEFAULT_MAX_FILE_DESCRIPTORS = 16_384;
 
-  /** Refuses what would let nobody in. */
   public ServerLimits {
     if (calls < 1 || connections < 0 || headerBytes < 1) {
       throw new IllegalArgumentException(
@@ -29,17 +28,17 @@ public record ServerLimits(int calls, int connections, int headerBytes) {
   }
 
   /**
-   * How many connections may be open. Each is an open file, and a process that has no more of these
-   * cannot write its data either, so by default a quarter of them is for other things.
+   * Returns the connection limit. By default it is 75% of the file descriptor limit, because a
+   * process without free descriptors cannot write its data either.
    */
   public int mostConnections() {
     if (connections > 0) {
       return connections;
     }
-    long files =
+    long descriptors =
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
             ? unix.getMaxFileDescriptorCount()
-            : UNKNOWN_FILES;
-    return (int) Math.min(Integer.MAX_VALUE, Math.max(1, files / 4 * 3));
+            : DEFAULT_MAX_FILE_DESCRIPTORS;
+    return (int) Math.min(Integer.MAX_VALUE, Math.max(1, descriptors / 4 * 3));
   }
 }

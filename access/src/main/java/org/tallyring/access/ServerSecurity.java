@@ -16,12 +16,12 @@ import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 
 /**
- * How a server of the cluster shows who it is, whom it lets in, and as whom it calls the others.
+ * The TLS, authentication and audit configuration of a server.
  *
- * @param certificates what it shows; null for connections that are not encrypted
- * @param gate whom it lets in
- * @param peers how it reaches the other servers
- * @param audit takes a line for each call that changes more than counts; null for nobody
+ * @param certificates the server's certificate and trusted CAs; null for plaintext
+ * @param gate authenticates incoming calls
+ * @param peers the credentials for calls to other servers
+ * @param audit receives the audit log's lines; null if there is no audit log
  */
 public record ServerSecurity(
     @Nullable CertificateFiles certificates,
@@ -29,47 +29,47 @@ public record ServerSecurity(
     Credentials peers,
     @Nullable Consumer<String> audit) {
 
-  /** Everybody may do everything, and read what others send. */
+  /** No TLS and no authentication. */
   public static final ServerSecurity NONE =
       new ServerSecurity(null, Authenticator.OPEN, Credentials.NONE, null);
 
-  /** Refuses a server that would show nothing. */
+  /** Rejects TLS without a server certificate, and peer credentials that lack the peer role. */
   public ServerSecurity {
     if (certificates != null && certificates.keyManager() == null) {
       throw new IllegalArgumentException("certificate: none (expected: the server's certificate)");
     }
-    if (!gate.knowsAsPeer(peers, certificates)) {
+    if (!gate.acceptsAsPeer(peers, certificates)) {
       throw new IllegalArgumentException(
           "callers: this server is not listed; add its certificate or token with the role peer,"
               + " so that the servers can authenticate to each other");
     }
   }
 
-  /** For a gRPC server. A caller may show a certificate, and need not. */
+  /** Returns the gRPC server credentials. Client certificates are optional. */
   public ServerCredentials forServer() {
     if (certificates == null) {
       return InsecureServerCredentials.create();
     }
-    KeyManager shown = certificates.keyManager();
-    TlsServerCredentials.Builder server = TlsServerCredentials.newBuilder().keyManager(shown);
-    TrustManager accepted = certificates.trustManager();
-    if (accepted != null) {
-      server.trustManager(accepted).clientAuth(ClientAuth.OPTIONAL);
+    KeyManager keyManager = certificates.keyManager();
+    TlsServerCredentials.Builder server = TlsServerCredentials.newBuilder().keyManager(keyManager);
+    TrustManager trustManager = certificates.trustManager();
+    if (trustManager != null) {
+      server.trustManager(trustManager).clientAuth(ClientAuth.OPTIONAL);
     }
     return server.build();
   }
 
-  /** When the server's certificate ends; empty if it has none. */
+  /** Returns when the server's certificate expires; empty if it has none. */
   public Optional<Instant> certificateEnd() {
     return certificates == null ? Optional.empty() : certificates.end();
   }
 
-  /** Whether there is a file that may change. */
+  /** Returns whether there may be files to reload. */
   public boolean isFromFiles() {
     return certificates != null || !gate.isOpen() || peers.isFromFiles();
   }
 
-  /** Takes what is in all files now. */
+  /** Reloads the certificate, callers and token files. */
   public void readAgain() {
     if (certificates != null) {
       certificates.readAgain();
@@ -79,9 +79,9 @@ public record ServerSecurity(
   }
 
   /**
-   * What is to be said of a server that listens on an address; empty if it is safe there.
+   * Returns a warning if a non-loopback address lacks authentication or TLS; otherwise empty.
    *
-   * @param host the address that it listens on
+   * @param host the listen address
    */
   public Optional<String> warning(String host) {
     if (isLoopback(host)) {

@@ -35,7 +35,7 @@ public final class SnapshotAccess {
       RequiredPermission.require(caller, Role.ADMIN, namespace);
       return requested;
     }
-    List<String> own = caller.administered();
+    List<String> own = caller.adminNamespaces();
     if (own.size() != 1) {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_NAME,

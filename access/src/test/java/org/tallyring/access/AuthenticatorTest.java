@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Callers out of files and out of signed tokens, as they come and go. */
+/** Tests authentication by callers file and by JWT, including expiry and revocation. */
 final class AuthenticatorTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Instant now = Instant.parse("2026-12-21T10:00:00Z");
 
-  private Authenticator gate(@Nullable JwtSettings signed) {
-    return Authenticator.of(new AuthSettings(folder.resolve("callers"), signed), () -> now);
+  private Authenticator authenticator(@Nullable JwtSettings signed) {
+    return Authenticator.of(new AuthSettings(directory.resolve("callers"), signed), () -> now);
   }
 
   private static List<Grant> grants(String text) {
@@ -44,50 +44,50 @@ final class AuthenticatorTest {
   }
 
   @Test
-  void aCallerIsKnownFromWhenHeIsInTheFileUntilHisDayOrUntilHeIsTakenOut() {
-    CallerFile file = new CallerFile(folder.resolve("callers"));
+  void acceptsATokenFromReloadUntilExpiryOrRemoval() {
+    CallerFile file = new CallerFile(directory.resolve("callers"));
     String first = file.add("first", grants("write:shop"), LocalDate.parse("2026-12-22"));
-    Authenticator gate = gate(null);
-    assertThat(gate.identify("Bearer " + first, null).name()).isEqualTo("first");
-    AuthorizationContext passage =
+    Authenticator authenticator = authenticator(null);
+    assertThat(authenticator.identify("Bearer " + first, null).name()).isEqualTo("first");
+    AuthorizationContext authorization =
         AuthorizationContext.through(
-            gate, RequiredPermission.of(Role.WRITE), "bearer " + first, null);
-    passage.require("shop");
+            authenticator, RequiredPermission.of(Role.WRITE), "bearer " + first, null);
+    authorization.require("shop");
 
     String second = file.add("second", grants("read:*,write:other"), null);
-    assertThatThrownBy(() -> gate.identify("Bearer " + second, null))
+    assertThatThrownBy(() -> authenticator.identify("Bearer " + second, null))
         .hasMessageContaining("invalid or has expired");
-    gate.readAgain();
-    assertThat(gate.identify("Bearer " + second, null).may(Role.READ, "any")).isTrue();
-    passage.renew();
+    authenticator.readAgain();
+    assertThat(authenticator.identify("Bearer " + second, null).may(Role.READ, "any")).isTrue();
+    authorization.renew();
 
     now = now.plus(Duration.ofDays(1));
-    assertThatThrownBy(passage::renew)
+    assertThatThrownBy(authorization::renew)
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageStartingWith("UNAUTHENTICATED");
 
     AuthorizationContext other =
         AuthorizationContext.through(
-            gate, RequiredPermission.of(Role.WRITE), "Bearer " + second, null);
+            authenticator, RequiredPermission.of(Role.WRITE), "Bearer " + second, null);
     other.require("other");
     file.remove("second");
     other.renew();
-    gate.readAgain();
+    authenticator.readAgain();
     assertThatThrownBy(other::renew).hasMessageStartingWith("UNAUTHENTICATED");
   }
 
   @Test
-  void aFileThatSaysNothingIsRefusedAtTheStartAndChangesNothingLater() throws IOException {
-    Path callers = folder.resolve("callers");
+  void invalidCallersFileFailsStartupAndIsIgnoredOnReload() throws IOException {
+    Path callers = directory.resolve("callers");
     String token = new CallerFile(callers).add("one", grants("admin:*"), null);
-    Authenticator gate = gate(null);
+    Authenticator authenticator = authenticator(null);
     for (String line :
         List.of(
             "one", "two admin sha256:00", "two admin:* token", "two write:* x:y", "a b c d e")) {
       Files.writeString(callers, "# mine\n\n" + line + "\n");
-      gate.readAgain();
-      assertThat(gate.identify("Bearer " + token, null).name()).isEqualTo("one");
-      assertThatThrownBy(() -> gate(null))
+      authenticator.readAgain();
+      assertThat(authenticator.identify("Bearer " + token, null).name()).isEqualTo("one");
+      assertThatThrownBy(() -> authenticator(null))
           .as(line)
           .isInstanceOf(IllegalArgumentException.class)
           .hasMessageStartingWith(callers + ", line 3: ");
@@ -95,57 +95,57 @@ final class AuthenticatorTest {
   }
 
   @Test
-  void keysAreFetchedAgainAlsoAfterTheClockWasSetBack() throws Exception {
+  void refreshesJwksAfterTheClockIsSetBack() throws Exception {
     ECKey old = new ECKeyGenerator(Curve.P_256).keyID("old").generate();
     ECKey next = new ECKeyGenerator(Curve.P_256).keyID("next").generate();
     Path keys =
-        Files.writeString(folder.resolve("keys.json"), new JWKSet(old.toPublicJWK()).toString());
-    new CallerFile(folder.resolve("callers")).add("one", grants("admin:*"), null);
-    Authenticator gate =
-        gate(
+        Files.writeString(directory.resolve("keys.json"), new JWKSet(old.toPublicJWK()).toString());
+    new CallerFile(directory.resolve("callers")).add("one", grants("admin:*"), null);
+    Authenticator authenticator =
+        authenticator(
             new JwtSettings(
                 keys.toUri(), "https://login.example", "", "email", "access.roles", "count-"));
     Files.writeString(keys, new JWKSet(next.toPublicJWK()).toString());
     now = now.minusSeconds(3_600);
-    String shown = "Bearer " + signed(next, "https://login.example", now.plusSeconds(60));
+    String header = "Bearer " + signed(next, "https://login.example", now.plusSeconds(60));
 
-    gate.readAgain();
+    authenticator.readAgain();
 
     await()
         .ignoreExceptions()
-        .until(() -> gate.identify(shown, null).name().equals("ada@shop.example"));
+        .until(() -> authenticator.identify(header, null).name().equals("ada@shop.example"));
   }
 
   @Test
-  void aSignedTokenSaysWhoItIsAndWhatHeMay() throws Exception {
+  void readsNameAndRolesFromAValidJwtAndRejectsInvalidOnes() throws Exception {
     ECKey key = new ECKeyGenerator(Curve.P_256).keyID(UUID.randomUUID().toString()).generate();
     ECKey foreign = new ECKeyGenerator(Curve.P_256).keyID(key.getKeyID()).generate();
-    Path keys = folder.resolve("keys.json");
+    Path keys = directory.resolve("keys.json");
     Files.writeString(keys, new JWKSet(key.toPublicJWK()).toString());
-    new CallerFile(folder.resolve("callers")).add("one", grants("admin:*"), null);
-    Authenticator gate =
-        gate(
+    new CallerFile(directory.resolve("callers")).add("one", grants("admin:*"), null);
+    Authenticator authenticator =
+        authenticator(
             new JwtSettings(
                 keys.toUri(), "https://login.example", "", "email", "access.roles", "count-"));
 
     String token = signed(key, "https://login.example", now.plusSeconds(60));
-    Caller caller = gate.identify("Bearer " + token, null);
+    Caller caller = authenticator.identify("Bearer " + token, null);
     assertThat(caller.name()).isEqualTo("ada@shop.example");
-    // One is another system's, and nobody becomes a server like that.
+    // The role of another system and the peer role are ignored.
     assertThat(caller.grants()).isEqualTo(grants("write:shop,read:*"));
 
-    for (String wrong :
+    for (String invalid :
         List.of(
             signed(foreign, "https://login.example", now.plusSeconds(60)),
             signed(key, "https://elsewhere.example", now.plusSeconds(60)),
             signed(key, "https://login.example", now.minusSeconds(3_600)),
             token.substring(0, token.lastIndexOf('.') + 1),
             "a.b.c")) {
-      assertThatThrownBy(() -> gate.identify("Bearer " + wrong, null))
+      assertThatThrownBy(() -> authenticator.identify("Bearer " + invalid, null))
           .hasMessageStartingWith("UNAUTHENTICATED");
     }
     now = now.plusSeconds(61);
-    assertThatThrownBy(() -> gate.identify("Bearer " + token, null))
+    assertThatThrownBy(() -> authenticator.identify("Bearer " + token, null))
         .as("its time is over, also for who was known")
         .hasMessageStartingWith("UNAUTHENTICATED");
   }
@@ -169,10 +169,11 @@ final class AuthenticatorTest {
   }
 
   @Test
-  void keysThatCannotBeHadAreToldAtTheStart() {
-    new CallerFile(folder.resolve("callers")).add("one", grants("admin:*"), null);
-    Path none = folder.resolve("none.json");
-    assertThatThrownBy(() -> gate(new JwtSettings(none.toUri(), "", "", "sub", "roles", "")))
+  void missingJwksFileFailsStartup() {
+    new CallerFile(directory.resolve("callers")).add("one", grants("admin:*"), null);
+    Path none = directory.resolve("none.json");
+    assertThatThrownBy(
+            () -> authenticator(new JwtSettings(none.toUri(), "", "", "sub", "roles", "")))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageStartingWith("keys: " + none.toUri() + " (expected: an issuer's public keys");
   }

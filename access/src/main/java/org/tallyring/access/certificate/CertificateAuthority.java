@@ -49,21 +49,21 @@ import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
  */
 public final class CertificateAuthority {
 
-  /** Its certificate, by which clients and servers know those that it made. */
+  /** The file of the CA certificate, which clients and servers trust. */
   public static final String CERTIFICATE = "ca.pem";
 
-  /** Its key, which nobody needs but who makes further certificates. */
+  /** The file of the CA's private key, which is needed only to issue certificates. */
   public static final String KEY = "ca.key";
 
   private static final String NAME = "CN=Tallyring cluster authority";
   private static final String SIGNATURE = "SHA256withECDSA";
-  private static final Duration OWN_LIFE = Duration.ofDays(3_650);
+  private static final Duration CA_VALIDITY = Duration.ofDays(3_650);
 
-  /** The most that some systems accept of an authority that their users have added. */
-  private static final Duration ISSUED_LIFE = Duration.ofDays(820);
+  /** Some systems reject longer validity periods from a user-installed CA. */
+  private static final Duration CERTIFICATE_VALIDITY = Duration.ofDays(820);
 
-  /** Clocks of other machines may be behind. */
-  private static final Duration EARLIER = Duration.ofHours(1);
+  /** Certificates are backdated by this much, because other machines' clocks may be behind. */
+  private static final Duration CLOCK_SKEW = Duration.ofHours(1);
 
   private static final int SERIAL_BITS = 120;
 
@@ -87,11 +87,11 @@ public final class CertificateAuthority {
    * @throws IOException if its files cannot be read or written, or are not a CA created by
    *     Tallyring
    */
-  public static CertificateAuthority in(Path folder, Instant now) throws IOException {
-    Path certificate = folder.resolve(CERTIFICATE);
-    Path key = folder.resolve(KEY);
+  public static CertificateAuthority in(Path directory, Instant now) throws IOException {
+    Path certificate = directory.resolve(CERTIFICATE);
+    Path key = directory.resolve(KEY);
     if (exists(certificate) || exists(key)) {
-      return find(folder)
+      return find(directory)
           .orElseThrow(
               () ->
                   new IOException(
@@ -105,10 +105,10 @@ public final class CertificateAuthority {
     // Both CAs are trusted while one replaces the other, and OpenSSL selects an issuer by name.
     X500Principal name =
         new X500Principal(NAME + ",OU=" + HexFormat.of().toHexDigits(new SecureRandom().nextInt()));
-    X509Certificate root = selfSigned(name, pair, now.minus(EARLIER), now.plus(OWN_LIFE));
+    X509Certificate root = selfSigned(name, pair, now.minus(CLOCK_SKEW), now.plus(CA_VALIDITY));
     PemFile.writeSecret(key, pair.getPrivate());
     PemFile.write(certificate, root);
-    return new CertificateAuthority(folder, pair.getPrivate(), root);
+    return new CertificateAuthority(directory, pair.getPrivate(), root);
   }
 
   /**
@@ -137,18 +137,18 @@ public final class CertificateAuthority {
    *
    * @throws IOException if they cannot be read
    */
-  public static boolean isReplaceable(Path certificate, Path secret) throws IOException {
+  public static boolean isReplaceable(Path certificate, Path keyFile) throws IOException {
     if (!exists(certificate)) {
-      return !exists(secret);
+      return !exists(keyFile);
     }
     List<X509Certificate> chain = PemFile.certificates(certificate);
     return !chain.isEmpty()
         && isGenerated(chain.get(0))
-        && (!exists(secret)
-            || PemFile.key(secret).filter(key -> isPair(chain.get(0), key)).isPresent());
+        && (!exists(keyFile)
+            || PemFile.key(keyFile).filter(key -> isPair(chain.get(0), key)).isPresent());
   }
 
-  /** A dangling link also is the operator's file. */
+  /** A dangling symbolic link counts as an operator's file too. */
   private static boolean exists(Path file) {
     return Files.exists(file, LinkOption.NOFOLLOW_LINKS);
   }
@@ -179,9 +179,9 @@ public final class CertificateAuthority {
    * @throws IOException if the files cannot be written or were not created by Tallyring, or the CA
    *     has expired
    */
-  public void issue(String name, List<String> hosts, Instant now, Path certificate, Path secret)
+  public void issue(String name, List<String> hosts, Instant now, Path certificate, Path keyFile)
       throws IOException {
-    requireReplaceable(certificate, secret);
+    requireReplaceable(certificate, keyFile);
     if (!now.isBefore(expiry())) {
       throw new IOException(
           "the CA in "
@@ -192,13 +192,13 @@ public final class CertificateAuthority {
     }
     KeyPair pair = newPair();
     // The expiry alert watches the server certificate, and so also covers the CA.
-    Instant end = Collections.min(List.of(now.plus(ISSUED_LIFE), expiry()));
+    Instant end = Collections.min(List.of(now.plus(CERTIFICATE_VALIDITY), expiry()));
     X509v3CertificateBuilder builder =
         builder(
                 root.getSubjectX500Principal(),
                 new X500Principal("CN=" + name),
                 pair.getPublic(),
-                now.minus(EARLIER),
+                now.minus(CLOCK_SKEW),
                 end)
             .addExtension(
                 Extension.authorityKeyIdentifier,
@@ -227,7 +227,7 @@ public final class CertificateAuthority {
     X509Certificate issued = sign(builder, key);
     addMissingKeyIdentifier();
     PemFile.write(certificate, issued);
-    PemFile.writeSecret(secret, pair.getPrivate());
+    PemFile.writeSecret(keyFile, pair.getPrivate());
   }
 
   /**
@@ -235,12 +235,12 @@ public final class CertificateAuthority {
    *
    * @throws IOException if the files must not be replaced
    */
-  public static void requireReplaceable(Path certificate, Path secret) throws IOException {
-    if (!isReplaceable(certificate, secret)) {
+  public static void requireReplaceable(Path certificate, Path keyFile) throws IOException {
+    if (!isReplaceable(certificate, keyFile)) {
       throw new IOException(
           certificate
               + " and "
-              + secret
+              + keyFile
               + " are not a certificate and key that Tallyring created, and were left unchanged;"
               + " renew them with your own CA, or move them away to have new ones generated");
     }
@@ -291,7 +291,7 @@ public final class CertificateAuthority {
     return one.equalsIgnoreCase(other) || nameOf(one).equals(nameOf(other));
   }
 
-  /** Whether a certificate is for all of these names and addresses. */
+  /** Returns whether a certificate covers all of these DNS names and IP addresses. */
   public static boolean isFor(List<String> hosts, X509Certificate certificate) {
     try {
       GeneralNames names =

@@ -20,7 +20,7 @@ import org.bouncycastle.cert.X509CertificateHolder;
 /** Reads certificates and keys in PEM, and writes them atomically. */
 final class PemFile {
 
-  private static final int LINE = 64;
+  private static final int LINE_LENGTH = 64;
 
   private PemFile() {}
 
@@ -50,11 +50,11 @@ final class PemFile {
     }
   }
 
-  static X509Certificate certificate(X509CertificateHolder made)
+  static X509Certificate certificate(X509CertificateHolder holder)
       throws IOException, GeneralSecurityException {
     return (X509Certificate)
         CertificateFactory.getInstance("X.509")
-            .generateCertificate(new ByteArrayInputStream(made.getEncoded()));
+            .generateCertificate(new ByteArrayInputStream(holder.getEncoded()));
   }
 
   static void write(Path file, X509Certificate certificate) throws IOException {
@@ -70,23 +70,23 @@ final class PemFile {
     write(file, "PRIVATE KEY", key.getEncoded(), "rw-r-----");
   }
 
-  private static void write(Path file, String what, byte[] content, String permissions)
+  private static void write(Path file, String label, byte[] content, String permissions)
       throws IOException {
     // A fixed name such as server.pem.new could be a file that the operator has staged.
-    Path written = Files.createTempFile(file.toAbsolutePath().getParent(), ".tallyring-", ".tmp");
-    if (Files.getFileStore(written).supportsFileAttributeView("posix")) {
-      Files.setPosixFilePermissions(written, PosixFilePermissions.fromString(permissions));
+    Path temporary = Files.createTempFile(file.toAbsolutePath().getParent(), ".tallyring-", ".tmp");
+    if (Files.getFileStore(temporary).supportsFileAttributeView("posix")) {
+      Files.setPosixFilePermissions(temporary, PosixFilePermissions.fromString(permissions));
     }
     Files.writeString(
-        written,
+        temporary,
         "-----BEGIN "
-            + what
+            + label
             + "-----\n"
-            + Base64.getMimeEncoder(LINE, "\n".getBytes(StandardCharsets.US_ASCII))
+            + Base64.getMimeEncoder(LINE_LENGTH, "\n".getBytes(StandardCharsets.US_ASCII))
                 .encodeToString(content)
             + "\n-----END "
-            + what
+            + label
             + "-----\n");
-    Files.move(written, file, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
   }
 }

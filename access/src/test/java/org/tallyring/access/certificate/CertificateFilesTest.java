@@ -33,29 +33,29 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.credential.CertificateFiles;
 
-/** Certificates that are made here, used, replaced while they are in use, and spoilt. */
+/** Tests issuing and reloading certificates, and the errors for invalid files. */
 final class CertificateFilesTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
   private Path certificate;
   private Path key;
-  private Path authority;
+  private Path caFile;
 
   @BeforeEach
   void issue() throws IOException {
-    certificate = folder.resolve("server.pem");
-    key = folder.resolve("server.key");
-    authority = folder.resolve(CertificateAuthority.CERTIFICATE);
+    certificate = directory.resolve("server.pem");
+    key = directory.resolve("server.key");
+    caFile = directory.resolve(CertificateAuthority.CERTIFICATE);
     issue(Instant.now());
   }
 
   private void issue(Instant now) throws IOException {
-    CertificateAuthority.in(folder, now)
+    CertificateAuthority.in(directory, now)
         .issue("server", List.of("localhost", "127.0.0.1", "::1"), now, certificate, key);
   }
 
   private CertificateFiles open() {
-    return CertificateFiles.open(certificate, key, authority);
+    return CertificateFiles.open(certificate, key, caFile);
   }
 
   private static String serial(CertificateFiles files) {
@@ -63,7 +63,7 @@ final class CertificateFilesTest {
   }
 
   @Test
-  void aNewCertificateIsTakenWhenItIsWhole() throws IOException {
+  void reloadsACertificateOnlyOnceItsKeyMatches() throws IOException {
     CertificateFiles files = open();
     String first = serial(files);
     files.readAgain();
@@ -108,17 +108,16 @@ final class CertificateFilesTest {
 
   @Test
   void renewalAddsAKeyIdentifierToTheCaAndClientsWithThePreviousFileKeepWorking() throws Exception {
-    KeyPair pair =
-        selfSign("CN=Tallyring cluster authority", "EC", 256, "SHA256withECDSA", authority);
-    PemFile.writeSecret(folder.resolve(CertificateAuthority.KEY), pair.getPrivate());
-    Path previous = Files.copy(authority, folder.resolve("previous.pem"));
+    KeyPair pair = selfSign("CN=Tallyring cluster authority", "EC", 256, "SHA256withECDSA", caFile);
+    PemFile.writeSecret(directory.resolve(CertificateAuthority.KEY), pair.getPrivate());
+    Path previous = Files.copy(caFile, directory.resolve("previous.pem"));
 
     issue(Instant.now());
 
     assertThat(keyIdentifierOfCa()).isNotNull();
     verify(certificate, previous);
-    verify(certificate, authority);
-    assertThat(open().end()).contains(CertificateAuthority.in(folder, Instant.now()).expiry());
+    verify(certificate, caFile);
+    assertThat(open().end()).contains(CertificateAuthority.in(directory, Instant.now()).expiry());
   }
 
   /** Follows "Replacing the CA" in docs/guides/security.md. */
@@ -132,23 +131,22 @@ final class CertificateFilesTest {
             Instant.now(),
             nextCertificate,
             next.resolve("server.key"));
-    assertThatThrownBy(() -> verify(nextCertificate, authority))
+    assertThatThrownBy(() -> verify(nextCertificate, caFile))
         .isInstanceOf(CertificateException.class);
 
-    Files.writeString(
-        authority, Files.readString(next.resolve("ca.pem")) + Files.readString(authority));
+    Files.writeString(caFile, Files.readString(next.resolve("ca.pem")) + Files.readString(caFile));
 
-    verify(certificate, authority);
-    verify(nextCertificate, authority);
+    verify(certificate, caFile);
+    verify(nextCertificate, caFile);
     issue(Instant.now());
-    assertThat(PemFile.certificates(authority))
+    assertThat(PemFile.certificates(caFile))
         .extracting(X509Certificate::getSubjectX500Principal)
         .hasSize(2)
         .doesNotHaveDuplicates();
   }
 
   private byte @Nullable [] keyIdentifierOfCa() throws IOException {
-    return PemFile.certificates(authority)
+    return PemFile.certificates(caFile)
         .get(0)
         .getExtensionValue(Extension.subjectKeyIdentifier.getId());
   }
@@ -190,7 +188,7 @@ final class CertificateFilesTest {
   }
 
   @Test
-  void whatCannotBeUsedIsRefusedWithTheReason() throws IOException {
+  void rejectsUnusableFilesWithTheReason() throws IOException {
     issue(Instant.now().minus(Duration.ofDays(900)));
     assertThatThrownBy(this::open)
         .isInstanceOf(IllegalArgumentException.class)
@@ -201,17 +199,17 @@ final class CertificateFilesTest {
     assertThatThrownBy(this::open).hasMessageContaining("it is not valid before");
 
     issue(Instant.now());
-    Path other = folder.resolve("other.key");
-    CertificateAuthority.in(folder, Instant.now())
-        .issue("other", List.of("a"), Instant.now(), folder.resolve("other.pem"), other);
-    assertThatThrownBy(() -> CertificateFiles.open(certificate, other, authority))
+    Path other = directory.resolve("other.key");
+    CertificateAuthority.in(directory, Instant.now())
+        .issue("other", List.of("a"), Instant.now(), directory.resolve("other.pem"), other);
+    assertThatThrownBy(() -> CertificateFiles.open(certificate, other, caFile))
         .hasMessage(
             "certificate: "
                 + certificate
                 + " (expected: the certificate that matches the private key)");
-    assertThatThrownBy(() -> CertificateFiles.open(certificate, null, authority))
+    assertThatThrownBy(() -> CertificateFiles.open(certificate, null, caFile))
         .hasMessage("key: none (expected: the private key for " + certificate + ")");
-    assertThatThrownBy(() -> CertificateFiles.open(certificate, folder.resolve("none"), authority))
+    assertThatThrownBy(() -> CertificateFiles.open(certificate, directory.resolve("none"), caFile))
         .hasMessageEndingWith("none (expected: a readable file)");
     assertThatThrownBy(() -> CertificateFiles.open(certificate, key, key))
         .hasMessageStartingWith("ca: " + key + " (expected: certificates in PEM");
