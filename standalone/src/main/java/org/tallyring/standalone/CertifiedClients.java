@@ -5,12 +5,13 @@ import org.apache.zookeeper.server.ServerCnxn;
 import org.apache.zookeeper.server.auth.X509AuthenticationProvider;
 
 /**
- * Takes every client that has come through the handshake, which has looked at its certificate.
- * ZooKeeper's own would look again, with key stores that it has to be given besides.
+ * A ZooKeeper authentication provider that accepts every client, because the TLS handshake has
+ * already verified its certificate. The default provider would verify it again, and needs its own
+ * key stores for that.
  */
 public final class CertifiedClients extends X509AuthenticationProvider {
 
-  /** For ZooKeeper alone, which knows its name. */
+  /** Called by ZooKeeper through reflection. */
   public CertifiedClients() {
     super(null, null);
   }

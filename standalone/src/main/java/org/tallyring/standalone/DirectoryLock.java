@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
 /**
- * Keeps other processes off a directory for as long as this one lives. It also proves that an
- * earlier process there is dead, so that what that one left registered may be replaced at once.
+ * An exclusive inter-process lock on a directory. Holding it also proves that the previous holder
+ * is dead, so that its registrations can be replaced at once.
  */
 public final class DirectoryLock implements AutoCloseable {
 
@@ -22,16 +22,16 @@ public final class DirectoryLock implements AutoCloseable {
   /**
    * Creates the directory if it is absent, and locks it until this is closed or the process ends.
    *
-   * @param setting what names the directory
-   * @param name of the file that is locked: who shares a directory with others has one of its own
-   * @throws IOException if it cannot be used, or another process uses it
+   * @param setting the setting that names the directory, for error messages
+   * @param name the lock file; components that share a directory each use their own
+   * @throws IOException if the directory is unusable, or locked by another process
    */
   public static DirectoryLock take(String setting, Path directory, String name) throws IOException {
     Files.createDirectories(directory);
     FileChannel file =
         FileChannel.open(
             directory.resolve(name), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
-    if (!isTaken(file)) {
+    if (!tryAcquire(file)) {
       file.close();
       throw new IOException(
           ("%s: %s is in use by another process; stop that process, or"
@@ -41,7 +41,7 @@ public final class DirectoryLock implements AutoCloseable {
     return new DirectoryLock(file);
   }
 
-  private static boolean isTaken(FileChannel file) throws IOException {
+  private static boolean tryAcquire(FileChannel file) throws IOException {
     try {
       return file.tryLock() != null;
     } catch (OverlappingFileLockException byThisProcess) {

@@ -17,22 +17,22 @@ import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 import org.apache.zookeeper.util.ServiceUtils;
 
 /**
- * One server of a ZooKeeper ensemble in this JVM. It answers clients while more than half of the
- * servers have each other. A JVM can have one.
+ * Runs one server of a ZooKeeper ensemble in this JVM. It serves clients while it is part of a
+ * quorum. At most one can run per JVM.
  */
 public final class EnsembleZooKeeper implements AutoCloseable {
 
   /**
-   * After how long without a word from its leader a server looks for another, and sends its clients
-   * away. Less than a shard's session lasts by default, so that the shard has time to reach another
-   * server before it ends.
+   * ZooKeeper's syncLimit: how long a follower waits for a silent leader before it drops its
+   * clients and starts an election. Shorter than a shard's default session timeout, so that the
+   * shard can reach another server in time.
    */
-  private static final int SILENCE_MILLIS = 4_000;
+  private static final int SYNC_LIMIT_MILLIS = 4_000;
 
-  /** For how long a leader and who follows it may take to agree on what there is. */
-  private static final int AGREEMENT_MILLIS = 10_000;
+  /** ZooKeeper's initLimit: how long a follower may take to connect and sync with the leader. */
+  private static final int INIT_LIMIT_MILLIS = 10_000;
 
-  /** Whose data it is; ZooKeeper's own name for it. */
+  /** The file in which ZooKeeper expects the server id. */
   private static final String ID_FILE = "myid";
 
   private final CompletableFuture<Void> started = new CompletableFuture<>();
@@ -43,7 +43,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   private volatile boolean closing;
   private volatile boolean inQuorum;
 
-  /** ZooKeeper's own program, which tells how far it is. */
+  /** ZooKeeper's main class, with a peer that reports its state. */
   private final class Main extends QuorumPeerMain {
     @Override
     protected QuorumPeer getQuorumPeer() throws SaslException {
@@ -75,17 +75,17 @@ public final class EnsembleZooKeeper implements AutoCloseable {
   }
 
   /**
-   * Starts a server; returns when it looks for the others.
+   * Starts a server, and returns once leader election has begun.
    *
-   * @param dataDir where it keeps its snapshots and its log; may be the one of a single server
-   * @param host the address to listen on for clients
-   * @param port the port there
-   * @param tickMillis its unit of time, as for a single server
-   * @param id which of the peers it is
-   * @param peers all servers, itself among them
-   * @param kind whom the port for clients takes
-   * @param between whether the servers encrypt among themselves; only with a port that does
-   * @throws IOException if the directory cannot be used, or is another server's, or a port cannot
+   * @param dataDir holds the snapshots and the transaction log; may come from a single server
+   * @param host the listen address for clients
+   * @param port the client port
+   * @param tickMillis ZooKeeper's tickTime, as for {@link LocalZooKeeper}
+   * @param id this server's id among the peers
+   * @param peers all servers, including this one
+   * @param clientTls the TLS mode of the client port
+   * @param quorumTls the TLS mode between the servers; TLS requires a client port that supports it
+   * @throws IOException if the directory is unusable or belongs to another server, or a port cannot
    *     be bound
    */
   public static EnsembleZooKeeper start(
@@ -95,12 +95,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       int tickMillis,
       int id,
       List<ZooKeeperPeer> peers,
-      ZooKeeperPort kind,
-      QuorumTls between)
+      ZooKeeperPort clientTls,
+      QuorumTls quorumTls)
       throws IOException {
-    LocalZooKeeper.keepLogStepsSmall();
-    kind.prepare();
-    // It would listen on a port of its own, on every address.
+    LocalZooKeeper.limitLogPreallocation();
+    clientTls.prepare();
+    // The admin server would open another port, on all interfaces.
     System.setProperty("zookeeper.admin.enableServer", "false");
     for (ZooKeeperPeer peer : peers) {
       if (peer.id() == id) {
@@ -110,7 +110,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
     Files.createDirectories(dataDir);
     claim(dataDir, id);
-    QuorumPeerConfig config = config(dataDir, host, port, tickMillis, peers, kind, between);
+    QuorumPeerConfig config = config(dataDir, host, port, tickMillis, peers, clientTls, quorumTls);
     EnsembleZooKeeper server = new EnsembleZooKeeper(dataDir);
     ServiceUtils.setSystemExitProcedure(
         code -> server.end(new IOException("ZooKeeper exited with code " + code)));
@@ -126,7 +126,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     return server;
   }
 
-  /** ZooKeeper would try for seconds, and then end the process. */
+  /** Fails fast: ZooKeeper would retry for seconds, and then exit the process. */
   private static void requireFree(String host, int port) throws IOException {
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);
@@ -136,7 +136,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
   }
 
-  /** Two servers that went on from one directory would both say that they had voted. */
+  /** Binds the directory to one server id, so that two servers cannot vote with the same state. */
   private static void claim(Path dataDir, int id) throws IOException {
     Path file = dataDir.resolve(ID_FILE);
     if (!Files.exists(file)) {
@@ -158,18 +158,18 @@ public final class EnsembleZooKeeper implements AutoCloseable {
       int port,
       int tickMillis,
       List<ZooKeeperPeer> peers,
-      ZooKeeperPort kind,
-      QuorumTls between)
+      ZooKeeperPort clientTls,
+      QuorumTls quorumTls)
       throws IOException {
     Properties properties = new Properties();
     properties.setProperty("dataDir", dataDir.toString());
-    kind.describe(properties, host, port);
-    between.describe(properties, kind != ZooKeeperPort.PLAIN);
+    clientTls.configure(properties, host, port);
+    quorumTls.configure(properties, clientTls != ZooKeeperPort.PLAIN);
     properties.setProperty("tickTime", Integer.toString(tickMillis));
-    properties.setProperty("initLimit", ticks(AGREEMENT_MILLIS, tickMillis));
-    properties.setProperty("syncLimit", ticks(SILENCE_MILLIS, tickMillis));
+    properties.setProperty("initLimit", ticks(INIT_LIMIT_MILLIS, tickMillis));
+    properties.setProperty("syncLimit", ticks(SYNC_LIMIT_MILLIS, tickMillis));
     properties.setProperty(
-        "maxSessionTimeout", Integer.toString(LocalZooKeeper.longestSessionMillis(tickMillis)));
+        "maxSessionTimeout", Integer.toString(LocalZooKeeper.maxSessionTimeoutMillis(tickMillis)));
     properties.setProperty(
         "maxClientCnxns", Integer.toString(LocalZooKeeper.MAX_CONNECTIONS_PER_CLIENT));
     peers.forEach(peer -> properties.setProperty("server." + peer.id(), peer.address()));
@@ -182,7 +182,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     return config;
   }
 
-  /** At least two: with one, a server that is late by a tick is given up. */
+  /** At least two ticks: with one, a server that is a tick late would be dropped. */
   private static String ticks(int millis, int tickMillis) {
     return Integer.toString(Math.max(2, millis / tickMillis));
   }
@@ -204,7 +204,7 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     }
   }
 
-  /** Completes when it answers clients for the first time. */
+  /** Completes when the server first serves clients. */
   public CompletableFuture<Void> serving() {
     return serving.copy();
   }
@@ -214,12 +214,12 @@ public final class EnsembleZooKeeper implements AutoCloseable {
     return inQuorum && !closing && !stopped.isDone();
   }
 
-  /** Completes when it has stopped, exceptionally if nobody asked it to. */
+  /** Completes when the server stops; exceptionally unless it was closed. */
   public CompletableFuture<Void> stopped() {
     return stopped.copy();
   }
 
-  /** Leaves the ensemble; what was acknowledged is on disk. */
+  /** Leaves the ensemble. Acknowledged writes are on disk. */
   @Override
   public void close() {
     closing = true;

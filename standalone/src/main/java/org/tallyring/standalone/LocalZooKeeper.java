@@ -9,16 +9,16 @@ import org.apache.zookeeper.server.ServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
 /**
- * One ZooKeeper server in this JVM: the coordination of a single machine and of trials. A cluster
- * that must survive the loss of a machine needs three: {@link EnsembleZooKeeper}.
+ * Runs a single ZooKeeper server in this JVM, for one machine or for evaluation. A cluster that
+ * must survive the loss of a machine needs three: see {@link EnsembleZooKeeper}.
  */
 public final class LocalZooKeeper implements AutoCloseable {
 
   static final int MAX_CONNECTIONS_PER_CLIENT = 200;
   private static final int SYSTEM_BACKLOG = -1;
 
-  /** ZooKeeper's own bound is 20 ticks, which would rule out short ones. */
-  private static final int LONGEST_SESSION_MILLIS = 60_000;
+  /** ZooKeeper's default maximum is 20 ticks, which is too low if ticks are short. */
+  private static final int MAX_SESSION_TIMEOUT_MILLIS = 60_000;
 
   private final ServerCnxnFactory connections;
   private final Server server;
@@ -54,38 +54,35 @@ public final class LocalZooKeeper implements AutoCloseable {
   }
 
   /**
-   * Starts a server; returns when it takes connections.
+   * Starts a server, and returns when it accepts connections.
    *
-   * @param dataDir where it keeps its snapshots and its log
-   * @param host the address to listen on
+   * @param dataDir holds the snapshots and the transaction log
+   * @param host the listen address
    * @param port the port to listen on; 0 for any
-   * @param tickMillis its unit of time: sessions last at least 2 ticks and at most a minute without
-   *     contact, and their end is noticed up to a tick late
-   * @throws IOException if the directory cannot be used or the port not be bound
+   * @param tickMillis ZooKeeper's tickTime: session timeouts range from 2 ticks to a minute, and
+   *     expiry is detected up to a tick late
+   * @throws IOException if the directory is unusable or the port cannot be bound
    */
   public static LocalZooKeeper start(Path dataDir, String host, int port, int tickMillis)
       throws IOException {
     return start(dataDir, host, port, tickMillis, ZooKeeperPort.PLAIN);
   }
 
-  /**
-   * As above.
-   *
-   * @param kind whom the port takes
-   */
+  /** Starts a server whose client port has the given TLS mode. */
   public static LocalZooKeeper start(
-      Path dataDir, String host, int port, int tickMillis, ZooKeeperPort kind) throws IOException {
-    keepLogStepsSmall();
-    kind.prepare();
+      Path dataDir, String host, int port, int tickMillis, ZooKeeperPort clientTls)
+      throws IOException {
+    limitLogPreallocation();
+    clientTls.prepare();
     Files.createDirectories(dataDir);
     Server server = new Server(dataDir, tickMillis);
-    server.setMaxSessionTimeout(longestSessionMillis(tickMillis));
+    server.setMaxSessionTimeout(maxSessionTimeoutMillis(tickMillis));
     ServerCnxnFactory connections = ServerCnxnFactory.createFactory();
     connections.configure(
         new InetSocketAddress(host, port),
         MAX_CONNECTIONS_PER_CLIENT,
         SYSTEM_BACKLOG,
-        kind == ZooKeeperPort.ENCRYPTED);
+        clientTls == ZooKeeperPort.ENCRYPTED);
     try {
       connections.startup(server);
     } catch (InterruptedException e) {
@@ -98,18 +95,17 @@ public final class LocalZooKeeper implements AutoCloseable {
   }
 
   /**
-   * The log file is filled with zeros ahead in steps of this many KiB; the default of 64 MiB costs
-   * a small disk more than all the data of a single machine.
+   * Preallocates the transaction log in steps of 4 MiB (the property is in KiB). The default of 64
+   * MiB can exceed all the data of a small single-machine cluster.
    */
-  static void keepLogStepsSmall() {
+  static void limitLogPreallocation() {
     if (System.getProperty("zookeeper.preAllocSize") == null) {
       System.setProperty("zookeeper.preAllocSize", "4096");
     }
   }
 
-  /** For how long a session may last without contact. */
-  static int longestSessionMillis(int tickMillis) {
-    return Math.max(LONGEST_SESSION_MILLIS, 2 * tickMillis);
+  static int maxSessionTimeoutMillis(int tickMillis) {
+    return Math.max(MAX_SESSION_TIMEOUT_MILLIS, 2 * tickMillis);
   }
 
   /** Whether it processes requests. */
@@ -117,26 +113,25 @@ public final class LocalZooKeeper implements AutoCloseable {
     return server.isRunning();
   }
 
-  /** Completes exceptionally when it has failed, for instance because its disk is full. */
+  /** Completes exceptionally when the server fails, for example because its disk is full. */
   public CompletableFuture<Void> failure() {
     return server.failure.copy();
   }
 
-  /** The port that is listened on. */
+  /** Returns the bound port. */
   public int port() {
     return connections.getLocalPort();
   }
 
   /**
-   * Ends the sessions that are on disk, and with them the locks and registrations of a process that
-   * was killed. For those who know that nobody can go on with one: the others would wait until each
-   * has run out.
+   * Closes the sessions restored from disk, which releases the locks and registrations of a killed
+   * process without waiting for expiry. Call it only if no client can resume a session.
    */
   void endSessions() {
     server.getZKDatabase().getSessions().forEach(server::closeSession);
   }
 
-  /** Ends all connections and the server; what was acknowledged is on disk. */
+  /** Closes all connections and stops the server. Acknowledged writes are on disk. */
   @Override
   public void close() {
     files.close();

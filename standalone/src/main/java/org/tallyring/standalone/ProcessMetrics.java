@@ -7,12 +7,12 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import java.nio.file.Path;
 
-/** The registry of a server process, whichever servers run in it. */
+/** Creates the meter registry that all servers of a process share. */
 public final class ProcessMetrics {
 
   private ProcessMetrics() {}
 
-  /** As {@link #registry()}, with the disk that the process keeps its data on. */
+  /** Returns a {@link #registry()} that also reports the size and free space of the data disk. */
   public static PrometheusMeterRegistry registry(Path data) {
     PrometheusMeterRegistry registry = registry();
     Gauge.builder("tallyring.disk.free", data, directory -> directory.toFile().getUsableSpace())
@@ -26,7 +26,7 @@ public final class ProcessMetrics {
     return registry;
   }
 
-  /** A new registry, with the processor time and memory that the process takes. */
+  /** Returns a new registry with CPU and JVM memory metrics. */
   public static PrometheusMeterRegistry registry() {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new ProcessorMetrics().bindTo(registry);

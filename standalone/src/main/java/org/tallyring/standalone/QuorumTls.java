@@ -4,34 +4,30 @@ import java.util.Locale;
 import java.util.Properties;
 
 /**
- * Whether the servers of a ZooKeeper ensemble encrypt what they say to each other. A running one
- * gets from the first to the last server by server: each understands the one before and after it.
+ * The TLS mode between the servers of a ZooKeeper ensemble. Adjacent modes are compatible, so a
+ * running ensemble can move through them with rolling restarts.
  */
 public enum QuorumTls {
-  /** They do not. Those that have certificates understand who does. */
+  /** Connects in plaintext. A server that has a certificate also accepts TLS. */
   PLAIN,
-  /** They do, and understand who does not. */
+  /** Connects with TLS, and also accepts plaintext. */
   OPTIONAL,
-  /** They do, and take nobody else. */
+  /** Connects with TLS, and accepts only TLS. */
   REQUIRED;
 
-  /**
-   * Adds it to the properties of a server's configuration file.
-   *
-   * @param certified whether the server has a certificate
-   */
-  void describe(Properties properties, boolean certified) {
+  /** Adds this mode to a ZooKeeper configuration. */
+  void configure(Properties properties, boolean hasCertificate) {
     properties.setProperty("sslQuorum", Boolean.toString(this != PLAIN));
-    properties.setProperty("portUnification", Boolean.toString(certified && this != REQUIRED));
-    if (certified) {
-      // To close an encrypted connection takes long if nobody answers, and would hold up the pings
-      // to the others, or the next election: see sslQuorum in ZooKeeper's guide for administrators.
+    properties.setProperty("portUnification", Boolean.toString(hasCertificate && this != REQUIRED));
+    if (hasCertificate) {
+      // Closing a TLS socket to an unresponsive peer blocks, which would delay pings to the others
+      // or the next election. See sslQuorum in the ZooKeeper Administrator's Guide.
       properties.setProperty("leader.closeSocketAsync", "true");
       properties.setProperty("learner.closeSocketAsync", "true");
     }
   }
 
-  /** As the configuration has it. */
+  /** Returns the name used in configuration files. */
   @Override
   public String toString() {
     return name().toLowerCase(Locale.ROOT);

@@ -38,14 +38,14 @@ import org.tallyring.shardserver.server.ShardServer;
 import org.tallyring.shardserver.server.ShardServerSettings;
 
 /**
- * A whole cluster in one JVM: ZooKeeper, one bookie, shards and an aggregator, the same code as in
- * a cluster of processes, on loopback ports.
+ * Runs a whole cluster in one JVM, on loopback ports: ZooKeeper, one bookie, shards and an
+ * aggregator. The code is the same as in a multi-process cluster.
  *
- * <p>There is one copy of everything: acknowledged increments survive the end of the process and of
- * the operating system (they are fsynced), not the loss of the disk.
+ * <p>There is one replica. Acknowledged increments are fsynced, so they survive a process or
+ * operating system crash, but not the loss of the disk.
  *
- * <p>The aggregator starts beside the rest, since loading its classes takes about as long as
- * everything else together, and looks for the shards when they listen.
+ * <p>The aggregator starts concurrently with the rest, because loading its classes takes about as
+ * long as everything else. It connects to the shards once they listen.
  */
 public final class StandaloneCluster implements AutoCloseable {
 
@@ -55,14 +55,14 @@ public final class StandaloneCluster implements AutoCloseable {
   private static final String CLUSTER = "standalone";
 
   /**
-   * Who has a session ends with ZooKeeper, so nobody waits for one to run out. But each says three
-   * times in it that he is there, and that is much of what a cluster at rest does.
+   * All sessions end together with ZooKeeper, so nothing waits for this timeout. It is long because
+   * each client pings three times per timeout, which is much of an idle cluster's work.
    */
   private static final int SESSION_TIMEOUT_MILLIS = 30_000;
 
   private static final int TICK_MILLIS = 2_000;
   private static final Duration REJOIN_GRACE = Duration.ofSeconds(5);
-  private static final Duration READY_WITHIN = Duration.ofMinutes(10);
+  private static final Duration READY_TIMEOUT = Duration.ofMinutes(10);
 
   /**
    * A standalone has no configuration file. Tests set this to get history files from small data.
@@ -70,15 +70,15 @@ public final class StandaloneCluster implements AutoCloseable {
   private static final long HEAD_BYTES = Long.getLong("tally.history.head-bytes", 0);
 
   /** What has been started, in order; stopped in reverse. */
-  private final List<AutoCloseable> parts = new ArrayList<>();
+  private final List<AutoCloseable> components = new ArrayList<>();
 
   private final List<ShardServer> shards = new ArrayList<>();
 
   /**
-   * Threads of its own, which have the context class loader of who starts the cluster. By that the
-   * engines find their parts; the common pool's is the program's, which may have others.
+   * Its threads inherit the starter's context class loader, through which the engines find their
+   * components. The common pool uses the system class loader, which may have other versions.
    */
-  private final ExecutorService parallel =
+  private final ExecutorService executor =
       Executors.newCachedThreadPool(
           task -> {
             Thread thread = new Thread(task, "standalone-cluster");
@@ -121,32 +121,32 @@ public final class StandaloneCluster implements AutoCloseable {
 
   private void startAll() throws IOException {
     DataDirectory data = DataDirectory.lock(settings.data());
-    parts.add(data);
+    components.add(data);
     CompletableFuture<PrometheusMeterRegistry> metrics =
-        CompletableFuture.supplyAsync(() -> ProcessMetrics.registry(settings.data()), parallel);
-    aggregator = metrics.thenApplyAsync(this::startAggregator, parallel);
+        CompletableFuture.supplyAsync(() -> ProcessMetrics.registry(settings.data()), executor);
+    aggregator = metrics.thenApplyAsync(this::startAggregator, executor);
     LocalZooKeeper zooKeeper =
         LocalZooKeeper.start(
             data.zooKeeper(),
             HOST,
             settings.port() + StandaloneSettings.ZOOKEEPER_PORT_OFFSET,
             TICK_MILLIS);
-    parts.add(zooKeeper);
+    components.add(zooKeeper);
     failWith(zooKeeper.failure());
     zooKeeper.endSessions();
     String connect = HOST + ":" + zooKeeper.port();
     List<CompletableFuture<Coordination>> coordinations = new ArrayList<>();
     for (int i = 1; i <= settings.shards(); i++) {
-      // Each shard is a member and a candidate with a session of its own.
-      coordinations.add(CompletableFuture.supplyAsync(() -> join(connect), parallel));
+      // Each shard has its own session for membership and the controller election.
+      coordinations.add(CompletableFuture.supplyAsync(() -> join(connect), executor));
     }
     JournalBookie bookie;
     try {
       bookie = JournalBookie.start(BookieSettings.embedded(data.bookie(), connect));
-      parts.add(bookie);
+      components.add(bookie);
     } finally {
       // The sessions must also be closed if the bookie rejects ZooKeeper's data.
-      coordinations.forEach(coordination -> parts.add(coordination.join()));
+      coordinations.forEach(coordination -> components.add(coordination.join()));
     }
     startedBookie = bookie;
     failWith(bookie.stopped());
@@ -161,7 +161,7 @@ public final class StandaloneCluster implements AutoCloseable {
                 .withZooKeeperSessionTimeout(Duration.ofMillis(SESSION_TIMEOUT_MILLIS)),
             coordinations.get(0).join().ranges(),
             bookie);
-    parts.add(journals);
+    components.add(journals);
     ranges = coordinations.get(0).join().watch().view().config().getRangeCount();
     for (int i = 1; i <= settings.shards(); i++) {
       shards.add(
@@ -177,13 +177,13 @@ public final class StandaloneCluster implements AutoCloseable {
     journals.register(metrics.join());
     AggregatorServer started = requireNonNull(aggregator.join());
     awaitReady(started);
-    // Not before: the first collection makes the connections that all other questions need.
+    // Only now, because the first collection opens the connections that all other queries need.
     shards.forEach(shard -> started.meet(HOST + ":" + shard.port(), shard::collectTopK));
   }
 
-  private void failWith(CompletableFuture<Void> part) {
+  private void failWith(CompletableFuture<Void> component) {
     var unused =
-        part.whenComplete(
+        component.whenComplete(
             (done, cause) -> {
               if (cause != null) {
                 failure.completeExceptionally(cause);
@@ -238,7 +238,7 @@ public final class StandaloneCluster implements AutoCloseable {
         settings.port() + number,
         1,
         "",
-        loopsOfShard(),
+        eventLoopsPerShard(),
         new RangeSettings(
             RangeSettings.DEFAULT.snapshotBytes(),
             RangeSettings.DEFAULT.snapshotEntries(),
@@ -251,8 +251,8 @@ public final class StandaloneCluster implements AutoCloseable {
         ServerLimits.DEFAULT);
   }
 
-  /** The shards share the cores, so together they have about as many loops. */
-  private int loopsOfShard() {
+  /** The shards share the cores, so together they have about one event loop per core. */
+  private int eventLoopsPerShard() {
     int cores = Runtime.getRuntime().availableProcessors();
     return (cores + settings.shards() - 1) / settings.shards();
   }
@@ -261,12 +261,12 @@ public final class StandaloneCluster implements AutoCloseable {
     aggregator.lookNow();
     try {
       CompletableFuture.anyOf(aggregator.complete(), failure)
-          .get(READY_WITHIN.toSeconds(), TimeUnit.SECONDS);
+          .get(READY_TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     } catch (TimeoutException e) {
       // Without the cause, which has no message and would be shown instead of this one.
       throw new IOException(
           "the cluster is not ready after "
-              + READY_WITHIN.toMinutes()
+              + READY_TIMEOUT.toMinutes()
               + " minutes; see the log above");
     } catch (ExecutionException e) {
       throw new IOException("the cluster failed to start", e.getCause());
@@ -276,26 +276,26 @@ public final class StandaloneCluster implements AutoCloseable {
     }
   }
 
-  /** Into how many ranges its ring is cut, which was decided when the cluster was created. */
+  /** Returns the number of ranges, which was fixed when the cluster was created. */
   public int ranges() {
     return ranges;
   }
 
-  /** Where the aggregator answers, "host:port". */
+  /** Returns the aggregator's address as {@code host:port}. */
   public String server() {
     return HOST + ":" + settings.port();
   }
 
   /**
-   * Stops everything: aggregator and shards side by side, then what they rest on, in reverse order.
-   * The shards stop deciding before the first of them leaves, or the others would take its ranges
-   * over for the last moment.
+   * Stops the aggregator and the shards concurrently, then their dependencies in reverse order. All
+   * shards resign as controller first, or the remaining ones would take over the ranges of the
+   * first to leave.
    */
   @Override
   public void close() {
     shards.forEach(ShardServer::resign);
     List<CompletableFuture<Void>> stopping = new ArrayList<>();
-    shards.forEach(shard -> stopping.add(CompletableFuture.runAsync(() -> stop(shard), parallel)));
+    shards.forEach(shard -> stopping.add(CompletableFuture.runAsync(() -> stop(shard), executor)));
     stopping.add(
         aggregator.handleAsync(
             (started, failure) -> {
@@ -304,18 +304,18 @@ public final class StandaloneCluster implements AutoCloseable {
               }
               return null;
             },
-            parallel));
+            executor));
     CompletableFuture.allOf(stopping.toArray(CompletableFuture[]::new)).join();
-    Collections.reverse(parts);
-    parts.forEach(StandaloneCluster::stop);
-    parts.clear();
+    Collections.reverse(components);
+    components.forEach(StandaloneCluster::stop);
+    components.clear();
   }
 
-  private static void stop(AutoCloseable part) {
+  private static void stop(AutoCloseable component) {
     try {
-      part.close();
+      component.close();
     } catch (Exception e) {
-      log.warn("{} did not stop cleanly", part.getClass().getSimpleName(), e);
+      log.warn("{} did not stop cleanly", component.getClass().getSimpleName(), e);
     }
   }
 }

@@ -6,17 +6,18 @@ import java.util.Set;
 import org.tallyring.access.ServerSecurity;
 
 /**
- * A whole cluster in one JVM.
+ * Configures a {@link StandaloneCluster}.
  *
- * @param data where everything is kept
- * @param shards how many shards, 1 to {@value #MAX_SHARDS}
- * @param ranges into how many ranges the ring of a new cluster is cut: a power of two, 1 to {@value
- *     #MAX_RANGES}; one that exists keeps its own
- * @param port the aggregator's; shard i listens on {@code port + i}, ZooKeeper on {@code port + 20}
- * @param journalRetention for how long at least what is in a journal is kept after snapshots have
- *     made it unnecessary
- * @param sites whose pages in a browser may use the aggregator, as {@code https://shop.example}
- * @param security whom all its servers let in
+ * @param data the data directory
+ * @param shards the number of shards, 1 to {@value #MAX_SHARDS}
+ * @param ranges the number of ranges of a new cluster: a power of two, 1 to {@value #MAX_RANGES};
+ *     an existing cluster keeps its own
+ * @param port the aggregator's port; shard i listens on {@code port + i}, ZooKeeper on {@code port
+ *     + 20}
+ * @param journalRetention the minimum time for which journal data is retained after a snapshot
+ *     covers it
+ * @param sites the allowed CORS origins, such as {@code https://shop.example}
+ * @param security the TLS and authentication settings of all servers
  */
 public record StandaloneSettings(
     Path data,
@@ -27,18 +28,17 @@ public record StandaloneSettings(
     Set<String> sites,
     ServerSecurity security) {
 
-  /** The most shards that fit between the aggregator's port and ZooKeeper's. */
+  /** The shards' ports must fit between the aggregator's and ZooKeeper's. */
   public static final int MAX_SHARDS = 16;
 
-  /** The most ranges that make sense on one machine. */
+  /** More ranges are not useful on one machine. */
   public static final int MAX_RANGES = 4_096;
 
-  private static final int FEWEST_USUAL_RANGES = 8;
+  private static final int MIN_DEFAULT_RANGES = 8;
 
-  /** How far ZooKeeper's port is from the aggregator's. */
+  /** ZooKeeper's port minus the aggregator's. */
   public static final int ZOOKEEPER_PORT_OFFSET = 20;
 
-  /** Refuses numbers out of bounds. */
   public StandaloneSettings {
     if (shards < 1 || shards > MAX_SHARDS) {
       throw new IllegalArgumentException(
@@ -55,32 +55,32 @@ public record StandaloneSettings(
     sites = Set.copyOf(sites);
   }
 
-  /** Lets everybody in. */
+  /** Creates settings without TLS or authentication. */
   public StandaloneSettings(
       Path data, int shards, int ranges, int port, Duration journalRetention, Set<String> sites) {
     this(data, shards, ranges, port, journalRetention, sites, ServerSecurity.NONE);
   }
 
-  /** For its own pages only. */
+  /** Creates settings without TLS, authentication or CORS origins. */
   public StandaloneSettings(
       Path data, int shards, int ranges, int port, Duration journalRetention) {
     this(data, shards, ranges, port, journalRetention, Set.of());
   }
 
   /**
-   * Into how many ranges a ring is cut that nobody wants otherwise: one for each processor, so that
-   * all can work, and no fewer than 8, so that shards have about equal shares. More would only
-   * cost: whatever comes in is written and answered by the range.
+   * Returns the default number of ranges: a power of two with at least one per core, to use all
+   * cores, and at least 8, to balance the shards. More only add overhead, because writes and
+   * queries are processed per range.
    */
   public static int usualRanges(int processors) {
-    int enough = FEWEST_USUAL_RANGES;
-    while (enough < processors && enough < MAX_RANGES) {
-      enough *= 2;
+    int ranges = MIN_DEFAULT_RANGES;
+    while (ranges < processors && ranges < MAX_RANGES) {
+      ranges *= 2;
     }
-    return enough;
+    return ranges;
   }
 
-  /** Whether the ring of a cluster on one machine may be cut into so many ranges. */
+  /** Returns whether a number of ranges is valid for a standalone cluster. */
   public static boolean isRangeCount(int ranges) {
     return ranges >= 1 && ranges <= MAX_RANGES && Integer.bitCount(ranges) == 1;
   }

@@ -15,16 +15,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletes the snapshots and logs of a ZooKeeper server that newer snapshots have made superfluous.
- * ZooKeeper's own {@code DatadirCleanupManager} does the same, and tells of each file on standard
- * output, which belongs to the command that was called.
+ * Purges a ZooKeeper server's old snapshots and transaction logs. ZooKeeper's own {@code
+ * DatadirCleanupManager} prints each deleted file to standard output, which is reserved for the
+ * command's output.
  */
 final class ZooKeeperFiles implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ZooKeeperFiles.class);
 
-  private static final int SNAPSHOTS_KEPT = 3;
-  private static final int EVERY_HOURS = 1;
+  private static final int RETAINED_SNAPSHOTS = 3;
+  private static final int PURGE_INTERVAL_HOURS = 1;
 
   private final Path directory;
   private final ScheduledExecutorService timer =
@@ -40,12 +40,12 @@ final class ZooKeeperFiles implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Looks now, and each hour. */
+  /** Purges now, and then every hour. */
   void start() {
-    timer.scheduleAtFixedRate(this::look, 0, EVERY_HOURS, TimeUnit.HOURS);
+    timer.scheduleAtFixedRate(this::purge, 0, PURGE_INTERVAL_HOURS, TimeUnit.HOURS);
   }
 
-  private void look() {
+  private void purge() {
     try {
       deleteOld();
     } catch (IOException | RuntimeException e) {
@@ -53,16 +53,16 @@ final class ZooKeeperFiles implements AutoCloseable {
     }
   }
 
-  /** Keeps the newest snapshots that can be read, and the logs from the oldest of them on. */
+  /** Retains the newest valid snapshots, and the logs needed to replay from the oldest of them. */
   void deleteOld() throws IOException {
     File root = directory.toFile();
     FileTxnSnapLog files = new FileTxnSnapLog(root, root);
     try {
-      List<File> kept = files.findNValidSnapshots(SNAPSHOTS_KEPT);
-      if (kept.size() < SNAPSHOTS_KEPT) {
+      List<File> retained = files.findNValidSnapshots(RETAINED_SNAPSHOTS);
+      if (retained.size() < RETAINED_SNAPSHOTS) {
         return;
       }
-      long oldest = Util.getZxidFromName(kept.get(kept.size() - 1).getName(), "snapshot");
+      long oldest = Util.getZxidFromName(retained.get(retained.size() - 1).getName(), "snapshot");
       Set<File> needed = Set.of(files.getSnapshotLogs(oldest));
       try (var found = Files.newDirectoryStream(files.getSnapDir().toPath())) {
         for (Path file : found) {
@@ -76,12 +76,12 @@ final class ZooKeeperFiles implements AutoCloseable {
     }
   }
 
-  private static boolean isBefore(long transaction, Path file) {
+  private static boolean isBefore(long zxid, Path file) {
     String name = file.getFileName().toString();
     String kind = name.startsWith("log.") ? "log" : "snapshot";
-    // -1 is the answer for whatever is neither.
+    // The zxid is -1 for any other file.
     long first = Util.getZxidFromName(name, kind);
-    return first >= 0 && first < transaction;
+    return first >= 0 && first < zxid;
   }
 
   @Override

@@ -1,19 +1,19 @@
 package org.tallyring.standalone;
 
 /**
- * One server of a ZooKeeper ensemble, as all of them know it.
+ * The id and address of one server of a ZooKeeper ensemble.
  *
- * @param id its number in the ensemble, 1 to 255
- * @param host where the others reach it, and where it listens for them; an IPv6 address without its
+ * @param id the server id, 1 to 255
+ * @param host the address on which it listens for the other servers; an IPv6 address has no
  *     brackets
- * @param quorumPort where it takes followers while it leads
- * @param electionPort where it takes votes
+ * @param quorumPort the port to which followers connect while it leads
+ * @param electionPort the port for leader election
  */
 public record ZooKeeperPeer(int id, String host, int quorumPort, int electionPort) {
 
-  /** As ZooKeeper's own configuration has it. */
+  /** Formats the address for a {@code server.N} property. */
   String address() {
-    String written = host.contains(":") ? "[" + host + "]" : host;
-    return written + ":" + quorumPort + ":" + electionPort;
+    String bracketed = host.contains(":") ? "[" + host + "]" : host;
+    return bracketed + ":" + quorumPort + ":" + electionPort;
   }
 }

@@ -4,18 +4,18 @@ import java.util.Properties;
 import org.apache.zookeeper.server.NettyServerCnxnFactory;
 import org.apache.zookeeper.server.ServerCnxnFactory;
 
-/** Whom the port of a ZooKeeper server takes. */
+/** The TLS mode of a ZooKeeper server's client port. */
 public enum ZooKeeperPort {
-  /** Who does not encrypt. */
+  /** Plaintext only. */
   PLAIN,
-  /** Both, while a cluster changes from one to the other. */
+  /** Plaintext and TLS, while a cluster migrates from one to the other. */
   EITHER,
-  /** Who encrypts, and shows a certificate of the cluster's authority. */
+  /** Mutual TLS only, with a client certificate signed by the cluster's CA. */
   ENCRYPTED;
 
   /**
-   * Tells ZooKeeper, which reads it from properties of the process. With what to encrypt it has to
-   * know already.
+   * Sets the system properties from which ZooKeeper reads the mode. Its key and trust stores must
+   * be configured already.
    */
   void prepare() {
     if (this == PLAIN) {
@@ -28,8 +28,8 @@ public enum ZooKeeperPort {
     System.setProperty("zookeeper.authProvider.x509", CertifiedClients.class.getName());
   }
 
-  /** Adds where a server listens to the properties of its configuration file. */
-  void describe(Properties properties, String host, int port) {
+  /** Adds the listen address and port to a ZooKeeper configuration. */
+  void configure(Properties properties, String host, int port) {
     String name = this == ENCRYPTED ? "secureClientPort" : "clientPort";
     properties.setProperty(name + "Address", host);
     properties.setProperty(name, Integer.toString(port));

@@ -16,7 +16,7 @@ final class LocalZooKeeperTest {
   private static final int SESSION_MILLIS = 60_000;
 
   @Test
-  void locksOfAKilledProcessEndAtTheNextStart(@TempDir Path data) throws Exception {
+  void endSessionsReleasesTheLocksOfAKilledProcess(@TempDir Path data) throws Exception {
     ZooKeeper killed;
     try (LocalZooKeeper server = start(data)) {
       killed = connect(server);

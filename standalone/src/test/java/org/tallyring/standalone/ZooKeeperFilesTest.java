@@ -12,15 +12,15 @@ import org.apache.zookeeper.ZooKeeper;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a ZooKeeper server leaves behind at each start. */
+/** Tests the purge of the files that ZooKeeper writes at each start. */
 final class ZooKeeperFilesTest {
 
   @Test
-  void newerSnapshotsMakeOldFilesSuperfluous(@TempDir Path data) throws Exception {
+  void purgesOldSnapshotsAndLogsWithoutLosingData(@TempDir Path data) throws Exception {
     for (int start = 0; start < 5; start++) {
       write(data, "/start-" + start);
     }
-    // Each start looks, too, but may be over before it has done so.
+    // Each start also purges, but the server may have stopped before that ran.
     new ZooKeeperFiles(data).deleteOld();
 
     assertThat(names(data, "snapshot.")).hasSize(3);

@@ -9,26 +9,26 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Finds out why no connection came about: a channel only says that. Nobody who listens is another
- * matter than somebody who does not speak gRPC.
+ * Diagnoses a failed connection with a plain socket. A gRPC channel's state does not distinguish a
+ * closed port from an endpoint that does not speak gRPC.
  */
 final class ConnectionDiagnosis {
 
-  private static final int LIMIT_MILLIS = 1_000;
+  private static final int CONNECT_TIMEOUT_MILLIS = 1_000;
 
   private ConnectionDiagnosis() {}
 
-  /** Returns null if somebody listens there now. */
+  /** Returns why the server is unreachable; null if it accepts a TCP connection. */
   static @Nullable CliException reason(HostPort server) {
     InetSocketAddress address = new InetSocketAddress(server.host(), server.port());
     if (address.isUnresolved()) {
       return ErrorAdvice.unknownHost(server);
     }
     try (Socket socket = new Socket()) {
-      socket.connect(address, LIMIT_MILLIS);
+      socket.connect(address, CONNECT_TIMEOUT_MILLIS);
       return null;
     } catch (SocketTimeoutException e) {
-      return ErrorAdvice.noAnswer(server, Duration.ofMillis(LIMIT_MILLIS));
+      return ErrorAdvice.noResponse(server, Duration.ofMillis(CONNECT_TIMEOUT_MILLIS));
     } catch (IOException e) {
       return ErrorAdvice.unreachable(server, e);
     }

@@ -11,41 +11,42 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** Says what a failed call means and what to do about it, in one line. */
+/** Turns a failed call into a one-line error that says what failed and what to do. */
 public final class ErrorAdvice {
 
   private ErrorAdvice() {}
 
-  /** Nobody listens there, or there is no way to it. */
-  static CliException unreachable(HostPort server, IOException why) {
+  /** The connection was refused, or there is no route to the host. */
+  static CliException unreachable(HostPort server, IOException cause) {
     return CliException.failed(
         "cannot reach "
             + server
             + ": "
-            + (why instanceof ConnectException ? "connection refused" : oneLine(why.getMessage()))
+            + (cause instanceof ConnectException
+                ? "connection refused"
+                : oneLine(cause.getMessage()))
             + "; start a cluster with `tally standalone`, or give its address with"
             + " --server HOST:PORT",
-        why);
+        cause);
   }
 
-  /** The name stands for no address. */
   static CliException unknownHost(HostPort server) {
     return CliException.failed(
         "cannot reach " + server + ": unknown host " + server.host() + "; check --server");
   }
 
-  /** Somebody listens and closes the connection, or says something else than a gRPC server. */
-  static CliException notTallyring(HostPort server, boolean encrypted, String distrust) {
-    String cannot = "cannot connect to " + server + ": ";
-    if (!distrust.isEmpty()) {
+  /** The endpoint accepts TCP connections, but the TLS or gRPC handshake fails. */
+  static CliException notTallyring(HostPort server, boolean encrypted, String certificateError) {
+    String prefix = "cannot connect to " + server + ": ";
+    if (!certificateError.isEmpty()) {
       return CliException.failed(
-          cannot
+          prefix
               + "its certificate is not trusted ("
-              + distrust
+              + certificateError
               + "); pass its CA certificate with --ca");
     }
     return CliException.failed(
-        cannot
+        prefix
             + "the endpoint does not respond as a Tallyring server; check that --server is"
             + " an aggregator, "
             + (encrypted
@@ -53,8 +54,8 @@ public final class ErrorAdvice {
                 : "and add --ca if it uses TLS"));
   }
 
-  /** It may be busy, stopped, or behind something that swallows packets. */
-  static CliException noAnswer(HostPort server, Duration waited) {
+  /** The server may be overloaded, paused, or behind a firewall that drops packets. */
+  static CliException noResponse(HostPort server, Duration waited) {
     return CliException.failed(
         "no response from "
             + server
@@ -63,42 +64,41 @@ public final class ErrorAdvice {
             + "; it may be overloaded: retry, or raise --timeout");
   }
 
-  /** A call that failed. */
   static CliException of(HostPort server, StatusRuntimeException failure) {
     Status status = failure.getStatus();
-    String said = oneLine(status.getDescription());
-    String next = next(Errors.reasonOf(failure));
-    if (!next.isEmpty()) {
-      return CliException.failed(said + "; " + next, failure);
+    String description = oneLine(status.getDescription());
+    String advice = advice(Errors.reasonOf(failure));
+    if (!advice.isEmpty()) {
+      return CliException.failed(description + "; " + advice, failure);
     }
     return switch (status.getCode()) {
-      case INVALID_ARGUMENT -> CliException.usage(said);
+      case INVALID_ARGUMENT -> CliException.usage(description);
       case DEADLINE_EXCEEDED ->
           CliException.failed(
               "no response from " + server + " in time; retry, or raise --timeout", failure);
       case UNAVAILABLE ->
           CliException.failed(
-              server + " is not available (" + said + "); try again shortly", failure);
+              server + " is not available (" + description + "); try again shortly", failure);
       case UNIMPLEMENTED ->
           CliException.failed(
               server
                   + " does not implement this call; check that --server is an aggregator,"
                   + " not a shard",
               failure);
-      default -> CliException.failed(status.getCode() + ": " + said, failure);
+      default -> CliException.failed(status.getCode() + ": " + description, failure);
     };
   }
 
-  /** Whether the same call may succeed later without any other change. */
-  static boolean mayPass(StatusRuntimeException failure) {
+  /** Returns whether the same call may succeed later. */
+  static boolean isRetryable(StatusRuntimeException failure) {
     Status.Code code = failure.getStatus().getCode();
     return code == Status.Code.UNAVAILABLE
         || code == Status.Code.DEADLINE_EXCEEDED
         || Errors.retryDelayOf(failure).isPresent();
   }
 
-  /** What to do next; empty when the error itself says so. */
-  private static String next(ErrorReason reason) {
+  /** Returns the next step for the user; empty if there is nothing to add to the error. */
+  private static String advice(ErrorReason reason) {
     return switch (reason) {
       case ERROR_REASON_NAMESPACE_NOT_FOUND ->
           "list namespaces with `tally namespace list`, or create one with `tally"

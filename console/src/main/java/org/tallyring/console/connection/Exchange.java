@@ -12,20 +12,20 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * A call in which each message is answered before the next one is sent. Used by one thread.
+ * A bidirectional stream on which each request waits for its response. Not thread-safe.
  *
- * @param <Q> what is sent
- * @param <R> what is answered
+ * @param <Q> the request type
+ * @param <R> the response type
  */
 public final class Exchange<Q, R> {
 
-  /** How long an answer may take: a part of a snapshot is stored meanwhile. */
-  private static final long ANSWER_SECONDS = 120;
+  /** Long enough for the server to store one part of a snapshot. */
+  private static final long RESPONSE_TIMEOUT_SECONDS = 120;
 
-  private record Answer<R>(@Nullable R answer, @Nullable StatusRuntimeException failure) {}
+  private record Result<R>(@Nullable R response, @Nullable StatusRuntimeException failure) {}
 
   private final HostPort server;
-  private final BlockingQueue<Answer<R>> answers = new ArrayBlockingQueue<>(16);
+  private final BlockingQueue<Result<R>> results = new ArrayBlockingQueue<>(16);
   private final StreamObserver<Q> requests;
 
   Exchange(HostPort server, Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
@@ -35,14 +35,14 @@ public final class Exchange<Q, R> {
 
   private final class Receiver implements StreamObserver<R> {
     @Override
-    public void onNext(R answer) {
-      answers.add(new Answer<>(answer, null));
+    public void onNext(R response) {
+      results.add(new Result<>(response, null));
     }
 
     @Override
     public void onError(Throwable failure) {
-      answers.add(
-          new Answer<>(
+      results.add(
+          new Result<>(
               null,
               new StatusRuntimeException(
                   Status.fromThrowable(failure), Status.trailersFromThrowable(failure))));
@@ -50,8 +50,8 @@ public final class Exchange<Q, R> {
 
     @Override
     public void onCompleted() {
-      answers.add(
-          new Answer<>(
+      results.add(
+          new Result<>(
               null,
               Status.UNAVAILABLE
                   .withDescription("the server ended the call")
@@ -60,28 +60,28 @@ public final class Exchange<Q, R> {
   }
 
   /**
-   * Sends a message and waits for its answer.
+   * Sends a request and waits for its response.
    *
-   * @throws CliException if the answer is an error, or none came
+   * @throws CliException if the call fails or times out
    */
   public R ask(Q message) {
     requests.onNext(message);
     try {
-      Answer<R> answer = answers.poll(ANSWER_SECONDS, TimeUnit.SECONDS);
-      if (answer == null) {
+      Result<R> response = results.poll(RESPONSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      if (response == null) {
         throw ErrorAdvice.of(server, Status.DEADLINE_EXCEEDED.asRuntimeException());
       }
-      if (answer.failure() != null) {
-        throw ErrorAdvice.of(server, answer.failure());
+      if (response.failure() != null) {
+        throw ErrorAdvice.of(server, response.failure());
       }
-      return Objects.requireNonNull(answer.answer());
+      return Objects.requireNonNull(response.response());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw CliException.failed("interrupted");
     }
   }
 
-  /** Says that nothing comes any more. */
+  /** Half-closes the stream. */
   public void end() {
     requests.onCompleted();
   }

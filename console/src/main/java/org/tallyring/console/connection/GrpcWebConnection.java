@@ -18,15 +18,15 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.credential.Credentials;
 
 /**
- * A connection on which an aggregator is asked by gRPC-Web: HTTP/1.1 with the status behind the
- * message, which needs nothing but a socket. It takes whole answers and nothing else; the first
- * failure ends it. Used by one thread.
+ * A minimal gRPC-Web client for an aggregator. The protocol is HTTP/1.1 with the status in a
+ * trailing frame, so it needs only a socket. Accepts only complete, successful responses, and must
+ * not be reused after a failure. Not thread-safe.
  */
 final class GrpcWebConnection implements AutoCloseable {
 
   private static final String CONTENT_TYPE = "application/grpc-web+proto";
 
-  /** Before each message and the status: what follows, and how many bytes of it. */
+  /** Each frame starts with a type byte and a 4-byte length. */
   private static final int PREFIX_BYTES = 5;
 
   private static final byte MESSAGE = 0;
@@ -35,65 +35,64 @@ final class GrpcWebConnection implements AutoCloseable {
   private static final int MAX_HEADER_BYTES = 16 << 10;
 
   private final HostPort server;
-  private final Duration limit;
+  private final Duration timeout;
   private final Credentials credentials;
-  private final int maxAnswerBytes;
+  private final int maxResponseBytes;
   private @Nullable Socket socket;
   private @Nullable InputStream in;
 
   /**
-   * A connection that is made at the first question.
+   * Creates a connection, which is opened by the first call.
    *
-   * @param limit how long it may take to be made, and each answer to begin
+   * @param timeout the timeout for connecting and for each read
    */
-  GrpcWebConnection(HostPort server, Duration limit, Credentials credentials, int maxAnswerBytes) {
+  GrpcWebConnection(
+      HostPort server, Duration timeout, Credentials credentials, int maxResponseBytes) {
     this.server = server;
-    this.limit = limit;
+    this.timeout = timeout;
     this.credentials = credentials;
-    this.maxAnswerBytes = maxAnswerBytes;
+    this.maxResponseBytes = maxResponseBytes;
   }
 
   /**
-   * Asks and waits for the answer.
+   * Sends a request and waits for the response message.
    *
-   * @param method with its service
-   * @param question the message
-   * @throws IOException if anything else came than an answer, or nothing in time
+   * @param method the full method name, including the service
+   * @throws IOException on a timeout, an error status or a malformed response
    */
-  byte[] ask(String method, byte[] question) throws IOException {
+  byte[] call(String method, byte[] payload) throws IOException {
     if (socket == null) {
-      // Known before it is connected, so that it is closed whatever becomes of it.
+      // Assigned before connecting, so that close() releases it if connecting fails.
       socket = new Socket();
-      socket = connected(socket);
+      socket = connect(socket);
       in = new BufferedInputStream(socket.getInputStream());
     }
     if (in == null) {
       throw new EOFException("closed");
     }
-    socket.getOutputStream().write(request(method, question));
+    socket.getOutputStream().write(request(method, payload));
     return message(body(in));
   }
 
-  private Socket connected(Socket plain) throws IOException {
-    int limitMillis = Math.toIntExact(Math.max(1, limit.toMillis()));
-    plain.connect(new InetSocketAddress(server.host(), server.port()), limitMillis);
-    plain.setSoTimeout(limitMillis);
+  private Socket connect(Socket plain) throws IOException {
+    int timeoutMillis = Math.toIntExact(Math.max(1, timeout.toMillis()));
+    plain.connect(new InetSocketAddress(server.host(), server.port()), timeoutMillis);
+    plain.setSoTimeout(timeoutMillis);
     plain.setTcpNoDelay(true);
-    SSLContext encryption = credentials.context().orElse(null);
-    if (encryption == null) {
+    SSLContext tls = credentials.context().orElse(null);
+    if (tls == null) {
       return plain;
     }
-    SSLSocket encrypted =
-        (SSLSocket)
-            encryption.getSocketFactory().createSocket(plain, server.host(), server.port(), true);
-    SSLParameters parameters = encrypted.getSSLParameters();
-    // Without it any certificate of the authority would do, whoever's it is.
+    SSLSocket tlsSocket =
+        (SSLSocket) tls.getSocketFactory().createSocket(plain, server.host(), server.port(), true);
+    SSLParameters parameters = tlsSocket.getSSLParameters();
+    // Verifies the host name. Otherwise any certificate of the CA would be accepted.
     parameters.setEndpointIdentificationAlgorithm("HTTPS");
-    encrypted.setSSLParameters(parameters);
-    return encrypted;
+    tlsSocket.setSSLParameters(parameters);
+    return tlsSocket;
   }
 
-  private byte[] request(String method, byte[] question) {
+  private byte[] request(String method, byte[] payload) {
     String token =
         credentials.token().map(text -> "authorization: Bearer " + text + "\r\n").orElse("");
     byte[] header =
@@ -108,36 +107,36 @@ final class GrpcWebConnection implements AutoCloseable {
                 + CONTENT_TYPE
                 + "\r\n"
                 + "content-length: "
-                + (PREFIX_BYTES + question.length)
+                + (PREFIX_BYTES + payload.length)
                 + "\r\n\r\n")
             .getBytes(ISO_8859_1);
-    return ByteBuffer.allocate(header.length + PREFIX_BYTES + question.length)
+    return ByteBuffer.allocate(header.length + PREFIX_BYTES + payload.length)
         .put(header)
         .put(MESSAGE)
-        .putInt(question.length)
-        .put(question)
+        .putInt(payload.length)
+        .put(payload)
         .array();
   }
 
-  private byte[] body(InputStream answer) throws IOException {
-    if (!line(answer).startsWith("HTTP/1.1 200")) {
+  private byte[] body(InputStream response) throws IOException {
+    if (!line(response).startsWith("HTTP/1.1 200")) {
       throw new IOException("the HTTP status is not 200");
     }
     int length = -1;
-    boolean understood = false;
-    for (String header = line(answer); !header.isEmpty(); header = line(answer)) {
+    boolean isGrpcWeb = false;
+    for (String header = line(response); !header.isEmpty(); header = line(response)) {
       int colon = header.indexOf(':');
       String value = header.substring(colon + 1).strip();
       switch (header.substring(0, Math.max(0, colon)).toLowerCase(Locale.ROOT)) {
         case "content-length" -> length = Integer.parseInt(value);
-        case "content-type" -> understood = value.equals(CONTENT_TYPE);
+        case "content-type" -> isGrpcWeb = value.equals(CONTENT_TYPE);
         default -> {}
       }
     }
-    if (!understood || length < 0 || length > maxAnswerBytes) {
+    if (!isGrpcWeb || length < 0 || length > maxResponseBytes) {
       throw new IOException("the response has an unexpected content type or length");
     }
-    byte[] body = answer.readNBytes(length);
+    byte[] body = response.readNBytes(length);
     if (body.length < length) {
       throw new EOFException("the response is truncated");
     }
@@ -157,28 +156,28 @@ final class GrpcWebConnection implements AutoCloseable {
     return line.toString();
   }
 
-  /** The only message of an answer, if the status behind it says that all is well. */
+  /** Returns the single message of a response body, if the trailing status is OK. */
   private static byte[] message(byte[] body) throws IOException {
-    ByteBuffer left = ByteBuffer.wrap(body);
-    byte[] message = part(left, MESSAGE);
-    String status = new String(part(left, STATUS), ISO_8859_1);
+    ByteBuffer buffer = ByteBuffer.wrap(body);
+    byte[] message = frame(buffer, MESSAGE);
+    String status = new String(frame(buffer, STATUS), ISO_8859_1);
     if (!status.lines().anyMatch("grpc-status: 0"::equals)) {
       throw new IOException(status);
     }
     return message;
   }
 
-  private static byte[] part(ByteBuffer left, byte kind) throws IOException {
-    if (left.remaining() < PREFIX_BYTES || left.get() != kind) {
+  private static byte[] frame(ByteBuffer buffer, byte type) throws IOException {
+    if (buffer.remaining() < PREFIX_BYTES || buffer.get() != type) {
       throw new IOException("the response lacks the expected gRPC-Web frame");
     }
-    int length = left.getInt();
-    if (length < 0 || length > left.remaining()) {
+    int length = buffer.getInt();
+    if (length < 0 || length > buffer.remaining()) {
       throw new IOException("a gRPC-Web frame has the invalid length " + length);
     }
-    byte[] part = new byte[length];
-    left.get(part);
-    return part;
+    byte[] frame = new byte[length];
+    buffer.get(frame);
+    return frame;
   }
 
   @Override
@@ -186,8 +185,8 @@ final class GrpcWebConnection implements AutoCloseable {
     if (socket != null) {
       try {
         socket.close();
-      } catch (IOException nobodyMinds) {
-        // Nothing is to come from it any more.
+      } catch (IOException ignored) {
+        // The connection is no longer needed.
       }
     }
     in = null;

@@ -13,11 +13,11 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Calls that go without a channel, since setting one up takes longer than most answers.
+ * Sends calls over gRPC-Web, because setting up a gRPC channel takes longer than most queries.
  *
- * <p>Only questions go this way, and only answers come back by it. Any other end of a call says
- * nothing but that: whoever made it has to make it again over a channel, which does everything and
- * knows what is wrong. Used by one thread.
+ * <p>Supports only safe (read-only) unary calls. Any other call, and any failure, ends as
+ * UNAVAILABLE. The caller must then retry on a channel, which supports every call and reports the
+ * actual error. Not thread-safe.
  */
 final class GrpcWebInterceptor implements ClientInterceptor, AutoCloseable {
 
@@ -38,12 +38,12 @@ final class GrpcWebInterceptor implements ClientInterceptor, AutoCloseable {
     connection.close();
   }
 
-  /** Does all its work when the question is complete. */
+  /** Performs the whole call synchronously in {@link #halfClose}. */
   private final class Call<Q, R> extends ClientCall<Q, R> {
 
     private final MethodDescriptor<Q, R> method;
-    private @Nullable Listener<R> caller;
-    private @Nullable Q question;
+    private @Nullable Listener<R> responseListener;
+    private @Nullable Q requestMessage;
 
     Call(MethodDescriptor<Q, R> method) {
       this.method = method;
@@ -51,40 +51,40 @@ final class GrpcWebInterceptor implements ClientInterceptor, AutoCloseable {
 
     @Override
     public void start(Listener<R> listener, Metadata headers) {
-      caller = listener;
+      responseListener = listener;
     }
 
     @Override
     public void sendMessage(Q message) {
-      question = message;
+      requestMessage = message;
     }
 
     @Override
     public void halfClose() {
-      if (caller == null) {
+      if (responseListener == null) {
         throw new IllegalStateException("not started");
       }
-      R answer;
+      R response;
       try {
-        answer = answer();
-      } catch (IOException | RuntimeException notThisWay) {
-        caller.onClose(Status.UNAVAILABLE.withCause(notThisWay), new Metadata());
+        response = response();
+      } catch (IOException | RuntimeException failure) {
+        responseListener.onClose(Status.UNAVAILABLE.withCause(failure), new Metadata());
         return;
       }
-      caller.onMessage(answer);
-      caller.onClose(Status.OK, new Metadata());
+      responseListener.onMessage(response);
+      responseListener.onClose(Status.OK, new Metadata());
     }
 
-    private R answer() throws IOException {
-      if (question == null
+    private R response() throws IOException {
+      if (requestMessage == null
           || !method.isSafe()
           || method.getType() != MethodDescriptor.MethodType.UNARY) {
         throw new IOException(method.getFullMethodName() + " is not a safe unary call");
       }
-      try (InputStream message = method.streamRequest(question)) {
+      try (InputStream message = method.streamRequest(requestMessage)) {
         return method.parseResponse(
             new ByteArrayInputStream(
-                connection.ask(method.getFullMethodName(), message.readAllBytes())));
+                connection.call(method.getFullMethodName(), message.readAllBytes())));
       }
     }
 

@@ -3,30 +3,30 @@ package org.tallyring.console.connection;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Where something listens.
+ * A server address.
  *
- * @param host a name or an address; an IPv6 address without its brackets
+ * @param host a host name or IP address; an IPv6 address has no brackets
  * @param port 1-65535
  */
 public record HostPort(String host, int port) {
 
-  /** The rule, for messages. */
+  /** The syntax, for error messages. */
   public static final String RULE = "HOST:PORT, for example 127.0.0.1:7070";
 
   private static final String HTTP = "http://";
   private static final String HTTPS = "https://";
 
-  /** Whether a server printed an address of encrypted connections. */
+  /** Returns whether an address starts with {@code https://}. */
   public static boolean isEncrypted(String text) {
     return text.startsWith(HTTPS);
   }
 
   /**
-   * Reads {@code host:port} or {@code [ipv6]:port}. The address that a server prints when it is
-   * ready, {@code http://host:port}, is understood too, because people copy it.
+   * Parses {@code host:port} or {@code [ipv6]:port}. Also accepts {@code http://host:port}, because
+   * users copy it from a server's startup message.
    *
-   * @param name what it is for, for the message
-   * @throws CliException if it is neither
+   * @param name the option name for error messages
+   * @throws CliException if the address is malformed
    */
   public static HostPort parse(String name, String text) {
     String address =
@@ -51,7 +51,7 @@ public record HostPort(String host, int port) {
     return new HostPort(host, port);
   }
 
-  /** The port, or 0 if the text is not one. */
+  /** Returns the port, or 0 if the string is not a valid port. */
   private static int port(String text) {
     boolean digits = text.chars().allMatch(c -> c >= '0' && c <= '9');
     if (text.isEmpty() || text.length() > 5 || !digits) {
@@ -61,7 +61,7 @@ public record HostPort(String host, int port) {
     return port <= 65_535 ? port : 0;
   }
 
-  /** As {@link #parse} reads it. */
+  /** Formats the address for {@link #parse}. */
   @Override
   public String toString() {
     return host.contains(":") ? "[" + host + "]:" + port : host + ":" + port;

@@ -8,29 +8,29 @@ import io.grpc.MethodDescriptor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** A channel that is made when the first call needs it. Thread-safe. */
+/** A channel that is created on first use. Thread-safe. */
 final class LazyChannel extends Channel implements AutoCloseable {
 
   private final String authority;
-  private final Supplier<ManagedChannel> maker;
+  private final Supplier<ManagedChannel> factory;
   private @Nullable ManagedChannel channel;
 
-  LazyChannel(String authority, Supplier<ManagedChannel> maker) {
+  LazyChannel(String authority, Supplier<ManagedChannel> factory) {
     this.authority = authority;
-    this.maker = maker;
+    this.factory = factory;
   }
 
-  /** The channel itself. */
-  synchronized ManagedChannel made() {
+  /** Returns the underlying channel, creating it if necessary. */
+  synchronized ManagedChannel delegate() {
     if (channel == null) {
-      channel = maker.get();
+      channel = factory.get();
     }
     return channel;
   }
 
   @Override
   public <Q, R> ClientCall<Q, R> newCall(MethodDescriptor<Q, R> method, CallOptions options) {
-    return made().newCall(method, options);
+    return delegate().newCall(method, options);
   }
 
   @Override

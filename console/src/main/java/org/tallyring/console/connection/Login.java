@@ -10,14 +10,14 @@ import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.credential.ShownToken;
 
 /**
- * As whom a server is asked, and whether the connection is encrypted.
+ * The TLS and authentication options of a command.
  *
- * @param encrypted whether it is
- * @param authorities whose certificates servers may show; null for those that the JDK knows
- * @param certificate what is shown to them; null for none
- * @param key its key; null for none
- * @param tokenFile where the token is; null for none
- * @param token the token; null for none
+ * @param encrypted whether to use TLS
+ * @param authorities the trusted CA certificates; null for the JDK's trust store
+ * @param certificate the client certificate; null for none
+ * @param key its private key; null for none
+ * @param tokenFile a file with the bearer token, which overrides {@code token}; null for none
+ * @param token the bearer token; null for none
  */
 public record Login(
     boolean encrypted,
@@ -27,7 +27,7 @@ public record Login(
     @Nullable Path tokenFile,
     @Nullable String token) {
 
-  /** As nobody, and not encrypted. */
+  /** Anonymous and plaintext. */
   public static final Login NONE = new Login(false, null, null, null, null, null);
 
   /** An admin login over TLS, from the files of a CA certificate and a token. */
@@ -36,12 +36,12 @@ public record Login(
   }
 
   /**
-   * For a connection of our own.
+   * Loads the credentials for a direct connection.
    *
    * @throws CliException if a file cannot be used
    */
   public Credentials credentials() {
-    return usable(
+    return orUsageError(
         () ->
             Credentials.of(
                 encrypted ? CertificateFiles.open(certificate, key, authorities) : null,
@@ -51,7 +51,7 @@ public record Login(
   }
 
   /**
-   * For a client.
+   * Applies these options to a client builder.
    *
    * @throws CliException if a file cannot be used
    */
@@ -74,7 +74,7 @@ public record Login(
     return client;
   }
 
-  private static <T> T usable(Supplier<T> read) {
+  private static <T> T orUsageError(Supplier<T> read) {
     try {
       return read.get();
     } catch (IllegalArgumentException e) {

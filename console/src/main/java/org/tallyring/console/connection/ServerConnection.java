@@ -26,35 +26,33 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.AdminServiceGrpc.AdminServiceBlockingStub;
 
 /**
- * A connection to the server that the command line names, usually an aggregator. Used by one
- * thread.
+ * A blocking connection to the server named on the command line, usually an aggregator. Not
+ * thread-safe.
  *
- * <p>A person waits for the answer, so {@link #call} gives up soon, and says whether nobody answers
- * there or somebody answered with an error. {@link #callWithin} is for what must not be given up
- * lightly.
+ * <p>{@link #call} is for interactive use: it fails quickly, and distinguishes an unreachable
+ * server from an error response. {@link #callWithin} retries for longer.
  */
 public final class ServerConnection implements AutoCloseable {
 
   /**
-   * After how long without a word a server is asked whether it is still there. Shards permit a ping
-   * every 10 s; an aggregator answers them all.
+   * Idle time before a keepalive ping. Shards permit a ping every 10 s; aggregators have no limit.
    */
-  private static final long PING_SECONDS = 30;
+  private static final long KEEPALIVE_SECONDS = 30;
 
-  private static final long PING_ANSWER_SECONDS = 10;
+  private static final long KEEPALIVE_TIMEOUT_SECONDS = 10;
 
-  /** How long {@link #call} repeats what the server says will work in a moment. */
-  private static final Duration PASSING_LIMIT = Duration.ofSeconds(3);
+  /** How long {@link #call} retries errors that carry a retry delay. */
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(3);
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-  /** How long something that does not speak gRPC may be a server that is just starting. */
-  private static final Duration STARTING_LIMIT = Duration.ofSeconds(1);
+  /** How long handshake failures are tolerated, because the server may be starting. */
+  private static final Duration STARTUP_GRACE = Duration.ofSeconds(1);
 
-  /** What an attempt gets although time is up, so that it ends with what is wrong. */
-  private static final Duration LAST_ATTEMPT = Duration.ofSeconds(1);
+  /** The minimum connect timeout, so that an attempt at the deadline still finds the cause. */
+  private static final Duration MIN_ATTEMPT_TIMEOUT = Duration.ofSeconds(1);
 
-  /** 10,000 keys of the greatest length, and their counts. */
+  /** Fits 10,000 keys of maximum length with their counts. */
   private static final int MAX_INBOUND_BYTES = 16 << 20;
 
   /** gRPC-Web gets this fraction of the connect timeout before a channel is tried. */
@@ -82,7 +80,7 @@ public final class ServerConnection implements AutoCloseable {
   }
 
   /**
-   * A connection that is made at the first call, and given up as {@code timeouts} says.
+   * Creates a connection, which is opened by the first call.
    *
    * @throws CliException if a file of the login cannot be used
    */
@@ -104,38 +102,38 @@ public final class ServerConnection implements AutoCloseable {
   private static ManagedChannel channel(HostPort server, Credentials credentials) {
     return Grpc.newChannelBuilder(server.toString(), credentials.forChannel())
         .maxInboundMessageSize(MAX_INBOUND_BYTES)
-        .keepAliveTime(PING_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(PING_ANSWER_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTime(KEEPALIVE_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .disableRetry()
         .build();
   }
 
-  /** The channel, to make stubs of. */
+  /** Returns the channel on which to create stubs. */
   public Channel channel() {
     return channel;
   }
 
   /**
-   * Makes a call.
+   * Makes a unary call, over gRPC-Web if possible.
    *
-   * @throws CliException if nobody answers within seconds, or the answer is an error
+   * @throws CliException if the server is unreachable, times out or returns an error
    */
   public <S extends AbstractBlockingStub<S>, T> T call(S stub, Function<S, T> rpc) {
     if (grpcWeb != null) {
       try {
         return rpc.apply(stub.withInterceptors(grpcWeb));
-      } catch (StatusRuntimeException notThisWay) {
+      } catch (StatusRuntimeException useChannel) {
         grpcWeb.close();
         grpcWeb = null;
       }
     }
     awaitConnected(timeouts.connection());
-    long giveUpAt = System.nanoTime() + PASSING_LIMIT.toNanos();
+    long deadline = System.nanoTime() + RETRY_TIMEOUT.toNanos();
     while (true) {
       try {
         return rpc.apply(withDeadline(stub, timeouts.answer()));
       } catch (StatusRuntimeException e) {
-        if (Errors.retryDelayOf(e).isEmpty() || System.nanoTime() - giveUpAt >= 0) {
+        if (Errors.retryDelayOf(e).isEmpty() || System.nanoTime() - deadline >= 0) {
           throw ErrorAdvice.of(server, e);
         }
         pause(Errors.retryDelayOf(e).orElse(RETRY_DELAY));
@@ -143,41 +141,41 @@ public final class ServerConnection implements AutoCloseable {
     }
   }
 
-  /** Makes a call of the admin service, as {@link #call}. */
+  /** Calls the admin service through {@link #call}. */
   public <T> T admin(Function<AdminServiceBlockingStub, T> rpc) {
     return call(AdminServiceGrpc.newBlockingStub(channel), rpc);
   }
 
   /**
-   * Makes a call that may be repeated without harm, again and again until it is answered.
+   * Makes an idempotent call, and retries it until it succeeds or the time is up.
    *
-   * @param limit after how long to give up
-   * @param onWaiting told once, when it does not work at once, why
-   * @throws CliException if the answer is an error that will not pass, or none came in time
+   * @param limit the total time for all attempts
+   * @param onWaiting notified once, of the first retryable failure
+   * @throws CliException on a non-retryable error, or when the time is up
    */
   public <S extends AbstractBlockingStub<S>, T> T callWithin(
       Duration limit, S stub, Function<S, T> rpc, Consumer<CliException> onWaiting) {
-    long giveUpAt = System.nanoTime() + limit.toNanos();
-    boolean told = false;
+    long deadline = System.nanoTime() + limit.toNanos();
+    boolean notified = false;
     while (true) {
-      Duration left = Duration.ofNanos(giveUpAt - System.nanoTime());
+      Duration remaining = Duration.ofNanos(deadline - System.nanoTime());
       CliException failure;
       try {
-        awaitConnected(shorter(longer(left, LAST_ATTEMPT), timeouts.connection()));
-        return rpc.apply(withDeadline(stub, shorter(left, timeouts.answer())));
+        awaitConnected(shorter(longer(remaining, MIN_ATTEMPT_TIMEOUT), timeouts.connection()));
+        return rpc.apply(withDeadline(stub, shorter(remaining, timeouts.answer())));
       } catch (StatusRuntimeException e) {
         failure = ErrorAdvice.of(server, e);
-        if (!ErrorAdvice.mayPass(e)) {
+        if (!ErrorAdvice.isRetryable(e)) {
           throw failure;
         }
       } catch (CliException unreachable) {
         failure = unreachable;
       }
-      if (!told) {
-        told = true;
+      if (!notified) {
+        notified = true;
         onWaiting.accept(failure);
       }
-      if (System.nanoTime() - giveUpAt >= 0) {
+      if (System.nanoTime() - deadline >= 0) {
         throw failure;
       }
       pause(RETRY_DELAY);
@@ -185,43 +183,41 @@ public final class ServerConnection implements AutoCloseable {
   }
 
   /**
-   * Takes the answers of a stream as they come, without a limit of time. When the server goes away
-   * the call is made again, for ever, as soon as it is back.
+   * Consumes a server stream without a deadline. Once a response has arrived, it reconnects
+   * indefinitely after retryable failures.
    *
-   * @param rpc makes the call, going on where the answers taken so far ended
-   * @param take takes an answer
-   * @param onWaiting told when the server goes away, why
-   * @throws CliException if nobody answers at first, or the stream ends with an error that will not
-   *     pass
+   * @param rpc starts the call, resuming after the responses consumed so far
+   * @param onWaiting notified once per outage
+   * @throws CliException if the call fails before the first response, or with a non-retryable error
    */
   public <T> void follow(
-      Supplier<Iterator<T>> rpc, Consumer<T> take, Consumer<CliException> onWaiting) {
-    boolean taken = false;
-    boolean told = true;
+      Supplier<Iterator<T>> rpc, Consumer<T> consumer, Consumer<CliException> onWaiting) {
+    boolean received = false;
+    boolean notified = true;
     while (true) {
       CliException failure;
       try {
         awaitConnected(timeouts.connection());
-        Iterator<T> answers = rpc.get();
-        while (answers.hasNext()) {
-          take.accept(answers.next());
-          taken = true;
-          told = false;
+        Iterator<T> responses = rpc.get();
+        while (responses.hasNext()) {
+          consumer.accept(responses.next());
+          received = true;
+          notified = false;
         }
         return;
       } catch (StatusRuntimeException e) {
         failure = ErrorAdvice.of(server, e);
-        if (!ErrorAdvice.mayPass(e)) {
+        if (!ErrorAdvice.isRetryable(e)) {
           throw failure;
         }
       } catch (CliException unreachable) {
         failure = unreachable;
       }
-      if (!taken) {
+      if (!received) {
         throw failure;
       }
-      if (!told) {
-        told = true;
+      if (!notified) {
+        notified = true;
         onWaiting.accept(failure);
       }
       pause(RETRY_DELAY);
@@ -229,23 +225,23 @@ public final class ServerConnection implements AutoCloseable {
   }
 
   /**
-   * Takes the answers of a call that may take long and is not repeated.
+   * Consumes a server stream without a deadline and without retries.
    *
-   * @throws CliException if nobody answers within seconds, or the answer is an error
+   * @throws CliException if the server is unreachable or returns an error
    */
-  public <T> void read(Supplier<Iterator<T>> rpc, Consumer<T> take) {
+  public <T> void read(Supplier<Iterator<T>> rpc, Consumer<T> consumer) {
     awaitConnected(timeouts.connection());
     try {
-      rpc.get().forEachRemaining(take);
+      rpc.get().forEachRemaining(consumer);
     } catch (StatusRuntimeException e) {
       throw ErrorAdvice.of(server, e);
     }
   }
 
   /**
-   * Begins a call in which one message is answered after the other.
+   * Starts a bidirectional stream of alternating requests and responses.
    *
-   * @throws CliException if nobody answers within seconds
+   * @throws CliException if the server is unreachable
    */
   public <Q, R> Exchange<Q, R> exchange(Function<StreamObserver<R>, StreamObserver<Q>> rpc) {
     awaitConnected(timeouts.connection());
@@ -266,43 +262,42 @@ public final class ServerConnection implements AutoCloseable {
   }
 
   /**
-   * Waits for the server's greeting, so that nobody who listens is told from a slow answer. The
-   * time is measured from the first attempt: what this process needed to get there is not the
-   * server's.
+   * Waits for the handshake, to distinguish an unreachable server from a slow response. The timeout
+   * starts after the channel is created, so that this process's startup does not count.
    */
   private void awaitConnected(Duration limit) {
-    ManagedChannel channel = this.channel.made();
+    ManagedChannel channel = this.channel.delegate();
     ConnectivityState state = channel.getState(true);
     if (state == ConnectivityState.TRANSIENT_FAILURE) {
-      // That is the end of an earlier attempt; this one is new.
+      // This failure belongs to an earlier attempt.
       channel.resetConnectBackoff();
       state = ConnectivityState.CONNECTING;
     }
-    long begunAt = System.nanoTime();
-    long giveUpAt = begunAt + limit.toNanos();
+    long startNanos = System.nanoTime();
+    long deadline = startNanos + limit.toNanos();
     while (state != ConnectivityState.READY) {
-      long left = giveUpAt - System.nanoTime();
+      long remaining = deadline - System.nanoTime();
       if (state == ConnectivityState.TRANSIENT_FAILURE) {
         CliException reason = ConnectionDiagnosis.reason(server);
         if (reason != null) {
           throw reason;
         }
-        if (System.nanoTime() - begunAt >= STARTING_LIMIT.toNanos()) {
-          throw ErrorAdvice.notTallyring(server, login.encrypted(), whyNot());
+        if (System.nanoTime() - startNanos >= STARTUP_GRACE.toNanos()) {
+          throw ErrorAdvice.notTallyring(server, login.encrypted(), certificateError());
         }
-        // It may have begun to listen between the attempt and the look.
+        // The server may have started listening between the attempt and the diagnosis.
         pause(RETRY_DELAY);
         channel.resetConnectBackoff();
         state = channel.getState(true);
         continue;
       }
-      if (left <= 0) {
-        throw ErrorAdvice.noAnswer(server, limit);
+      if (remaining <= 0) {
+        throw ErrorAdvice.noResponse(server, limit);
       }
       CountDownLatch changed = new CountDownLatch(1);
       channel.notifyWhenStateChanged(state, changed::countDown);
       try {
-        changed.await(left, TimeUnit.NANOSECONDS);
+        changed.await(remaining, TimeUnit.NANOSECONDS);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw CliException.failed("interrupted while connecting to " + server, e);
@@ -311,11 +306,11 @@ public final class ServerConnection implements AutoCloseable {
     }
   }
 
-  /** What a channel that fails does not say by itself; empty if it is nothing about encryption. */
-  private String whyNot() {
+  /** Probes the channel for a certificate error; empty if it fails for another reason. */
+  private String certificateError() {
     try {
       HealthGrpc.newBlockingStub(channel)
-          .withDeadlineAfter(LAST_ATTEMPT.toNanos(), TimeUnit.NANOSECONDS)
+          .withDeadlineAfter(MIN_ATTEMPT_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
           .check(HealthCheckRequest.getDefaultInstance());
       return "";
     } catch (StatusRuntimeException failure) {

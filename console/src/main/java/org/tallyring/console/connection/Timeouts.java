@@ -3,18 +3,18 @@ package org.tallyring.console.connection;
 import java.time.Duration;
 
 /**
- * How long a person at a terminal waits for a server that may be there.
+ * The timeouts of an interactive command.
  *
- * @param connection how long it may take to accept a connection and greet
- * @param answer how long a single answer may take after that
+ * @param connection for connecting, including the handshake
+ * @param answer for each response after that
  */
 public record Timeouts(Duration connection, Duration answer) {
 
-  /** Busy machines have taken seconds to greet; the largest question is for 10,000 keys. */
+  /** A handshake can take seconds on a busy machine; the largest query is for 10,000 keys. */
   public static final Timeouts DEFAULT =
       new Timeouts(Duration.ofSeconds(15), Duration.ofSeconds(30));
 
-  /** The same for both. */
+  /** Uses one duration for both timeouts. */
   public static Timeouts of(Duration limit) {
     return new Timeouts(limit, limit);
   }

@@ -1,8 +1,8 @@
 package org.tallyring.console.failure;
 
 /**
- * Ends a command. Its message is the one line that the user reads after {@code tally: }: what is
- * wrong and what to do next.
+ * Ends a command with an exit code. The message is printed as one line after {@code tally: }, and
+ * says what failed and what to do.
  */
 public final class CliException extends RuntimeException {
 
@@ -20,33 +20,32 @@ public final class CliException extends RuntimeException {
     this.exitCode = exitCode;
   }
 
-  /** A valid command failed. */
+  /** Reports that a valid command failed. */
   public static CliException failed(String message) {
     return new CliException(ExitCode.FAILED, message);
   }
 
-  /** As {@link #failed(String)}, caused by {@code cause}. */
+  /** Reports that a valid command failed, with a cause. */
   public static CliException failed(String message, Throwable cause) {
     return new CliException(ExitCode.FAILED, message, cause);
   }
 
   /**
-   * It was asked for something that cannot be.
+   * Reports an invalid value.
    *
    * @param name the option, parameter or configuration key
-   * @param value what it was given
-   * @param expected the rule
+   * @param expected the rule that the value violates
    */
   public static CliException usage(String name, Object value, String expected) {
     return usage(name + ": " + value + " (expected: " + expected + ")");
   }
 
-  /** It was asked for something that cannot be; {@code message} says what, and what can. */
+  /** Reports a usage error. The message must say what is invalid and what is expected. */
   public static CliException usage(String message) {
     return new CliException(ExitCode.WRONG_USAGE, message);
   }
 
-  /** One of {@link ExitCode}. */
+  /** Returns an {@link ExitCode} constant. */
   public int exitCode() {
     return exitCode;
   }

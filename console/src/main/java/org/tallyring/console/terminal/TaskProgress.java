@@ -7,7 +7,7 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
-/** Shows how much of a long task is done, where somebody looks. Used by one thread. */
+/** A progress bar for a long task. Not thread-safe. */
 public final class TaskProgress implements AutoCloseable {
 
   private static final int UPDATE_MILLIS = 200;
@@ -20,12 +20,11 @@ public final class TaskProgress implements AutoCloseable {
   }
 
   /**
-   * Nothing done yet.
+   * Starts a progress bar with an unknown total.
    *
-   * @param task what is done
-   * @param unit of what, as {@code ranges}; may be empty
-   * @param visible whether somebody looks
-   * @param terminal where to draw it
+   * @param task the bar's caption
+   * @param unit the counted unit, such as {@code ranges}; may be empty
+   * @param visible false to draw nothing
    */
   public static TaskProgress of(String task, String unit, boolean visible, PrintStream terminal) {
     if (!visible) {
@@ -35,7 +34,7 @@ public final class TaskProgress implements AutoCloseable {
     return new TaskProgress((unit.isEmpty() ? builder : builder.setUnit(" " + unit, 1)).build());
   }
 
-  /** How every bar of this program looks. */
+  /** Returns a builder with the style that all progress bars share. */
   public static ProgressBarBuilder bar(String task, PrintStream terminal) {
     return new ProgressBarBuilder()
         .setTaskName(task)
@@ -45,7 +44,7 @@ public final class TaskProgress implements AutoCloseable {
         .clearDisplayOnFinish();
   }
 
-  /** Shows how much is done of how much. */
+  /** Updates the progress and the total. */
   public void at(long done, long total) {
     if (bar != null) {
       bar.maxHint(total);
@@ -53,7 +52,7 @@ public final class TaskProgress implements AutoCloseable {
     }
   }
 
-  /** Takes the bar away. */
+  /** Erases the bar. */
   @Override
   public void close() {
     if (bar != null) {

@@ -1,8 +1,8 @@
 package org.tallyring.console.terminal;
 
 /**
- * Text of files and servers on its way to a terminal, which takes some characters for commands:
- * they could move the cursor, or change what stands there already.
+ * Escapes strings from files and servers for a terminal, where control characters could move the
+ * cursor or overwrite earlier output.
  */
 public final class TerminalText {
 
@@ -13,26 +13,26 @@ public final class TerminalText {
     if (text.codePoints().noneMatch(TerminalText::isControl)) {
       return text;
     }
-    StringBuilder shown = new StringBuilder();
+    StringBuilder escaped = new StringBuilder();
     int previous = 0;
     for (int c : text.codePoints().toArray()) {
       switch (c) {
-        case '\n' -> shown.append("\\n");
-        case '\r' -> shown.append("\\r");
-        case '\t' -> shown.append("\\t");
+        case '\n' -> escaped.append("\\n");
+        case '\r' -> escaped.append("\\r");
+        case '\t' -> escaped.append("\\t");
         default -> {
           if (!isControl(c) || joins(previous, c)) {
-            shown.appendCodePoint(c);
+            escaped.appendCodePoint(c);
           } else {
             for (char unit : Character.toChars(c)) {
-              shown.append(String.format("\\u%04x", (int) unit));
+              escaped.append(String.format("\\u%04x", (int) unit));
             }
           }
         }
       }
       previous = c;
     }
-    return shown.toString();
+    return escaped.toString();
   }
 
   /** Format characters include the bidirectional controls and the zero-width characters. */

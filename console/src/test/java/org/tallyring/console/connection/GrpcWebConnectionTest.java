@@ -18,10 +18,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.credential.ShownToken;
 
-/** What is sent, and which answers are taken; a real aggregator answers in the system tests. */
+/** Tests the wire format against a fake server. The system tests use a real aggregator. */
 final class GrpcWebConnectionTest {
 
-  private static final int MAX_ANSWER_BYTES = 100;
+  private static final int MAX_RESPONSE_BYTES = 100;
 
   private static final String HEADER =
       "HTTP/1.1 200 OK\r\nContent-Type: application/grpc-web+proto\r\ncontent-length: ";
@@ -36,7 +36,7 @@ final class GrpcWebConnectionTest {
             new HostPort("127.0.0.1", server.getLocalPort()),
             Duration.ofSeconds(30),
             Credentials.of(null, ShownToken.of("secret")),
-            MAX_ANSWER_BYTES);
+            MAX_RESPONSE_BYTES);
   }
 
   @AfterEach
@@ -46,19 +46,19 @@ final class GrpcWebConnectionTest {
   }
 
   @Test
-  void questionsAreAnsweredOnOneConnection() throws Exception {
-    String answer = "\0\0\0\0\2hi\u0080\0\0\0\20grpc-status: 0\r\n";
-    CompletableFuture<String> asked =
-        answering(HEADER + answer.length() + "\r\n\r\n" + answer, "what?", "again?");
+  void reusesOneConnectionForSeveralCalls() throws Exception {
+    String body = "\0\0\0\0\2hi\u0080\0\0\0\20grpc-status: 0\r\n";
+    CompletableFuture<String> lastRequest =
+        serve(HEADER + body.length() + "\r\n\r\n" + body, "what?", "again?");
 
-    assertThat(connection.ask("a.Service/Get", "what?".getBytes(ISO_8859_1)))
+    assertThat(connection.call("a.Service/Get", "what?".getBytes(ISO_8859_1)))
         .asString()
         .isEqualTo("hi");
-    assertThat(connection.ask("a.Service/Get", "again?".getBytes(ISO_8859_1)))
+    assertThat(connection.call("a.Service/Get", "again?".getBytes(ISO_8859_1)))
         .asString()
         .isEqualTo("hi");
 
-    assertThat(asked.get())
+    assertThat(lastRequest.get())
         .startsWith("POST /a.Service/Get HTTP/1.1\r\n")
         .contains("\r\nauthorization: Bearer secret\r\n", "\r\ncontent-length: 11\r\n")
         .endsWith("\r\n\r\n\0\0\0\0\6again?");
@@ -71,33 +71,33 @@ final class GrpcWebConnectionTest {
         "\0\0\22\4\0\0\0\0\0\0\3\0\0\0\u0080",
         "HTTP/1.1 404 Not Found\r\ncontent-length: 0\r\n\r\n",
         "HTTP/1.1 200 OK\r\ncontent-type: text/html\r\ncontent-length: 5\r\n\r\nhello",
-        // An error, in place of a message or behind one.
+        // An error status, without a message and after one.
         HEADER + "21\r\n\r\n\u0080\0\0\0\20grpc-status: 5\r\n",
         HEADER + "28\r\n\r\n\0\0\0\0\2hi\u0080\0\0\0\20grpc-status: 5\r\n",
-        // A message that is cut off, longer than its answer, compressed, or more than is taken.
+        // A message that is truncated, longer than the body, compressed, or above the size limit.
         HEADER + "28\r\n\r\n\0\0\0\0\2hi",
         HEADER + "28\r\n\r\n\0\0\0\1\2hi\u0080\0\0\0\20grpc-status: 0\r\n",
         HEADER + "28\r\n\r\n\1\0\0\0\2hi\u0080\0\0\0\20grpc-status: 0\r\n",
         HEADER + "101\r\n\r\n",
       })
-  void anythingElseIsNoAnswer(String said) throws Exception {
-    CompletableFuture<String> asked = answering(said, "what?");
+  void rejectsErrorsAndMalformedResponses(String response) throws Exception {
+    CompletableFuture<String> lastRequest = serve(response, "what?");
 
-    assertThatThrownBy(() -> connection.ask("a.Service/Get", "what?".getBytes(ISO_8859_1)))
+    assertThatThrownBy(() -> connection.call("a.Service/Get", "what?".getBytes(ISO_8859_1)))
         .isInstanceOf(IOException.class);
 
-    assertThat(asked.get()).endsWith("what?");
+    assertThat(lastRequest.get()).endsWith("what?");
   }
 
-  /** Says the same after each question, then ends; the last request. */
-  private CompletableFuture<String> answering(String said, String... questions) {
+  /** Sends the same response to each request, then closes. Completes with the last request. */
+  private CompletableFuture<String> serve(String response, String... payloads) {
     return CompletableFuture.supplyAsync(
         () -> {
           try (Socket caller = server.accept()) {
             String request = "";
-            for (String question : questions) {
-              request = read(caller.getInputStream(), question);
-              caller.getOutputStream().write(said.getBytes(ISO_8859_1));
+            for (String payload : payloads) {
+              request = read(caller.getInputStream(), payload);
+              caller.getOutputStream().write(response.getBytes(ISO_8859_1));
             }
             return request;
           } catch (IOException e) {

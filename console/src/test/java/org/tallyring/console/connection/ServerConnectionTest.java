@@ -25,8 +25,8 @@ final class ServerConnectionTest {
 
   private static final byte[] STATUS = "grpc-status: 0\r\n".getBytes(ISO_8859_1);
 
-  /** What it says first on a connection. */
-  private static final String CHANNEL = "PRI * HTTP/2.0";
+  /** The first bytes that a gRPC channel sends. */
+  private static final String HTTP2_PREFACE = "PRI * HTTP/2.0";
 
   private final ServerSocket server;
   private final ServerConnection connection;
@@ -47,58 +47,59 @@ final class ServerConnectionTest {
   }
 
   @Test
-  void aQuestionNeedsNone() {
-    GetNamespaceResponse answer =
+  void readOnlyCallUsesGrpcWeb() {
+    GetNamespaceResponse response =
         GetNamespaceResponse.newBuilder()
             .setNamespace(NamespaceDefinition.newBuilder().setName("shop"))
             .build();
-    CompletableFuture<String> begun = answering(answer.toByteArray());
+    CompletableFuture<String> firstBytes = responder(response.toByteArray());
 
     assertThat(
             connection.<GetNamespaceResponse>admin(
                 stub -> stub.getNamespace(GetNamespaceRequest.getDefaultInstance())))
-        .isEqualTo(answer);
-    assertThat(begun.join()).startsWith("POST /");
+        .isEqualTo(response);
+    assertThat(firstBytes.join()).startsWith("POST /");
   }
 
   @Test
-  void whatChangesSomethingNeedsOne() {
-    CompletableFuture<String> begun = answering(new byte[0]);
+  void mutatingCallUsesAChannel() {
+    CompletableFuture<String> firstBytes = responder(new byte[0]);
 
     assertThatThrownBy(
             () ->
                 connection.admin(
                     stub -> stub.deleteNamespace(DeleteNamespaceRequest.getDefaultInstance())))
         .isInstanceOf(CliException.class);
-    assertThat(begun.join()).isEqualTo(CHANNEL);
+    assertThat(firstBytes.join()).isEqualTo(HTTP2_PREFACE);
   }
 
-  /** Takes one connection and answers on it in the way of questions; how it began. */
-  private CompletableFuture<String> answering(byte[] message) {
-    CompletableFuture<String> begun = new CompletableFuture<>();
-    Thread answering =
+  /** Accepts one connection and sends a gRPC-Web response. Completes with the first bytes read. */
+  private CompletableFuture<String> responder(byte[] message) {
+    CompletableFuture<String> firstBytes = new CompletableFuture<>();
+    Thread responder =
         new Thread(
             () -> {
               try (Socket caller = server.accept()) {
-                // Who comes again finds nobody.
+                // Refuse further connections.
                 server.close();
-                begun.complete(
-                    new String(caller.getInputStream().readNBytes(CHANNEL.length()), ISO_8859_1));
-                caller.getOutputStream().write(answer(message));
-                // Until the other side has read it.
+                firstBytes.complete(
+                    new String(
+                        caller.getInputStream().readNBytes(HTTP2_PREFACE.length()), ISO_8859_1));
+                caller.getOutputStream().write(response(message));
+                // Wait until the client closes the connection.
                 caller.getInputStream().readAllBytes();
               } catch (IOException e) {
-                begun.completeExceptionally(e);
+                firstBytes.completeExceptionally(e);
               }
             });
-    answering.setDaemon(true);
-    answering.start();
-    return begun;
+    responder.setDaemon(true);
+    responder.start();
+    return firstBytes;
   }
 
-  private static byte[] answer(byte[] message) throws IOException {
-    ByteArrayOutputStream answer = new ByteArrayOutputStream();
-    DataOutputStream out = new DataOutputStream(answer);
+  private static byte[] response(byte[] message) throws IOException {
+    ByteArrayOutputStream response = new ByteArrayOutputStream();
+    DataOutputStream out = new DataOutputStream(response);
     out.writeBytes("HTTP/1.1 200 OK\r\ncontent-type: application/grpc-web+proto\r\n");
     out.writeBytes("content-length: " + (10 + message.length + STATUS.length) + "\r\n\r\n");
     out.writeByte(0);
@@ -107,6 +108,6 @@ final class ServerConnectionTest {
     out.writeByte(0x80);
     out.writeInt(STATUS.length);
     out.write(STATUS);
-    return answer.toByteArray();
+    return response.toByteArray();
   }
 }

@@ -48,7 +48,10 @@ final class DemoSchema {
             .build());
   }
 
-  /** A metric may exist without labels: {@code clicks} does, and those of an earlier release. */
+  /**
+   * A metric may already exist without labels, such as {@code clicks} or one from an earlier
+   * release.
+   */
   private static void defineMetric(
       Namespaces namespaces, String namespace, String metric, int scale) {
     MetricOptions options =

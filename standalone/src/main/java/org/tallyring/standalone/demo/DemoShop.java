@@ -45,7 +45,7 @@ public final class DemoShop implements AutoCloseable {
    * Starts recording, and returns at once.
    *
    * @param clients creates a client for a namespace, which the shop closes
-   * @param setThreshold sets a threshold rule, which the client cannot
+   * @param setThreshold sets a threshold rule, for which the client has no method
    */
   public static DemoShop start(
       Function<String, TallyringClient> clients, Consumer<SetThresholdRequest> setThreshold) {

@@ -6,7 +6,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 
 /**
- * A stretch of time whose traffic is generated at once: the older, the longer.
+ * A time interval whose traffic is generated in one step. Older slots are longer.
  *
  * <p>The increments of a slot depend on the slot alone, and their source positions rise with time.
  * A slot's positions are below those of every shorter slot inside it. So the cluster drops a

@@ -50,7 +50,7 @@ final class SlotTest {
   }
 
   @Test
-  void aLaterRunsLongerSlotsAreDuplicatesOfAnyShorterSlotInside() {
+  void longerSlotHasLowerPositionsThanTheShorterSlotsInsideIt() {
     for (long later : new long[] {Slot.MINUTE, 3L * Slot.DAY, 40L * Slot.DAY}) {
       for (Slot longer : slots(FIRST_RUN + later)) {
         List<Slot> inside =
