@@ -13,13 +13,13 @@ import org.tallyring.topology.window.WindowLevel;
 public final class AsyncReads {
 
   private final Reader reader;
-  private final CountQuestions counts;
-  private final RankingQuestions rankings;
+  private final CountRequests counts;
+  private final RankingRequests rankings;
 
   AsyncReads(Reader reader) {
     this.reader = reader;
-    counts = new CountQuestions(reader.namespace());
-    rankings = new RankingQuestions(reader.namespace());
+    counts = new CountRequests(reader.namespace());
+    rankings = new RankingRequests(reader.namespace());
   }
 
   /** As {@link TallyringClient#count(String, List, WindowSelection)}. */

@@ -6,20 +6,20 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs what callers hang on futures, and their listeners, one after the other. Calls that wait for
- * all of these are refused here: they would wait for themselves, for ever and without a word.
+ * Runs future callbacks and listeners, one at a time. Blocking calls that wait for callbacks are
+ * rejected on this thread, because they would deadlock.
  */
 final class CallbackThread implements Executor, AutoCloseable {
 
   private final ExecutorService executor = Executors.newSingleThreadExecutor(this::thread);
 
-  /** The one that runs them now: another takes its place if a callback ends it. */
-  private volatile @Nullable Thread present;
+  /** The current callback thread. The executor replaces it if a callback throws. */
+  private volatile @Nullable Thread current;
 
   private Thread thread(Runnable tasks) {
     Thread thread = new Thread(tasks, "tallyring-client-callbacks");
     thread.setDaemon(true);
-    present = thread;
+    current = thread;
     return thread;
   }
 
@@ -29,19 +29,19 @@ final class CallbackThread implements Executor, AutoCloseable {
   }
 
   /**
-   * Refuses a call that a callback makes.
+   * Rejects a blocking call that is made from a callback.
    *
-   * @throws IllegalStateException if this is the thread for callbacks
+   * @throws IllegalStateException if the current thread is the callback thread
    */
-  void refuse(String call) {
-    if (Thread.currentThread() == present) {
+  void requireOtherThread(String call) {
+    if (Thread.currentThread() == current) {
       throw new IllegalStateException(
           call
               + " cannot be called from a client callback, because it would deadlock; call it from another thread");
     }
   }
 
-  /** Takes no more; those it has still run. */
+  /** Stops accepting callbacks. Queued callbacks still run. */
   @Override
   public void close() {
     executor.shutdown();

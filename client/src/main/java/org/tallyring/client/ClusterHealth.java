@@ -26,7 +26,7 @@ public record ClusterHealth(State state, int rangesServed, int rangesTotal, Stri
     DOWN
   }
 
-  /** What a server told. */
+  /** Derives the health from the topology that a server returned. */
   static ClusterHealth of(GetTopologyResponse response) {
     int total = response.getTopology().getRangesCount();
     int served =
@@ -34,9 +34,9 @@ public record ClusterHealth(State state, int rangesServed, int rangesTotal, Stri
             response.getTopology().getRangesList().stream()
                 .filter(RangeOwnership::getServing)
                 .count();
-    String figures = served + " of " + total + " ranges are served";
+    String summary = served + " of " + total + " ranges are served";
     if (served == 0) {
-      return new ClusterHealth(State.DOWN, served, total, figures);
+      return new ClusterHealth(State.DOWN, served, total, summary);
     }
     int writable =
         (int)
@@ -48,19 +48,19 @@ public record ClusterHealth(State state, int rangesServed, int rangesTotal, Stri
           State.DEGRADED,
           writable,
           total,
-          figures + ", but " + (served - writable) + " of them accept no writes");
+          summary + ", but " + (served - writable) + " of them accept no writes");
     }
     if (response.getTopology().getOutOfTouch()) {
       return new ClusterHealth(
           State.DEGRADED,
           served,
           total,
-          figures + ", according to a shard that is disconnected from ZooKeeper");
+          summary + ", according to a shard that is disconnected from ZooKeeper");
     }
-    return new ClusterHealth(served < total ? State.DEGRADED : State.UP, served, total, figures);
+    return new ClusterHealth(served < total ? State.DEGRADED : State.UP, served, total, summary);
   }
 
-  /** Nobody told anything. */
+  /** The health when no server responded. */
   static ClusterHealth unknown(String reason) {
     return new ClusterHealth(State.DOWN, 0, 0, reason);
   }

@@ -7,11 +7,12 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc.TopologyServiceStub;
 
 /**
- * Asks how the cluster is. Every server knows it without asking others, so it costs one small call.
+ * Checks the cluster's health with one small call. Any server can respond from its own copy of the
+ * topology.
  */
 final class HealthCheck {
 
-  private static final Question<GetTopologyResponse, ClusterHealth> QUESTION =
+  private static final Question<GetTopologyResponse, ClusterHealth> REQUEST =
       new Question<>(
           "health",
           null,
@@ -23,12 +24,12 @@ final class HealthCheck {
 
   private HealthCheck() {}
 
-  /** The answer; without one within the limit, that is the answer. */
-  static ClusterHealth ask(Reader reader, Duration limit) {
+  /** Returns the health, which is DOWN if no server responds within the timeout. */
+  static ClusterHealth run(Reader reader, Duration timeout) {
     try {
-      return reader.askAny(QUESTION, limit);
-    } catch (TallyringException unanswered) {
-      return ClusterHealth.unknown(String.valueOf(unanswered.getMessage()));
+      return reader.askAny(REQUEST, timeout);
+    } catch (TallyringException failure) {
+      return ClusterHealth.unknown(String.valueOf(failure.getMessage()));
     }
   }
 }

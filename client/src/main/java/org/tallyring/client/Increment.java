@@ -89,7 +89,7 @@ public final class Increment {
     return new String(user, StandardCharsets.UTF_8);
   }
 
-  /** The user without a copy, for the library itself. */
+  /** The user without a defensive copy. */
   byte[] sharedUser() {
     return user;
   }
@@ -104,27 +104,27 @@ public final class Increment {
     return labels.toMap();
   }
 
-  /** The labels as they are, for the library itself. */
+  /** The labels without conversion to a map. */
   Labels sharedLabels() {
     return labels;
   }
 
-  /** The event id without a copy, for the library itself. */
+  /** The event id without a defensive copy. */
   byte @Nullable [] sharedEventId() {
     return eventId;
   }
 
-  /** The key without a copy, for the library itself. */
+  /** The key without a defensive copy. */
   byte[] sharedKey() {
     return key;
   }
 
-  /** Whether there is an event time. */
+  /** Whether the increment has an event time. */
   boolean isTimed() {
     return timed;
   }
 
-  /** The event time without a box, for the library itself; 0 if there is none. */
+  /** The unboxed event time; 0 if there is none. */
   long sharedTime() {
     return eventTimeMillis;
   }
@@ -169,9 +169,9 @@ public final class Increment {
   }
 
   /**
-   * A key's or user's bytes. {@link String#getBytes} replaces half a surrogate pair by a question
-   * mark and so would count another key; the pairs are looked at only if the bytes have a question
-   * mark.
+   * Encodes a key as UTF-8. {@link String#getBytes} replaces an unpaired surrogate with a question
+   * mark, which would count a different key. The surrogate check therefore runs only if the bytes
+   * contain a question mark.
    */
   static byte[] utf8(String key) {
     return utf8(ErrorReason.ERROR_REASON_BAD_KEY, "key", key);
@@ -181,14 +181,14 @@ public final class Increment {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
     for (byte b : bytes) {
       if (b == '?') {
-        refuseHalfPairs(reason, name, text);
+        rejectUnpairedSurrogates(reason, name, text);
         break;
       }
     }
     return bytes;
   }
 
-  private static void refuseHalfPairs(ErrorReason reason, String name, String text) {
+  private static void rejectUnpairedSurrogates(ErrorReason reason, String name, String text) {
     for (int i = 0; i < text.length(); i += Character.charCount(text.codePointAt(i))) {
       int codePoint = text.codePointAt(i);
       if (codePoint >= Character.MIN_SURROGATE && codePoint <= Character.MAX_SURROGATE) {
@@ -240,7 +240,7 @@ public final class Increment {
       try {
         millis = time.toEpochMilli();
       } catch (ArithmeticException outOfBounds) {
-        // Refused when it is recorded, as all times of years that do not count.
+        // Rejected when it is recorded, like any time outside the years 1 to 9999.
         millis = time.isBefore(Instant.EPOCH) ? Long.MIN_VALUE : Long.MAX_VALUE;
       }
       return eventTimeMillis(millis);

@@ -182,14 +182,14 @@ public record Label(
 
   static Label of(AnswerLabel label) {
     boolean isSpan = label.getBucket() != Window.WINDOW_UNSPECIFIED;
-    Window answered = isSpan ? label.getBucket() : label.getWindow();
-    boolean isOwnBucket = answered == Window.WINDOW_BUCKET;
+    Window window = isSpan ? label.getBucket() : label.getWindow();
+    boolean isOwnBucket = window == Window.WINDOW_BUCKET;
     // WindowLevel is released, and has no weeks, quarters or years.
-    Optional<WindowLevel> ofPeriod = Windows.period(answered).map(CalendarPeriod::level);
+    Optional<WindowLevel> ofPeriod = Windows.period(window).map(CalendarPeriod::level);
     return new Label(
         isOwnBucket
             ? WindowLevel.MINUTE
-            : Windows.level(answered).or(() -> ofPeriod).orElse(WindowLevel.ALL),
+            : Windows.level(window).or(() -> ofPeriod).orElse(WindowLevel.ALL),
         isOwnBucket ? ProtoTimes.duration(label.getBucketLength()) : null,
         isSpan || ofPeriod.isPresent(),
         label.hasStartTime() ? instant(label.getStartTime()) : null,

@@ -10,47 +10,47 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Something that the cluster can be asked, whether somebody waits for the answer or not.
+ * A unary request to the cluster, for blocking or asynchronous execution.
  *
- * @param name what to call it among others
- * @param key whose owner is asked first; null to ask the servers that the client was given
- * @param call sends it
- * @param reading makes of the response what callers see
+ * @param name the value of the {@code call} tag in metrics
+ * @param key the key whose owner is tried first; null to use the bootstrap servers
+ * @param call sends the request
+ * @param converter converts the response to the result
  * @param attemptLimit the timeout of one attempt at one server
- * @param <R> the response
- * @param <A> the answer
+ * @param <R> the response type
+ * @param <A> the result type
  */
 record Question<R, A>(
     String name,
     @Nullable ByteString key,
     ReadCall.Attempt<R> call,
-    Function<R, A> reading,
+    Function<R, A> converter,
     Duration attemptLimit) {
 
-  private static final Duration ATTEMPT_LIMIT = Duration.ofSeconds(5);
+  private static final Duration ATTEMPT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** A request with the usual timeout per attempt. */
+  /** Creates a request with the default timeout per attempt. */
   Question(
-      String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> reading) {
-    this(name, key, call, reading, ATTEMPT_LIMIT);
+      String name, @Nullable ByteString key, ReadCall.Attempt<R> call, Function<R, A> converter) {
+    this(name, key, call, converter, ATTEMPT_TIMEOUT);
   }
 
-  /** A method of a service. */
+  /** A unary method of a gRPC stub. */
   interface Method<S, Q, R> {
-    void call(S stub, Q request, StreamObserver<R> answer);
+    void call(S stub, Q request, StreamObserver<R> observer);
   }
 
   /**
-   * Calls a method.
+   * Returns an attempt that calls a stub method with the attempt's timeout.
    *
-   * @param stubs makes the stub of its service
+   * @param stubs creates the stub for a channel
    */
   static <S extends AbstractStub<S>, Q, R> ReadCall.Attempt<R> calling(
       Function<Channel, S> stubs, Method<S, Q, R> method, Q request) {
-    return (channel, limit, answer) ->
+    return (channel, timeout, observer) ->
         method.call(
-            stubs.apply(channel).withDeadlineAfter(limit.toNanos(), TimeUnit.NANOSECONDS),
+            stubs.apply(channel).withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS),
             request,
-            answer);
+            observer);
   }
 }

@@ -13,16 +13,16 @@ import org.tallyring.proto.v1.ErrorReason;
 public final class Rankings {
 
   private final Reader reader;
-  private final RankingQuestions questions;
+  private final RankingRequests requests;
 
   Rankings(Reader reader) {
     this.reader = reader;
-    questions = new RankingQuestions(reader.namespace());
+    requests = new RankingRequests(reader.namespace());
   }
 
   /** Returns the top keys. */
   public TopK top(TopKQuery query) {
-    return reader.ask(questions.top(query));
+    return reader.ask(requests.top(query));
   }
 
   /**
@@ -40,7 +40,7 @@ public final class Rankings {
             ? "compare cannot be used with Rankings.watch; use TallyringClient.watch"
             : null);
     return new TopKWatch(
-        reader.watch(new RankingQuestions(reader.namespace()).watch(query), listener));
+        reader.watch(new RankingRequests(reader.namespace()).watch(query), listener));
   }
 
   /**
@@ -49,7 +49,7 @@ public final class Rankings {
    * @param neighbors the number of rows to return on each side of the key, 0 to 100
    */
   public KeyRank rank(String metric, String key, WindowSelection window, int neighbors) {
-    return reader.ask(questions.rank(metric, key, window, neighbors));
+    return reader.ask(requests.rank(metric, key, window, neighbors));
   }
 
   /**
@@ -61,7 +61,7 @@ public final class Rankings {
    * @throws TallyringException also with CURSOR_EXPIRED; restart from the first page
    */
   public RankingPage page(String metric, WindowSelection window, int size, String pageToken) {
-    return reader.ask(questions.page(metric, window, size, pageToken));
+    return reader.ask(requests.page(metric, window, size, pageToken));
   }
 
   /**
@@ -85,7 +85,7 @@ public final class Rankings {
 
   /** Groups counts by a label, with optional label filters. */
   public Breakdown breakdown(BreakdownQuery query) {
-    return reader.ask(questions.breakdown(query));
+    return reader.ask(requests.breakdown(query));
   }
 
   /**
@@ -96,6 +96,6 @@ public final class Rankings {
    * @param k the number of keys, 1 to {@value TallyringClient#MAX_K}
    */
   public Trending trending(String metric, int k) {
-    return reader.ask(questions.trending(metric, k));
+    return reader.ask(requests.trending(metric, k));
   }
 }

@@ -17,17 +17,17 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * One read, tried at one server after the other until it is answered, refused for good, or too
- * late. Reads change nothing, so every unclear outcome is simply tried again. State is confined to
- * the loop.
+ * One read, retried on one server after another until it succeeds, fails permanently or reaches its
+ * deadline. Reads are idempotent, so an unknown outcome is retried too. State is confined to the
+ * loop.
  *
- * @param <A> the answer
+ * @param <A> the response type
  */
 final class ReadCall<A> {
 
-  /** Issues the call on a channel, with a time limit for this attempt. */
+  /** Sends the call on a channel, with a timeout for this attempt. */
   interface Attempt<A> {
-    void start(Channel channel, Duration limit, StreamObserver<A> answer);
+    void start(Channel channel, Duration timeout, StreamObserver<A> observer);
   }
 
   private final ShardChannels channels;
@@ -35,7 +35,7 @@ final class ReadCall<A> {
   private final Backoff backoff;
   private final Supplier<List<String>> candidates;
   private final Attempt<A> attempt;
-  private final Duration attemptLimit;
+  private final Duration attemptTimeout;
   private final long deadlineAt;
   private final CompletableFuture<A> result = new CompletableFuture<>();
   private final Set<String> withoutService = new HashSet<>();
@@ -45,9 +45,9 @@ final class ReadCall<A> {
   private @Nullable String lastError;
 
   /**
-   * @param candidates the addresses to try, in order; asked again before each attempt
-   * @param attemptLimit how long one of them may take, as a server that is cut off must not use up
-   *     the caller's whole deadline
+   * @param candidates the addresses to try, in order; evaluated before each attempt
+   * @param attemptTimeout the timeout per attempt, so that an unreachable server cannot use up the
+   *     whole deadline
    */
   ReadCall(
       ShardChannels channels,
@@ -55,21 +55,21 @@ final class ReadCall<A> {
       Backoff backoff,
       Supplier<List<String>> candidates,
       Duration deadline,
-      Duration attemptLimit,
+      Duration attemptTimeout,
       Attempt<A> attempt) {
     this.channels = channels;
     this.loop = loop;
     this.backoff = backoff;
     this.candidates = candidates;
     this.attempt = attempt;
-    this.attemptLimit = attemptLimit;
+    this.attemptTimeout = attemptTimeout;
     deadlineAt = loop.nanoTime() + deadline.toNanos();
   }
 
   /**
-   * Begins to ask.
+   * Starts the first attempt.
    *
-   * @return completes on the loop with the answer, or exceptionally with a {@link
+   * @return completes on the loop with the response, or exceptionally with a {@link
    *     TallyringException}
    */
   CompletableFuture<A> start() {
@@ -77,12 +77,12 @@ final class ReadCall<A> {
     return result;
   }
 
-  /** As {@link #start}, without beginning. */
+  /** The future that {@link #start} returns, without starting the call. */
   CompletableFuture<A> result() {
     return result;
   }
 
-  /** Fails the call, which may be waiting. */
+  /** Fails the call, even while it waits to retry. */
   void cancel() {
     result.completeExceptionally(
         TallyringException.definite(
@@ -96,9 +96,9 @@ final class ReadCall<A> {
     }
     List<String> addresses = candidates.get();
     String address = addresses.get(attempts++ % addresses.size());
-    Duration left = Duration.ofNanos(Math.max(1, deadlineAt - loop.nanoTime()));
-    Duration limit = left.compareTo(attemptLimit) < 0 ? left : attemptLimit;
-    StreamObserver<A> answer =
+    Duration remaining = Duration.ofNanos(Math.max(1, deadlineAt - loop.nanoTime()));
+    Duration timeout = remaining.compareTo(attemptTimeout) < 0 ? remaining : attemptTimeout;
+    StreamObserver<A> observer =
         new StreamObserver<>() {
           @Override
           public void onNext(A value) {
@@ -112,11 +112,11 @@ final class ReadCall<A> {
 
           @Override
           public void onCompleted() {
-            // The answer has come before.
+            // onNext has already delivered the response.
           }
         };
     try {
-      attempt.start(channels.channel(address), limit, answer);
+      attempt.start(channels.channel(address), timeout, observer);
     } catch (IllegalStateException closed) {
       cancel();
     }
@@ -156,7 +156,7 @@ final class ReadCall<A> {
     loop.schedule(this::next, delay);
   }
 
-  /** Whether a read that failed like this may succeed later, or at another server. */
+  /** Whether a failed read may succeed later or on another server. */
   static boolean isWorthRepeating(Throwable failure) {
     return switch (Status.fromThrowable(failure).getCode()) {
       case UNAVAILABLE, DEADLINE_EXCEEDED, ABORTED, RESOURCE_EXHAUSTED, CANCELLED -> true;

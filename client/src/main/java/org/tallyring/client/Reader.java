@@ -23,24 +23,24 @@ import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.topology.hash.KeyHash;
 
 /**
- * Puts the client's questions to the cluster, and ends those that are open when it is closed.
+ * Sends the client's requests to the cluster, and fails the open ones when it is closed.
  * Thread-safe.
  *
- * <p>Answers that nobody waits for are handed out on the thread for callbacks: the one that they
- * arrive on does all the client's work.
+ * <p>Asynchronous results are delivered on the callback thread, because the thread that receives
+ * them does all of the client's I/O.
  */
 final class Reader implements AutoCloseable {
 
-  /** How a question ended. */
+  /** Observes the outcome and latency of each request. */
   interface EndListener {
-    void ended(String question, boolean answered, long nanos);
+    void ended(String request, boolean succeeded, long nanos);
   }
 
-  /** Where any server will do, one of so many is heard in time though the others keep silent. */
-  private static final int HEARD_IN_TIME = 4;
+  /** {@link #askAny} splits its timeout among at most this many servers, in case some hang. */
+  private static final int MAX_TIMEOUT_SHARES = 4;
 
   private static final Duration FIRST_DELAY = Duration.ofMillis(20);
-  private static final Duration LONGEST_DELAY = Duration.ofSeconds(1);
+  private static final Duration MAX_DELAY = Duration.ofSeconds(1);
 
   private final String namespace;
   private final List<String> servers;
@@ -50,7 +50,7 @@ final class Reader implements AutoCloseable {
   private final EventLoop loop;
   private final Executor callbacks;
   private final RandomGenerator random;
-  private final Set<Runnable> ends = ConcurrentHashMap.newKeySet();
+  private final Set<Runnable> cancellations = ConcurrentHashMap.newKeySet();
   private final List<EndListener> endListeners = new CopyOnWriteArrayList<>();
   private volatile boolean closed;
 
@@ -73,94 +73,96 @@ final class Reader implements AutoCloseable {
     this.random = random;
   }
 
-  /** The namespace that questions are about. */
   String namespace() {
     return namespace;
   }
 
   /**
-   * Asks, and waits for the answer.
+   * Sends a request and blocks for its result.
    *
-   * @throws TallyringException if there is none
+   * @throws TallyringException if the request fails
    * @throws IllegalStateException if the client is closed
    */
-  <R, A> A ask(Question<R, A> question) {
-    return question.reading().apply(await(start(question)));
+  <R, A> A ask(Question<R, A> request) {
+    return request.converter().apply(await(start(request)));
   }
 
-  /** Asks without waiting. */
-  <R, A> CompletableFuture<A> askAsync(Question<R, A> question) {
-    CompletableFuture<A> answer = new CompletableFuture<>();
+  /** Sends a request without blocking. */
+  <R, A> CompletableFuture<A> askAsync(Question<R, A> request) {
+    CompletableFuture<A> result = new CompletableFuture<>();
     var unused =
-        start(question)
-            .thenApplyAsync(question.reading(), callbacks)
+        start(request)
+            .thenApplyAsync(request.converter(), callbacks)
             .whenComplete(
                 (value, failure) -> {
                   if (failure == null) {
-                    answer.complete(value);
+                    result.complete(value);
                   } else {
-                    // As the futures of recorded increments: the reason itself, without a wrapper.
-                    answer.completeExceptionally(
+                    // Unwrap the cause, so that the future fails like those of recordAsync.
+                    result.completeExceptionally(
                         failure instanceof CompletionException wrapper && wrapper.getCause() != null
                             ? wrapper.getCause()
                             : failure);
                   }
                 });
-    return answer;
+    return result;
   }
 
   /**
-   * Asks any server that is known, for what is a question about none of them.
+   * Sends a request that any server can serve, trying the bootstrap servers and then the known
+   * shards.
    *
-   * @throws TallyringException if none answers within the limit
+   * @throws TallyringException if no server responds within the timeout
    * @throws IllegalStateException if the client is closed
    */
-  <R, A> A askAny(Question<R, A> question, Duration limit) {
+  <R, A> A askAny(Question<R, A> request, Duration timeout) {
     Set<String> known = new LinkedHashSet<>(servers);
-    ClusterTopology picture = feed.current();
-    if (picture != null) {
-      picture.shards().stream().map(ShardMember::getAddress).forEach(known::add);
+    ClusterTopology topology = feed.current();
+    if (topology != null) {
+      topology.shards().stream().map(ShardMember::getAddress).forEach(known::add);
     }
     List<String> candidates = List.copyOf(known);
-    Duration attemptLimit = limit.dividedBy(Math.min(candidates.size(), HEARD_IN_TIME));
-    return question.reading().apply(await(start(question, () -> candidates, limit, attemptLimit)));
+    Duration attemptTimeout = timeout.dividedBy(Math.min(candidates.size(), MAX_TIMEOUT_SHARES));
+    return request
+        .converter()
+        .apply(await(start(request, () -> candidates, timeout, attemptTimeout)));
   }
 
-  private <R> CompletableFuture<R> start(Question<R, ?> question) {
-    ByteString key = question.key();
+  private <R> CompletableFuture<R> start(Question<R, ?> request) {
+    ByteString key = request.key();
     return start(
-        question, () -> key == null ? servers : shardsFor(key), deadline, question.attemptLimit());
+        request, () -> key == null ? servers : shardsFor(key), deadline, request.attemptLimit());
   }
 
   private <R> CompletableFuture<R> start(
-      Question<R, ?> question,
+      Question<R, ?> request,
       Supplier<List<String>> candidates,
-      Duration limit,
-      Duration attemptLimit) {
+      Duration timeout,
+      Duration attemptTimeout) {
     ReadCall<R> call =
         new ReadCall<>(
             channels,
             loop,
-            new Backoff(FIRST_DELAY, LONGEST_DELAY, random),
+            new Backoff(FIRST_DELAY, MAX_DELAY, random),
             candidates,
-            limit,
-            attemptLimit,
-            question.call());
-    open(call::cancel, call.result());
-    long begunAt = loop.nanoTime();
-    // Beside the answer and not before it: no listener can keep it from the caller.
+            timeout,
+            attemptTimeout,
+            request.call());
+    register(call::cancel, call.result());
+    long startedAt = loop.nanoTime();
+    // A separate branch of the future, so that a failing listener cannot affect the result.
     var unused =
         call.result()
             .whenComplete(
-                (answer, failure) -> {
-                  long nanos = loop.nanoTime() - begunAt;
+                (result, failure) -> {
+                  long nanos = loop.nanoTime() - startedAt;
                   endListeners.forEach(
-                      listener -> listener.ended(question.name(), failure == null, nanos));
+                      listener -> listener.ended(request.name(), failure == null, nanos));
                 });
     return call.start();
   }
 
-  /** Tells of each question that ends from now on. The listener must not block. */
+  /** Adds a listener for requests that end from now on. It must not block. */
   void onEnd(EndListener listener) {
     endListeners.add(listener);
   }
@@ -175,63 +177,65 @@ final class Reader implements AutoCloseable {
             channels,
             loop,
             callbacks,
-            new Backoff(FIRST_DELAY, LONGEST_DELAY, random));
-    open(watch::close, watch.ended());
+            new Backoff(FIRST_DELAY, MAX_DELAY, random));
+    register(watch::close, watch.ended());
     watch.start();
     return watch;
   }
 
-  /** Remembers how to end what begins now, until it has ended. */
-  private void open(Runnable end, CompletableFuture<?> ended) {
-    ends.add(end);
-    var unused = ended.whenComplete((answer, failure) -> ends.remove(end));
-    // Looked at after it was added, so that either whoever closes ends it, or this sees the
-    // closing.
+  /** Registers the action that cancels an operation on close, until the operation ends. */
+  private void register(Runnable cancel, CompletableFuture<?> ended) {
+    cancellations.add(cancel);
+    var unused = ended.whenComplete((result, failure) -> cancellations.remove(cancel));
+    // Checked after the registration: either close() cancels the operation, or this check sees the
+    // flag.
     if (closed) {
-      ends.remove(end);
+      cancellations.remove(cancel);
       throw new IllegalStateException("the client is closed");
     }
   }
 
-  private static <A> A await(CompletableFuture<A> answer) {
+  private static <A> A await(CompletableFuture<A> result) {
     try {
-      return answer.join();
+      return result.join();
     } catch (CompletionException failure) {
-      if (failure.getCause() instanceof TallyringException told) {
-        throw told;
+      if (failure.getCause() instanceof TallyringException cause) {
+        throw cause;
       }
       throw failure;
     }
   }
 
   /**
-   * Any server answers for all keys; the owner of the first saves a detour when it is the only one.
+   * Any server can serve any key. The first key's owner comes first, which saves a hop for a single
+   * key.
    */
   private List<String> shardsFor(ByteString key) {
-    ClusterTopology picture = feed.current();
-    if (picture == null) {
+    ClusterTopology topology = feed.current();
+    if (topology == null) {
       return servers;
     }
     Collection<String> addresses = new LinkedHashSet<>();
     long hash = new KeyHash(namespace).hash(key.toByteArray());
-    String owner = picture.addressOf(picture.range(picture.rangeTable().rangeOf(hash)).getOwner());
+    String owner =
+        topology.addressOf(topology.range(topology.rangeTable().rangeOf(hash)).getOwner());
     if (owner != null) {
       addresses.add(owner);
     }
-    picture.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
+    topology.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
     addresses.addAll(servers);
     return List.copyOf(addresses);
   }
 
-  /** Takes no more questions; the open ones still get their answers. */
-  void takeNoMore() {
+  /** Rejects new requests. Open requests still complete. */
+  void stopAccepting() {
     closed = true;
   }
 
-  /** Fails what is open. */
+  /** Fails the open requests and closes the watches. */
   @Override
   public void close() {
-    takeNoMore();
-    ends.forEach(Runnable::run);
+    stopAccepting();
+    cancellations.forEach(Runnable::run);
   }
 }

@@ -8,15 +8,15 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.NameRules;
 
-/** Refuses arguments before they are sent, with the reason and the words of the servers. */
+/** Validates arguments before they are sent, with the same reasons and messages as the servers. */
 final class Refusals {
 
   private Refusals() {}
 
   /**
-   * Refuses if there is a violation.
+   * Throws a {@link TallyringException} if there is a violation.
    *
-   * @param violation what is wrong; null for nothing
+   * @param violation the error message; null if the argument is valid
    */
   static void refuse(ErrorReason reason, @Nullable String violation) {
     if (violation != null) {
@@ -24,7 +24,7 @@ final class Refusals {
     }
   }
 
-  /** What a parser makes of a condition or the like, which is refused if it can make nothing. */
+  /** Runs a parser, and reports malformed input as BAD_PARAMETER. */
   static <S, T> T read(Function<S, T> parser, S text) {
     try {
       return parser.apply(text);
@@ -36,12 +36,10 @@ final class Refusals {
     }
   }
 
-  /** Refuses what cannot be the name of a metric. */
   static void checkMetric(String metric) {
     refuse(ErrorReason.ERROR_REASON_BAD_NAME, NameRules.violation("metric", metric));
   }
 
-  /** Refuses a number of rows out of bounds. */
   static void checkK(int k) {
     if (k < 1 || k > TallyringClient.MAX_K) {
       refuse(
@@ -50,7 +48,7 @@ final class Refusals {
     }
   }
 
-  /** A valid key as it is sent. */
+  /** Validates a key and encodes it as UTF-8. */
   static ByteString key(String key) {
     byte[] bytes = Increment.utf8(key);
     refuse(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(bytes, 0, bytes.length));

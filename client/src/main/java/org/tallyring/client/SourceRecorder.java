@@ -73,11 +73,11 @@ public final class SourceRecorder implements AutoCloseable {
   }
 
   /**
-   * Asks the cluster how far it has counted a source, then is ready to record.
+   * Queries the counted positions of a source, and returns a recorder that starts from them.
    *
-   * @param check refuses increments that are not valid, and gives the labels of others
-   * @param callbacks the thread on which this must not be waited for
-   * @param open has all that are not closed
+   * @param check validates an increment and returns its labels
+   * @param callbacks the thread on which blocking calls are rejected
+   * @param open the client's open recorders, to which this one is added
    */
   static SourceRecorder open(
       String source,
@@ -100,7 +100,7 @@ public final class SourceRecorder implements AutoCloseable {
             known.getNamespaceUid(),
             assignedTimes && known.getReadsAssignedTimes());
     open.add(opened);
-    opened.learn(known);
+    opened.updatePositions(known);
     return opened;
   }
 
@@ -116,10 +116,10 @@ public final class SourceRecorder implements AutoCloseable {
                     .setNamespace(reader.namespace())
                     .setSource(source)
                     .build()),
-            answer -> answer));
+            response -> response));
   }
 
-  private void learn(GetSourcePositionsResponse known) {
+  private void updatePositions(GetSourcePositionsResponse known) {
     ranges = known.getRangesIncluded();
     known.getPositionsList().stream()
         .collect(Collectors.groupingBy(SourcePosition::getPart))
@@ -157,7 +157,7 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws TallyringException if no response arrives before the deadline
    */
   public long countedUpTo(String part) {
-    learn(ask(reader, source));
+    updatePositions(ask(reader, source));
     SourceSection known = parts.get(part);
     return known == null ? SourceSection.NOTHING : known.countedEverywhere();
   }
@@ -167,7 +167,7 @@ public final class SourceRecorder implements AutoCloseable {
    * when several readers count different metrics from one source.
    */
   public long countedUpTo(String part, String metric) {
-    learn(ask(reader, source));
+    updatePositions(ask(reader, source));
     SourceSection known = parts.get(part);
     return known == null ? SourceSection.NOTHING : known.countedEverywhere(metric);
   }
@@ -211,9 +211,9 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws TallyringException if no response arrives before the deadline
    */
   public boolean isReplaced() {
-    long present = ask(reader, source).getNamespaceUid();
-    // Shards of earlier releases do not say.
-    return present != 0 && countsId != 0 && present != countsId;
+    long currentId = ask(reader, source).getNamespaceUid();
+    // Shards of earlier releases report 0.
+    return currentId != 0 && countsId != 0 && currentId != countsId;
   }
 
   /**
@@ -231,13 +231,13 @@ public final class SourceRecorder implements AutoCloseable {
     record(part, position, increment, increment.delta());
   }
 
-  /** Sets how the rows of a part are sent. */
+  /** Replaces the section of a part, which determines how its rows are sent. */
   void replace(String part, SourceSection section) {
     parts.put(part, section);
   }
 
   void record(String part, long position, Increment increment, long delta) {
-    requireUnbroken();
+    requireRunning();
     Labels labels = check.apply(increment);
     if (position < 0) {
       Refusals.refuse(
@@ -269,12 +269,12 @@ public final class SourceRecorder implements AutoCloseable {
    * @throws IllegalStateException if called from a client callback, which would deadlock
    */
   public void flush() {
-    callbacks.refuse("flush");
+    callbacks.requireOtherThread("flush");
     recorder.flush();
-    requireUnbroken();
+    requireRunning();
   }
 
-  private void requireUnbroken() {
+  private void requireRunning() {
     failure()
         .ifPresent(
             failure -> {
@@ -303,7 +303,7 @@ public final class SourceRecorder implements AutoCloseable {
    */
   @Override
   public void close() {
-    callbacks.refuse("close");
+    callbacks.requireOtherThread("close");
     if (open.remove(this)) {
       recorder.close();
       recorder.detach();

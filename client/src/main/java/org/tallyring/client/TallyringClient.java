@@ -46,8 +46,8 @@ public final class TallyringClient implements AutoCloseable {
   /** The maximum number of rows in a top-k result or a page. */
   public static final int MAX_K = Limits.RANKED_KEYS;
 
-  /** Less than those wait who ask a service how it is. */
-  private static final Duration HEALTH_LIMIT = Duration.ofSeconds(1);
+  /** Shorter than the usual timeout of a health probe. */
+  private static final Duration HEALTH_TIMEOUT = Duration.ofSeconds(1);
 
   private final ShardChannels channels;
   private final EventLoop loop;
@@ -55,19 +55,19 @@ public final class TallyringClient implements AutoCloseable {
   private final TopologyFeed feed;
   private final Recorder recorder;
   private final Reader reader;
-  private final CountQuestions questions;
+  private final CountRequests requests;
   private final RecordingSettings settings;
   private final RandomGenerator random;
 
-  /** Those that are open. */
+  /** The open source recorders. */
   private final Set<SourceRecorder> sources = ConcurrentHashMap.newKeySet();
 
-  /** The last metric found valid. Threads may see another's or an older one; each is valid. */
+  /** The last metric name that passed validation. The data race is benign: every value is valid. */
   private String validMetric = "";
 
-  private final KnownLabels knownLabels = new KnownLabels();
+  private final LabelValidator labelValidator = new LabelValidator();
 
-  /** A client on parts that it closes with itself. */
+  /** Creates a client that owns the given channels, loop and callback thread, and closes them. */
   TallyringClient(
       Builder builder,
       ShardChannels channels,
@@ -87,7 +87,7 @@ public final class TallyringClient implements AutoCloseable {
     reader =
         new Reader(
             namespace, builder.servers, builder.deadline, feed, channels, loop, callbacks, random);
-    questions = new CountQuestions(namespace);
+    requests = new CountRequests(namespace);
     feed.start();
   }
 
@@ -111,9 +111,9 @@ public final class TallyringClient implements AutoCloseable {
       byte[] bytes = Increment.utf8(key);
       check(metric, bytes);
       recorder.record(metric, bytes, Recorder.NO_USER, 1, Recorder.UNTIMED, null);
-    } catch (TallyringException refused) {
-      recorder.noteRefused(refused.reason());
-      throw refused;
+    } catch (TallyringException rejected) {
+      recorder.noteRefused(rejected.reason());
+      throw rejected;
     }
   }
 
@@ -136,9 +136,9 @@ public final class TallyringClient implements AutoCloseable {
           timeOf(increment),
           increment.sharedEventId(),
           labels);
-    } catch (TallyringException refused) {
-      recorder.noteRefused(refused.reason());
-      throw refused;
+    } catch (TallyringException rejected) {
+      recorder.noteRefused(rejected.reason());
+      throw rejected;
     }
   }
 
@@ -163,9 +163,9 @@ public final class TallyringClient implements AutoCloseable {
           timeOf(increment),
           increment.sharedEventId(),
           labels);
-    } catch (TallyringException refused) {
-      recorder.noteRefused(refused.reason());
-      throw refused;
+    } catch (TallyringException rejected) {
+      recorder.noteRefused(rejected.reason());
+      throw rejected;
     }
   }
 
@@ -176,7 +176,7 @@ public final class TallyringClient implements AutoCloseable {
    * @throws IllegalStateException if called from a client callback, which would deadlock
    */
   public void flush() {
-    callbacks.refuse("flush");
+    callbacks.requireOtherThread("flush");
     recorder.flush();
   }
 
@@ -197,7 +197,7 @@ public final class TallyringClient implements AutoCloseable {
    * @throws IllegalStateException if the client is closed
    */
   public ClusterHealth health() {
-    return health(HEALTH_LIMIT);
+    return health(HEALTH_TIMEOUT);
   }
 
   /**
@@ -209,15 +209,15 @@ public final class TallyringClient implements AutoCloseable {
    */
   public ClusterHealth health(Duration limit) {
     requirePositive("limit", limit);
-    return HealthCheck.ask(reader, limit);
+    return HealthCheck.run(reader, limit);
   }
 
-  /** What {@link TallyringMetrics} counts of recording. */
+  /** For {@link TallyringMetrics}. */
   Recorder recorder() {
     return recorder;
   }
 
-  /** What {@link TallyringMetrics} counts of reading. */
+  /** For {@link TallyringMetrics}. */
   Reader reader() {
     return reader;
   }
@@ -230,7 +230,7 @@ public final class TallyringClient implements AutoCloseable {
    */
   public long count(String metric, String key) {
     return reader
-        .ask(questions.counts(metric, List.of(key), WindowSelection.allTime(), true))
+        .ask(requests.counts(metric, List.of(key), WindowSelection.allTime(), true))
         .byKey()
         .getOrDefault(key, 0L);
   }
@@ -244,7 +244,7 @@ public final class TallyringClient implements AutoCloseable {
    *     deadline
    */
   public Counts count(String metric, List<String> keys, WindowSelection window) {
-    return reader.ask(questions.counts(metric, keys, window, false));
+    return reader.ask(requests.counts(metric, keys, window, false));
   }
 
   /**
@@ -257,7 +257,7 @@ public final class TallyringClient implements AutoCloseable {
    *     arrives before the deadline
    */
   public Series series(String metric, String key, WindowLevel step, Instant start, Instant end) {
-    return reader.ask(questions.series(metric, key, step, start, end));
+    return reader.ask(requests.series(metric, key, step, start, end));
   }
 
   /**
@@ -269,7 +269,7 @@ public final class TallyringClient implements AutoCloseable {
    *     arrives before the deadline
    */
   public Series series(String metric, String key, Instant start, Instant end) {
-    return reader.ask(questions.series(metric, key, start, end));
+    return reader.ask(requests.series(metric, key, start, end));
   }
 
   /**
@@ -363,8 +363,8 @@ public final class TallyringClient implements AutoCloseable {
    */
   @Override
   public void close() {
-    callbacks.refuse("close");
-    reader.takeNoMore();
+    callbacks.requireOtherThread("close");
+    reader.stopAccepting();
     sources.forEach(SourceRecorder::close);
     recorder.close();
     reader.close();
@@ -375,7 +375,7 @@ public final class TallyringClient implements AutoCloseable {
   }
 
   private void check(String metric, byte[] key) {
-    // Most often the very string of the increment before.
+    // Usually the same string instance as in the previous increment.
     if (!metric.equals(validMetric)) {
       Refusals.checkMetric(metric);
       validMetric = metric;
@@ -383,7 +383,7 @@ public final class TallyringClient implements AutoCloseable {
     Refusals.refuse(ErrorReason.ERROR_REASON_BAD_KEY, KeyRules.violation(key, 0, key.length));
   }
 
-  /** Refuses an increment that is not valid; returns its labels. */
+  /** Validates an increment and returns its labels. */
   private Labels checkedLabels(Increment increment) {
     check(increment.metric(), increment.sharedKey());
     byte[] user = increment.sharedUser();
@@ -407,7 +407,7 @@ public final class TallyringClient implements AutoCloseable {
                 + " (expected: in the years 1 to 9999)");
       }
     }
-    return knownLabels.checked(increment.sharedLabels());
+    return labelValidator.checked(increment.sharedLabels());
   }
 
   private static void checkEventId(byte @Nullable [] eventId) {
@@ -431,14 +431,14 @@ public final class TallyringClient implements AutoCloseable {
   /** Builds a {@link TallyringClient}. Not thread-safe. */
   public static final class Builder {
 
-    private static final long SMALLEST_MAX_BYTES = 64 << 10;
+    private static final long MIN_BUFFER_BYTES = 64 << 10;
 
     private List<String> servers = List.of();
     private String namespace = "default";
     private Duration deadline = Duration.ofMinutes(2);
     private long maxBytesInFlight = 32 << 20;
     private @Nullable Consumer<RecordFailure> onFailure;
-    private boolean encrypted;
+    private boolean useTls;
     private @Nullable Path authorities;
     private @Nullable Path certificate;
     private @Nullable Path key;
@@ -487,10 +487,10 @@ public final class TallyringClient implements AutoCloseable {
      * MiB. Recording blocks while the buffer is full (backpressure).
      */
     public Builder maxBytesInFlight(long bytes) {
-      if (bytes < SMALLEST_MAX_BYTES) {
+      if (bytes < MIN_BUFFER_BYTES) {
         Refusals.refuse(
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
-            "maxBytesInFlight: " + bytes + " (expected: at least " + SMALLEST_MAX_BYTES + ")");
+            "maxBytesInFlight: " + bytes + " (expected: at least " + MIN_BUFFER_BYTES + ")");
       }
       maxBytesInFlight = bytes;
       return this;
@@ -507,7 +507,7 @@ public final class TallyringClient implements AutoCloseable {
 
     /** Uses TLS, and verifies servers against the JDK's trust store. */
     public Builder tls() {
-      encrypted = true;
+      useTls = true;
       return this;
     }
 
@@ -539,7 +539,7 @@ public final class TallyringClient implements AutoCloseable {
      * @throws TallyringException if the token contains whitespace or other invalid characters
      */
     public Builder token(String token) {
-      this.token = usable(() -> ShownToken.of(token));
+      this.token = loadSetting(() -> ShownToken.of(token));
       return this;
     }
 
@@ -549,7 +549,7 @@ public final class TallyringClient implements AutoCloseable {
      * @throws TallyringException if the file cannot be read
      */
     public Builder tokenFile(Path file) {
-      token = usable(() -> ShownToken.in(file));
+      token = loadSetting(() -> ShownToken.in(file));
       return this;
     }
 
@@ -562,18 +562,18 @@ public final class TallyringClient implements AutoCloseable {
       requireServers();
       Credentials credentials = credentials();
       NetworkLoop loop = NetworkLoop.start("tallyring-client");
-      follow(credentials, loop);
+      scheduleReload(credentials, loop);
       return build(ShardChannels.on(loop, credentials), loop, new SecureRandom());
     }
 
     private Credentials credentials() {
       return Credentials.of(
-          encrypted ? usable(() -> CertificateFiles.open(certificate, key, authorities)) : null,
+          useTls ? loadSetting(() -> CertificateFiles.open(certificate, key, authorities)) : null,
           token);
     }
 
-    /** What is wrong with a file is told as for any other setting. */
-    private static <T> T usable(Supplier<T> read) {
+    /** Reports an invalid file or token as BAD_PARAMETER, like any other setting. */
+    private static <T> T loadSetting(Supplier<T> read) {
       try {
         return read.get();
       } catch (IllegalArgumentException e) {
@@ -582,18 +582,18 @@ public final class TallyringClient implements AutoCloseable {
       }
     }
 
-    private static void follow(Credentials credentials, EventLoop loop) {
+    private static void scheduleReload(Credentials credentials, EventLoop loop) {
       if (credentials.isFromFiles()) {
         loop.schedule(
             () -> {
               credentials.readAgain();
-              follow(credentials, loop);
+              scheduleReload(credentials, loop);
             },
             Credentials.READ_EVERY);
       }
     }
 
-    /** A client on another transport, clock and source of chance. */
+    /** Builds a client with the given transport, clock and random source. */
     TallyringClient build(ShardChannels channels, EventLoop loop, RandomGenerator random) {
       requireServers();
       return new TallyringClient(this, channels, loop, new CallbackThread(), random);
@@ -610,8 +610,8 @@ public final class TallyringClient implements AutoCloseable {
     private static void checkAddress(String address) {
       int colon = address.lastIndexOf(':');
       boolean valid = colon > 0 && colon < address.length() - 1 && address.length() - colon <= 6;
-      // Of the address of the pages, or of a list in one text, gRPC would look for the host until
-      // the deadline. Its own schemes are fine: dns:///shards:7070.
+      // gRPC would try to resolve an HTTP URL or a comma-separated list as a host until the
+      // deadline. Its own schemes are valid: dns:///shards:7070.
       valid = valid && !address.matches("https?://.*|.*[\\s,].*");
       for (int i = colon + 1; valid && i < address.length(); i++) {
         valid = address.charAt(i) >= '0' && address.charAt(i) <= '9';

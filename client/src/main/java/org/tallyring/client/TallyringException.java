@@ -13,7 +13,7 @@ public final class TallyringException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  private static final Set<ErrorReason> PASSING =
+  private static final Set<ErrorReason> RETRYABLE =
       EnumSet.of(
           ErrorReason.ERROR_REASON_NOT_OWNER,
           ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
@@ -60,7 +60,7 @@ public final class TallyringException extends RuntimeException {
    * #isInDoubt() in doubt}, because a retry could then double-count.
    */
   public boolean isRetryable() {
-    return !inDoubt && PASSING.contains(reason);
+    return !inDoubt && RETRYABLE.contains(reason);
   }
 
   /**

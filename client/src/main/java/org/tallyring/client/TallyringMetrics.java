@@ -120,10 +120,10 @@ public final class TallyringMetrics implements MeterBinder {
     client
         .reader()
         .onEnd(
-            (call, answered, nanos) ->
+            (call, succeeded, nanos) ->
                 Timer.builder(PREFIX + "read.duration")
                     .description("Read latency, including retries")
-                    .tags(tags.and("call", call, "outcome", answered ? "answered" : "failed"))
+                    .tags(tags.and("call", call, "outcome", succeeded ? "answered" : "failed"))
                     .register(registry)
                     .record(nanos, TimeUnit.NANOSECONDS));
   }
@@ -150,7 +150,7 @@ public final class TallyringMetrics implements MeterBinder {
         .register(registry);
   }
 
-  /** As the servers' meters and the documentation call it. */
+  /** The reason's name as in the servers' metrics and the documentation. */
   private static String name(ErrorReason reason) {
     return reason.name().replace(REASON_PREFIX, "");
   }

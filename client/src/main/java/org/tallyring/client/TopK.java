@@ -107,14 +107,13 @@ public record TopK(
           item.hasCompared() ? standing(request, item.getCompared()) : null);
     }
 
-    private static Standing standing(GetTopKRequest request, ComparedKey then) {
+    private static Standing standing(GetTopKRequest request, ComparedKey earlier) {
       return request.getScoreCount() > 0
-          ? new Standing(then.getRank(), 0, CriterionText.decimal(then.getCount()))
-          : new Standing(then.getRank(), then.getCount(), BigDecimal.ZERO);
+          ? new Standing(earlier.getRank(), 0, CriterionText.decimal(earlier.getCount()))
+          : new Standing(earlier.getRank(), earlier.getCount(), BigDecimal.ZERO);
     }
   }
 
-  /** The answer to a question. */
   static TopK of(GetTopKRequest request, GetTopKResponse response) {
     return new TopK(
         Label.of(response.getLabel()),
@@ -123,7 +122,7 @@ public record TopK(
         response.hasCompared() ? compared(response.getCompared()) : null);
   }
 
-  /** The ranking in a message to who follows a question. */
+  /** Converts a message of a watch stream. */
   static TopK of(GetTopKRequest request, WatchTopKResponse message) {
     return new TopK(
         Label.of(message.getLabel()),
@@ -131,9 +130,9 @@ public record TopK(
         total(message.hasTotalCount(), message.getTotalCount()));
   }
 
-  private static Compared compared(ComparedTime then) {
+  private static Compared compared(ComparedTime earlier) {
     return new Compared(
-        Label.of(then.getLabel()), total(then.hasTotalCount(), then.getTotalCount()));
+        Label.of(earlier.getLabel()), total(earlier.hasTotalCount(), earlier.getTotalCount()));
   }
 
   private static List<Item> items(GetTopKRequest request, List<RankedKey> items) {

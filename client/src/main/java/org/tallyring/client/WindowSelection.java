@@ -285,7 +285,6 @@ public final class WindowSelection {
     return WindowSelector.newBuilder().setLast(ProtoTimes.duration(length));
   }
 
-  /** A moment as a message of the API. */
   static Timestamp timestamp(Instant time) {
     return Timestamp.newBuilder()
         .setSeconds(time.getEpochSecond())

@@ -13,7 +13,7 @@ final class BreakdownQueryTest {
   private static final BreakdownQuery VIEWS = BreakdownQuery.of("views", WindowSelection.allTime());
 
   @Test
-  void conditionsOnSeveralLabelsMustAllHold() {
+  void combinesFiltersOnSeveralLabels() {
     assertThat(VIEWS.where("country=DE").where("age=<18").toRequest("shop").getLabelsMap())
         .isEqualTo(Map.of("country", "DE", "age", "<18"));
   }
@@ -25,7 +25,7 @@ final class BreakdownQueryTest {
         "country>=DE | where: country>=DE (expected: a label, = and a value, such as country=DE)",
         "country=FR  | where: country twice (expected: each label once)",
       })
-  void whatIsNoConditionOnALabelIsRefused(String condition, String message) {
+  void rejectsInvalidLabelFilters(String condition, String message) {
     assertThatExceptionOfType(TallyringException.class)
         .isThrownBy(() -> VIEWS.where("country=DE").where(condition))
         .withMessageContaining(message);

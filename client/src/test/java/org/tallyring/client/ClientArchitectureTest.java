@@ -16,7 +16,7 @@ final class ClientArchitectureTest {
           .importPackages("org.tallyring.client");
 
   @Test
-  void theClientKnowsNoCoordinationNoJournalAndNoWebServer() {
+  void clientDoesNotDependOnServerLibraries() {
     noClasses()
         .should()
         .dependOnClassesThat()
@@ -31,7 +31,7 @@ final class ClientArchitectureTest {
   }
 
   @Test
-  void topologyAndChannelsAreOfUseWithoutRecording() {
+  void topologyAndChannelsDoNotDependOnRecording() {
     noClasses()
         .that()
         .resideInAnyPackage("..client.topology..", "..client.channel..", "..client.loop..")
@@ -42,7 +42,7 @@ final class ClientArchitectureTest {
   }
 
   @Test
-  void onlyTheMetersNeedMicrometer() {
+  void onlyTallyringMetricsDependsOnMicrometer() {
     noClasses()
         .that()
         .doNotHaveFullyQualifiedName("org.tallyring.client.TallyringMetrics")
@@ -56,7 +56,7 @@ final class ClientArchitectureTest {
   }
 
   @Test
-  void recordingHasOneWayIn() {
+  void recordingExposesOnlyItsEntryPoints() {
     classes()
         .that()
         .resideInAPackage("..client.recording..")
@@ -68,7 +68,7 @@ final class ClientArchitectureTest {
   }
 
   @Test
-  void timeIsToldByTheLoopOnly() {
+  void onlyNetworkLoopUsesTheSystemClock() {
     noClasses()
         .that()
         .doNotHaveFullyQualifiedName("org.tallyring.client.loop.NetworkLoop")

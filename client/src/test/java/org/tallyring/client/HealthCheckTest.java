@@ -17,7 +17,7 @@ import org.tallyring.client.loop.NetworkLoop;
 
 final class HealthCheckTest {
 
-  private static final Duration LONG = Duration.ofSeconds(20);
+  private static final Duration LONG_TIMEOUT = Duration.ofSeconds(20);
 
   private final EventLoop clusterLoop = NetworkLoop.start("fake-cluster");
   private final FakeCluster cluster = new FakeCluster(4, 2, clusterLoop);
@@ -29,28 +29,28 @@ final class HealthCheckTest {
   }
 
   @Test
-  void theRangesThatAreServedSayHowTheClusterIs() {
+  void stateReflectsTheNumberOfServedRanges() {
     cluster.start();
     try (TallyringClient client = connect()) {
-      assertThat(client.health(LONG))
+      assertThat(client.health(LONG_TIMEOUT))
           .isEqualTo(new ClusterHealth(State.UP, 4, 4, "4 of 4 ranges are served"));
       cluster.serve(1, false);
-      assertThat(client.health(LONG))
+      assertThat(client.health(LONG_TIMEOUT))
           .isEqualTo(new ClusterHealth(State.DEGRADED, 3, 4, "3 of 4 ranges are served"));
       for (int range = 0; range < 4; range++) {
         cluster.serve(range, false);
       }
-      assertThat(client.health(LONG))
+      assertThat(client.health(LONG_TIMEOUT))
           .isEqualTo(new ClusterHealth(State.DOWN, 0, 4, "0 of 4 ranges are served"));
     }
   }
 
   @Test
-  void aShardThatHasLostTouchIsNotTakenAtItsWord() {
+  void reportsDegradedIfTheShardIsDisconnectedFromZooKeeper() {
     cluster.start();
     cluster.outOfTouch(true);
     try (TallyringClient client = connect()) {
-      ClusterHealth health = client.health(LONG);
+      ClusterHealth health = client.health(LONG_TIMEOUT);
 
       assertThat(health.state()).isEqualTo(State.DEGRADED);
       assertThat(health.rangesServed()).isEqualTo(4);
@@ -59,19 +59,19 @@ final class HealthCheckTest {
   }
 
   @Test
-  void anyServerWillDo() {
+  void fallsBackToADiscoveredShard() {
     cluster.start();
     try (TallyringClient client = connect()) {
       client.record("clicks", "a");
       client.flush();
       cluster.stop(0);
 
-      assertThat(client.health(LONG).state()).isEqualTo(State.UP);
+      assertThat(client.health(LONG_TIMEOUT).state()).isEqualTo(State.UP);
     }
   }
 
   @Test
-  void whereNobodyListensTheAnswerComesWithinTheLimit() {
+  void reportsDownIfNoServerListens() {
     try (TallyringClient client = connect()) {
       ClusterHealth health = client.health();
 
@@ -82,7 +82,7 @@ final class HealthCheckTest {
   }
 
   @Test
-  void whereSomebodyListensAndKeepsSilentTheAnswerComesWithinTheLimit() throws IOException {
+  void reportsDownIfTheServerNeverResponds() throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 5, InetAddress.getLoopbackAddress());
         TallyringClient client =
             TallyringClient.builder().servers("127.0.0.1:" + silent.getLocalPort()).build()) {
@@ -91,7 +91,7 @@ final class HealthCheckTest {
   }
 
   @Test
-  void aLimitOfNothingIsRefused() {
+  void rejectsAZeroTimeout() {
     try (TallyringClient client = connect()) {
       assertThatThrownBy(() -> client.health(Duration.ZERO))
           .isInstanceOf(TallyringException.class)

@@ -25,23 +25,23 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What programs were compiled against stays. {@code public-api.txt} has the public classes and
- * members of the last release, a line each; one that is gone or changed breaks somebody's program.
+ * Checks that the public API stays compatible. {@code public-api.txt} lists the public classes and
+ * members of the last release, one per line.
  *
- * <p>New ones are free until they are released: then {@code target/public-api.txt}, which this test
- * writes, takes the place of the file.
+ * <p>New members may change until they are released. At a release, replace the file with {@code
+ * target/public-api.txt}, which this test writes.
  */
 final class PublicApiTest {
 
-  private static final Path PRESENT = Path.of("target", "public-api.txt");
+  private static final Path CURRENT_API = Path.of("target", "public-api.txt");
 
   @Test
-  void nothingThatWasReleasedIsGoneOrChanged() throws Exception {
-    Set<String> present = new TreeSet<>();
-    publicClasses().forEach(type -> describe(type, present));
-    Files.write(PRESENT, present);
+  void keepsEveryReleasedMember() throws Exception {
+    Set<String> current = new TreeSet<>();
+    publicClasses().forEach(type -> describe(type, current));
+    Files.write(CURRENT_API, current);
 
-    assertThat(present).containsAll(released());
+    assertThat(current).containsAll(released());
   }
 
   private static List<String> released() throws IOException {
@@ -52,17 +52,19 @@ final class PublicApiTest {
     }
   }
 
-  /** Those that services use, and the one of another module that they need for them. */
+  /**
+   * The public classes of the API package, and the one class of another module that they require.
+   */
   private static List<Class<?>> publicClasses() throws Exception {
-    Package services = TallyringClient.class.getPackage();
-    Path folder =
+    Package apiPackage = TallyringClient.class.getPackage();
+    Path directory =
         Path.of(TallyringClient.class.getProtectionDomain().getCodeSource().getLocation().toURI())
-            .resolve(services.getName().replace('.', '/'));
+            .resolve(apiPackage.getName().replace('.', '/'));
     List<Class<?>> classes = new ArrayList<>(List.of(WindowLevel.class));
-    try (DirectoryStream<Path> files = Files.newDirectoryStream(folder, "*.class")) {
+    try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.class")) {
       for (Path file : files) {
         String name = file.getFileName().toString().replace(".class", "");
-        classes.add(Class.forName(services.getName() + "." + name));
+        classes.add(Class.forName(apiPackage.getName() + "." + name));
       }
     }
     classes.removeIf(type -> !isPublic(type));
@@ -84,7 +86,10 @@ final class PublicApiTest {
     members(type.getDeclaredMethods()).map(Method::toGenericString).forEach(lines::add);
   }
 
-  /** What programs can name: public, or protected where they can extend the class. */
+  /**
+   * The accessible members: public ones, and protected methods and constructors of non-final
+   * classes.
+   */
   private static <M extends Member> Stream<M> members(M[] declared) {
     return Arrays.stream(declared)
         .filter(member -> !member.isSynthetic())

@@ -34,7 +34,7 @@ final class TallyringMetricsTest {
   }
 
   @Test
-  void incrementsAreCountedByHowTheyEnd() {
+  void countsIncrementsByOutcome() {
     try (TallyringClient client = connect(Duration.ofMinutes(1))) {
       client.record("clicks", "before the meters are bound");
       assertThatThrownBy(() -> client.record("clicks", "")).hasMessageContaining("key");
@@ -60,7 +60,7 @@ final class TallyringMetricsTest {
   }
 
   @Test
-  void whatHasNoAnswerWaits() {
+  void countsUnacknowledgedIncrementsAsWaiting() {
     cluster.faults(request -> Fault.IN_HANDOFF);
     try (TallyringClient client = connect(Duration.ofMinutes(1))) {
       new TallyringMetrics(client).bindTo(registry);
@@ -78,7 +78,7 @@ final class TallyringMetricsTest {
   }
 
   @Test
-  void whatIsNeverAnsweredIsInDoubt() {
+  void countsAnIncrementWithoutAResponseAsInDoubt() {
     cluster.faults(request -> Fault.ANSWER_LOST);
     try (TallyringClient client = connect(Duration.ofMillis(200))) {
       new TallyringMetrics(client).bindTo(registry);
@@ -91,7 +91,7 @@ final class TallyringMetricsTest {
   }
 
   @Test
-  void batchesAreTimedAndCountedAgainWhenTheyAreSentAgain() {
+  void reportsBatchLatencyRetriesAndStreams() {
     try (TallyringClient client = connect(Duration.ofMinutes(1))) {
       new TallyringMetrics(client).bindTo(registry);
       assertThat(value("streams")).isZero();
@@ -120,7 +120,7 @@ final class TallyringMetricsTest {
   }
 
   @Test
-  void readsAreTimedByWhatWasAsked() {
+  void timesReadsByCallAndOutcome() {
     try (TallyringClient client = connect(Duration.ofMinutes(1))) {
       new TallyringMetrics(client).bindTo(registry);
       client.count("clicks", "a");
@@ -128,7 +128,7 @@ final class TallyringMetricsTest {
       assertThatThrownBy(() -> client.topK("clicks", WindowSelection.allTime(), 10))
           .hasMessageContaining("aggregator");
 
-      // They are counted beside the answer, which may be here first.
+      // Reads are counted concurrently with the delivery of their results, which may arrive first.
       await()
           .ignoreExceptions()
           .untilAsserted(
@@ -141,7 +141,7 @@ final class TallyringMetricsTest {
   }
 
   @Test
-  void twoClientsAreToldApart() {
+  void tagsMetersWithTheClientsNamespace() {
     try (TallyringClient shop = connect(Duration.ofMinutes(1));
         TallyringClient stock =
             connect(TallyringClient.builder().servers(cluster.address(0)).namespace("stock"))) {
@@ -154,7 +154,7 @@ final class TallyringMetricsTest {
     }
   }
 
-  /** The value of a meter, or how often a timer ran. */
+  /** The value of a meter, or the count of a timer. */
   private double value(String name, String... tags) {
     Meter meter = registry.get("tallyring.client." + name).tags(tags).meter();
     Iterator<Double> values =

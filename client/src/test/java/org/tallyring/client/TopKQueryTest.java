@@ -12,13 +12,13 @@ final class TopKQueryTest {
       TopKQuery.of("views", WindowSelection.allTime()).where("country=DE");
 
   @Test
-  void conditionsOnSeveralLabelsMustAllHold() {
+  void combinesFiltersOnSeveralLabels() {
     assertThat(GERMAN.where("device=phone").toRequest("shop").getLabelsMap())
         .isEqualTo(Map.of("country", "DE", "device", "phone"));
   }
 
   @Test
-  void aSecondValueOfALabelDoesNotHideTheFirst() {
+  void rejectsASecondFilterOnTheSameLabel() {
     assertThatExceptionOfType(TallyringException.class)
         .isThrownBy(() -> GERMAN.where("country=FR"))
         .withMessageContaining("where: country twice (expected: each label once)");

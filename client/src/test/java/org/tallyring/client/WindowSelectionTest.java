@@ -16,7 +16,7 @@ import org.tallyring.topology.window.WindowLevel;
 final class WindowSelectionTest {
 
   @Test
-  void peopleWriteWhatTheFactoriesMake() {
+  void parseMatchesTheFactoryMethods() {
     Instant time = Instant.parse("2026-01-31T12:00:00Z");
 
     assertThat(WindowSelection.parse("hour", null))
@@ -30,7 +30,7 @@ final class WindowSelectionTest {
   }
 
   @Test
-  void theMessageSaysTheSame() {
+  void convertsToASelector() {
     assertThat(WindowSelection.current(WindowLevel.DAY).toSelector())
         .satisfies(
             selector -> {
@@ -56,7 +56,7 @@ final class WindowSelectionTest {
   }
 
   @Test
-  void aSpanMayBeAnsweredByWhatLiesAroundItAndAWindowMayNot() {
+  void allowsAroundForASpanButNotForAWindow() {
     WindowSelection day = WindowSelection.last(Duration.ofDays(1));
 
     assertThat(day.around())
@@ -68,24 +68,24 @@ final class WindowSelectionTest {
         .hasMessage("align: around requires a span or a date range")
         .isInstanceOfSatisfying(
             TallyringException.class,
-            refused -> assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
+            failure -> assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
   }
 
   @Test
-  void aSpanThatIsTooShortOrTooLongIsRefused() {
+  void rejectsASpanThatIsTooShortOrTooLong() {
     for (Duration length :
         List.of(Duration.ZERO, Duration.ofNanos(999_999), Duration.ofDays(401))) {
       assertThatThrownBy(() -> WindowSelection.last(length))
           .hasMessage("last: " + length + " (expected: 1 ms to 400 days)")
           .isInstanceOfSatisfying(
               TallyringException.class,
-              refused ->
-                  assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
+              failure ->
+                  assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
     }
   }
 
   @Test
-  void otherTextsAreRefused() {
+  void parseRejectsInvalidStrings() {
     assertBadWindow(
         "decade",
         null,
@@ -100,6 +100,6 @@ final class WindowSelectionTest {
         .hasMessageStartingWith(message)
         .isInstanceOfSatisfying(
             TallyringException.class,
-            refused -> assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
+            failure -> assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_BAD_WINDOW));
   }
 }

@@ -2,10 +2,10 @@ package org.tallyring.load;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** The time that the load keeps, so that tests can keep another. Thread-safe. */
+/** The load generator's clock, which tests can replace. Thread-safe. */
 public interface Clock {
 
-  /** The clock of the machine. */
+  /** The system clock. */
   Clock SYSTEM =
       new Clock() {
         @Override
@@ -19,9 +19,9 @@ public interface Clock {
         }
       };
 
-  /** Nanoseconds since some moment. */
+  /** Nanoseconds since an arbitrary origin. */
   long nanoTime();
 
-  /** Waits until {@link #nanoTime} is there, or for less. */
+  /** Waits until {@link #nanoTime} reaches {@code nanos}. It may return early. */
   void parkUntil(long nanos);
 }

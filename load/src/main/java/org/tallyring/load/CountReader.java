@@ -3,16 +3,16 @@ package org.tallyring.load;
 import java.util.List;
 import java.util.Map;
 
-/** Reads counts over all time from the system that a load went to. */
+/** Reads all-time counts from the system under test. */
 public interface CountReader {
 
-  /** The most keys of a call. */
+  /** The maximum number of keys per call. */
   int MAX_KEYS = 10_000;
 
   /**
-   * The counts of keys, 0 for one that was never counted.
+   * Returns the counts of keys, with 0 for a key that was never counted.
    *
-   * @param metric which metric, from 0
+   * @param metric the metric's index, from 0
    */
   Map<String, Long> read(int metric, List<String> keys);
 }

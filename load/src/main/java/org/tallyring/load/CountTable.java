@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.tallyring.load.keys.ZipfKeys;
 
-/** The counts of all keys of a load, at one time. */
+/** A snapshot of the counts of all keys of a load. */
 final class CountTable {
 
   private final long[][] byMetric;
@@ -15,9 +15,9 @@ final class CountTable {
   }
 
   /**
-   * Reads them all.
+   * Reads the count of every key in every metric.
    *
-   * @throws IllegalStateException if the reader leaves a key out
+   * @throws IllegalStateException if the reader omits a key
    */
   static CountTable read(CountReader reader, int metrics, int keys) {
     long[][] counts = new long[metrics][keys];
@@ -28,9 +28,9 @@ final class CountTable {
         for (int rank = from; rank < to; rank++) {
           page.add(ZipfKeys.key(rank));
         }
-        Map<String, Long> answer = reader.read(metric, page);
+        Map<String, Long> response = reader.read(metric, page);
         for (int rank = from; rank < to; rank++) {
-          Long count = answer.get(page.get(rank - from));
+          Long count = response.get(page.get(rank - from));
           if (count == null) {
             throw new IllegalStateException(
                 "count: none of key " + page.get(rank - from) + " (expected: one of each)");

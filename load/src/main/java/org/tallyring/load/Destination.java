@@ -4,16 +4,17 @@ import java.util.List;
 import org.tallyring.client.TallyringClient;
 
 /**
- * The target of a load in a cluster, and how it is called.
+ * The cluster and namespace that receive a load, and how they are called.
  *
  * @param server an aggregator, {@code host:port}
- * @param visitor as whom they come
- * @param namespace the namespace, which exists
- * @param metrics its metrics, which exist; increments take turns among them
- * @param connections how many clients, or how many channels of unary calls
+ * @param visitor the credentials of all connections
+ * @param namespace an existing namespace
+ * @param metrics existing metrics, used round-robin
+ * @param connections the number of clients, or of channels for unary calls
  * @param style how increments are sent
- * @param depth how many unary calls a channel has in flight
- * @param labelled whether each increment carries the labels {@link #LABELS}, which the metrics have
+ * @param depth the maximum number of unary calls in flight per channel
+ * @param labelled whether each increment carries the {@link #LABELS}, which the metrics must
+ *     declare
  */
 public record Destination(
     String server,
@@ -25,7 +26,7 @@ public record Destination(
     int depth,
     boolean labelled) {
 
-  /** A country of 20 and a device of 5. */
+  /** The label names. The load uses 20 countries and 5 devices. */
   public static final List<String> LABELS = List.of("country", "device");
 
   private static final int MAX_CONNECTIONS = 1_000;
@@ -46,13 +47,13 @@ public record Destination(
     }
   }
 
-  /** The same cluster by one client of the library. */
-  Destination overOneStream() {
+  /** The same destination, with a single pipelined client. */
+  Destination withOnePipelinedClient() {
     return new Destination(
         server, visitor, namespace, metrics, 1, CallStyle.PIPELINED, 1, labelled);
   }
 
-  /** A client of the library, yet to be built. */
+  /** A client builder for this destination. */
   TallyringClient.Builder client() {
     return visitor.clients().apply(TallyringClient.builder()).servers(server).namespace(namespace);
   }

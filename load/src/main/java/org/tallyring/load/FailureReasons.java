@@ -4,7 +4,10 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** Why calls fail, in short: the reason of the API without its prefix, else what gRPC says. */
+/**
+ * Short names for failures: the API's error reason without its prefix, or else the gRPC status
+ * code.
+ */
 final class FailureReasons {
 
   private static final int PREFIX = "ERROR_REASON_".length();

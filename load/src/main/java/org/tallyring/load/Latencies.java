@@ -4,7 +4,7 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
-/** Times from when something was due to when it was done. Thread-safe. */
+/** A histogram of latencies, measured from the scheduled time of each call. Thread-safe. */
 public final class Latencies {
 
   private static final int DIGITS = 3;
@@ -16,14 +16,14 @@ public final class Latencies {
   Latencies() {}
 
   /**
-   * Nothing is kept before this, and then only what was due or done in the part that is measured.
-   * Both, since under more load than is taken nothing that is due in that part is done in it.
+   * Starts recording the calls that are scheduled or completed in the measured period. Completions
+   * count too, because under overload no call that is scheduled in the period completes in it.
    */
   void measure(Window measured) {
     window = measured;
   }
 
-  /** Something is done, both by the load's clock. */
+  /** Records a completed call. Both times are by the load's clock. */
   public void record(long dueNanos, long doneNanos) {
     Window measured = window;
     if (measured != null && (measured.measures(dueNanos) || measured.measures(doneNanos))) {
@@ -35,7 +35,7 @@ public final class Latencies {
     return histogram.getTotalCount();
   }
 
-  /** A percentile in milliseconds; null if there is nothing. */
+  /** A percentile in milliseconds; null if nothing was recorded. */
   @Nullable Double millis(double percentile) {
     return count() == 0 ? null : histogram.getValueAtPercentile(percentile) / NANOS_PER_MILLI;
   }

@@ -5,15 +5,15 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.proto.credential.Credentials;
 
 /**
- * As whom a load comes to a cluster, and whether its connections are encrypted.
+ * The identity and TLS settings of a load's connections.
  *
  * @param credentials for connections without the client library
- * @param clients gives the same to a client
+ * @param clients applies the same settings to a client builder
  */
 public record LoadCredentials(
     Credentials credentials, UnaryOperator<TallyringClient.Builder> clients) {
 
-  /** Nobody, over connections that are not encrypted. */
+  /** Anonymous, without TLS. */
   public static final LoadCredentials NOBODY =
       new LoadCredentials(Credentials.NONE, client -> client);
 }

@@ -3,17 +3,17 @@ package org.tallyring.load;
 import java.time.Duration;
 
 /**
- * How much of what is sent.
+ * The rate, duration and key distribution of a load.
  *
- * @param rate increments a second, open loop; 0 is as fast as it takes
+ * @param rate increments per second, open loop; 0 for no limit
  * @param warmUp how long to send before measuring
  * @param length how long to measure
- * @param keys how many different keys, 1 to {@value #MAX_KEYS}
- * @param skew Zipf's exponent, 0 to {@value #MAX_SKEW}; 0 chooses all keys alike
- * @param metrics among how many metrics increments take turns
- * @param threads how many threads send
- * @param fill whether every key is counted once in every metric beforehand
- * @param sampling of how many increments one has its latency noted
+ * @param keys the number of distinct keys, 1 to {@value #MAX_KEYS}
+ * @param skew the Zipf exponent, 0 to {@value #MAX_SKEW}; 0 is uniform
+ * @param metrics the number of metrics, used round-robin
+ * @param threads the number of sending threads
+ * @param fill whether every key is first counted once in every metric
+ * @param sampling latency is recorded for one in this many increments
  */
 public record LoadPlan(
     double rate,
@@ -50,7 +50,7 @@ public record LoadPlan(
     require(sampling >= 1, "sampling: " + sampling + " (expected: at least 1)");
   }
 
-  /** The same for a target in which every key was counted already. */
+  /** The same plan without the fill phase. */
   LoadPlan alreadyFilled() {
     return new LoadPlan(rate, warmUp, length, keys, skew, metrics, threads, false, sampling);
   }

@@ -8,7 +8,7 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
-/** Shows on a terminal how a load goes on; a bar for each phase. Used by one thread. */
+/** Shows a progress bar for each phase of a load on a terminal. Not thread-safe. */
 public final class LoadProgress implements LoadWatcher, AutoCloseable {
 
   private static final int UPDATE_MILLIS = 200;
@@ -17,7 +17,7 @@ public final class LoadProgress implements LoadWatcher, AutoCloseable {
   private final PrintStream terminal;
   private @Nullable ProgressBar bar;
 
-  /** Shows nothing where nobody looks. */
+  /** Creates a display, which shows nothing unless {@code visible} is true. */
   public LoadProgress(boolean visible, PrintStream terminal) {
     this.visible = visible;
     this.terminal = terminal;

@@ -4,25 +4,26 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What was measured. A figure that nobody told is null.
+ * The results of a load. A figure that is unavailable is null.
  *
- * @param seconds how long was measured
- * @param acknowledged increments acknowledged in that time
- * @param unsent increments that were due in all of the run and not sent, because no more were taken
- * @param ackP50Millis median time from when an increment was due to its acknowledgement
- * @param ackP99Millis 99th percentile of it
- * @param ackP999Millis 99.9th percentile of it
+ * @param seconds the length of the measured period
+ * @param acknowledged increments acknowledged in that period
+ * @param unsent increments of the whole run that were scheduled but not sent, because of
+ *     backpressure
+ * @param ackP50Millis median latency from an increment's scheduled time to its acknowledgement
+ * @param ackP99Millis its 99th percentile
+ * @param ackP999Millis its 99.9th percentile
  * @param serverCpuNanos CPU time of the servers per increment
  * @param driverCpuNanos CPU time of this process per increment
  * @param wireBytes bytes that the servers received per increment
  * @param journalBytes bytes that the servers appended to journals per increment
- * @param reads rankings read
- * @param readP50Millis median time from when a reading was due to its answer
- * @param readP99Millis 99th percentile of it
- * @param visibleP50Millis median time from an acknowledgement to the ranking that shows it
- * @param visibleP99Millis 99th percentile of it
- * @param errors failed calls of the whole run by reason
- * @param verification the comparison with what was sent; null if none was asked for
+ * @param reads the number of rankings read
+ * @param readP50Millis median latency from a read's scheduled time to its response
+ * @param readP99Millis its 99th percentile
+ * @param visibleP50Millis median time from an acknowledgement until a ranking shows the increment
+ * @param visibleP99Millis its 99th percentile
+ * @param errors failed calls of the whole run, by reason
+ * @param verification the comparison with the sent increments; null if it was not requested
  */
 public record LoadReport(
     double seconds,
@@ -43,7 +44,7 @@ public record LoadReport(
     Map<String, Long> errors,
     @Nullable Verification verification) {
 
-  /** Acknowledged increments a second. */
+  /** The throughput, in acknowledged increments per second. */
   public double incrementsPerSecond() {
     return acknowledged / seconds;
   }

@@ -13,11 +13,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.load.keys.RankStream;
 
-/** One load into one target, measured. Runs once. */
+/** Runs and measures one load against one target. An instance runs once. */
 public final class LoadRun {
 
   private static final long SEED = 20_260_101;
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final double NANOS = 1e9;
 
   private final LoadPlan plan;
@@ -26,19 +26,20 @@ public final class LoadRun {
   private final Clock clock;
   private final LoadWatcher watcher;
   private final SentCounts sent;
-  private final List<Worker> beside = new ArrayList<>();
+  private final List<Worker> extraWorkers = new ArrayList<>();
   private final List<Sender> senders = new ArrayList<>();
   private final OperatingSystemMXBean process =
       (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
   private @Nullable CountReader reader;
 
-  /** What stood where at a moment. */
-  private record Mark(long nanos, long acknowledged, long driverCpuNanos, ServerFigures servers) {}
+  /** A sample of the cumulative counters. */
+  private record Sample(
+      long nanos, long acknowledged, long driverCpuNanos, ServerFigures servers) {}
 
   /**
-   * A run that has not begun.
+   * Creates a run.
    *
-   * @param outcomes those that the target tells
+   * @param outcomes the outcomes that the target reports to
    */
   public LoadRun(
       LoadPlan plan, Target target, Outcomes outcomes, Clock clock, LoadWatcher watcher) {
@@ -50,22 +51,22 @@ public final class LoadRun {
     sent = new SentCounts(plan);
   }
 
-  /** Compares every key's count with what was sent, at the end. */
+  /** Enables a final comparison of every key's count with the sent increments. */
   public LoadRun verifyingWith(CountReader counts) {
     reader = counts;
     return this;
   }
 
-  /** Does this beside the sending. */
-  LoadRun beside(Worker worker) {
-    beside.add(worker);
+  /** Adds a worker that runs concurrently with the senders. */
+  LoadRun addWorker(Worker worker) {
+    extraWorkers.add(worker);
     return this;
   }
 
   /**
-   * Fills, warms up, measures, waits for what is under way, verifies.
+   * Fills, warms up, measures, waits for the calls in flight, and verifies.
    *
-   * @throws InterruptedException if interrupted; what is under way is given up then
+   * @throws InterruptedException if interrupted; calls in flight are then abandoned
    */
   public LoadReport run() throws InterruptedException {
     CountTable before = reader == null ? null : read(reader, "counts before");
@@ -75,19 +76,19 @@ public final class LoadRun {
       if (plan.fill()) {
         fill(threads);
       }
-      // Once beforehand, because the first time takes long enough to be seen in the measured time.
-      mark();
+      // The first sample is slow enough to distort the measurement, so take one in advance.
+      sample();
       long start = clock.nanoTime();
       long from = start + plan.warmUp().toNanos();
       Window window = new Window(start, from, from + plan.length().toNanos());
       outcomes.measure(window);
       List<Future<?>> working = new ArrayList<>();
       senders.forEach(sender -> working.add(start(threads, sender, window)));
-      beside.forEach(worker -> working.add(start(threads, worker, window)));
-      pass("warm-up", start, from, working);
-      Mark begin = mark();
-      pass("load", from, window.untilNanos(), working);
-      Mark end = mark();
+      extraWorkers.forEach(worker -> working.add(start(threads, worker, window)));
+      awaitPhase("warm-up", start, from, working);
+      Sample begin = sample();
+      awaitPhase("load", from, window.untilNanos(), working);
+      Sample end = sample();
       watcher.phase("last responses", Duration.ZERO);
       for (Future<?> worker : working) {
         get(worker);
@@ -103,9 +104,9 @@ public final class LoadRun {
   }
 
   /**
-   * Only fills, whatever the plan says, and measures nothing.
+   * Runs only the fill phase, regardless of the plan, and measures nothing.
    *
-   * @throws InterruptedException if interrupted; what is under way is given up then
+   * @throws InterruptedException if interrupted; calls in flight are then abandoned
    */
   void fill() throws InterruptedException {
     makeSenders();
@@ -129,9 +130,7 @@ public final class LoadRun {
     return CountTable.read(from, plan.metrics(), plan.keys());
   }
 
-  /**
-   * Every key is counted once in every metric, which makes it known before anything is measured.
-   */
+  /** Counts every key once in every metric, so that all keys exist before the measurement. */
   private void fill(ExecutorService threads) throws InterruptedException {
     watcher.phase("fill", Duration.ZERO);
     long start = clock.nanoTime();
@@ -142,7 +141,7 @@ public final class LoadRun {
     while (!filling.stream().allMatch(Future::isDone)) {
       long now = clock.nanoTime();
       watcher.at(Duration.ofNanos(now - start), target.acknowledged());
-      clock.parkUntil(now + LOOK_NANOS);
+      clock.parkUntil(now + POLL_NANOS);
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
@@ -160,13 +159,13 @@ public final class LoadRun {
         });
   }
 
-  /** Lets a phase pass; a worker that fails ends it at once. */
-  private void pass(String phase, long from, long until, List<Future<?>> working)
+  /** Waits for the end of a phase, and fails immediately if a worker fails. */
+  private void awaitPhase(String phase, long from, long until, List<Future<?>> working)
       throws InterruptedException {
     watcher.phase(phase, Duration.ofNanos(until - from));
     long now = clock.nanoTime();
     while (now - until < 0) {
-      clock.parkUntil(Math.min(until, now + LOOK_NANOS));
+      clock.parkUntil(Math.min(until, now + POLL_NANOS));
       if (Thread.interrupted()) {
         throw new InterruptedException();
       }
@@ -188,12 +187,13 @@ public final class LoadRun {
     }
   }
 
-  private Mark mark() {
+  private Sample sample() {
     ServerFigures servers = target.figures();
-    return new Mark(clock.nanoTime(), target.acknowledged(), process.getProcessCpuTime(), servers);
+    return new Sample(
+        clock.nanoTime(), target.acknowledged(), process.getProcessCpuTime(), servers);
   }
 
-  private LoadReport report(Mark begin, Mark end, @Nullable Verification verification) {
+  private LoadReport report(Sample begin, Sample end, @Nullable Verification verification) {
     long acknowledged = end.acknowledged() - begin.acknowledged();
     return new LoadReport(
         (end.nanos() - begin.nanos()) / NANOS,
@@ -202,10 +202,10 @@ public final class LoadRun {
         outcomes.acknowledgements().millis(50),
         outcomes.acknowledgements().millis(99),
         outcomes.acknowledgements().millis(99.9),
-        each(begin.servers().cpuNanos(), end.servers().cpuNanos(), acknowledged),
-        each((double) begin.driverCpuNanos(), (double) end.driverCpuNanos(), acknowledged),
-        each(begin.servers().receivedBytes(), end.servers().receivedBytes(), acknowledged),
-        each(begin.servers().journalBytes(), end.servers().journalBytes(), acknowledged),
+        perIncrement(begin.servers().cpuNanos(), end.servers().cpuNanos(), acknowledged),
+        perIncrement((double) begin.driverCpuNanos(), (double) end.driverCpuNanos(), acknowledged),
+        perIncrement(begin.servers().receivedBytes(), end.servers().receivedBytes(), acknowledged),
+        perIncrement(begin.servers().journalBytes(), end.servers().journalBytes(), acknowledged),
         outcomes.reads().count(),
         outcomes.reads().millis(50),
         outcomes.reads().millis(99),
@@ -215,7 +215,7 @@ public final class LoadRun {
         verification);
   }
 
-  private static @Nullable Double each(
+  private static @Nullable Double perIncrement(
       @Nullable Double before, @Nullable Double after, long increments) {
     return before == null || after == null || increments == 0
         ? null

@@ -2,10 +2,10 @@ package org.tallyring.load;
 
 import java.time.Duration;
 
-/** Told how a load goes on, by one thread. */
+/** Receives the progress of a load, from one thread. */
 public interface LoadWatcher {
 
-  /** Watches nothing. */
+  /** Ignores all progress. */
   LoadWatcher NONE =
       new LoadWatcher() {
         @Override
@@ -16,12 +16,12 @@ public interface LoadWatcher {
       };
 
   /**
-   * Something begins.
+   * A phase starts.
    *
-   * @param length how long it takes; zero if nobody knows
+   * @param length its duration; zero if unknown
    */
   void phase(String name, Duration length);
 
-  /** So long the phase takes already, and so many increments were acknowledged in the whole run. */
+  /** Reports the elapsed time of the phase, and the acknowledged increments of the whole run. */
   void at(Duration elapsed, long acknowledged);
 }

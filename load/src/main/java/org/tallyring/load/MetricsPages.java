@@ -12,15 +12,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.credential.Credentials;
 
-/** The servers' accounts, as their pages for Prometheus show them. */
+/** Scrapes the servers' resource usage from their Prometheus endpoints. */
 public final class MetricsPages implements Supplier<ServerFigures> {
 
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final double NANOS = 1e9;
 
   /**
-   * Plain HTTP/1.1: Java's client loses an answer of some size now and then while it upgrades to
-   * HTTP/2, and waits until the connection ends.
+   * Uses HTTP/1.1. While it upgrades to HTTP/2, Java's client occasionally loses a large response
+   * and hangs until the connection closes.
    */
   private final HttpClient http;
 
@@ -28,10 +28,10 @@ public final class MetricsPages implements Supplier<ServerFigures> {
   private final Credentials credentials;
 
   /**
-   * The accounts of some processes.
+   * Creates a scraper.
    *
-   * @param pages one for each process, {@code http://host:port/metrics}
-   * @param credentials as whom they are asked
+   * @param pages one endpoint per process, {@code http://host:port/metrics}
+   * @param credentials the credentials of the requests
    */
   public MetricsPages(List<URI> pages, Credentials credentials) {
     this.pages = List.copyOf(pages);
@@ -42,16 +42,16 @@ public final class MetricsPages implements Supplier<ServerFigures> {
   }
 
   /**
-   * Asks them all.
+   * Scrapes all endpoints.
    *
-   * @throws IllegalStateException if one does not answer
+   * @throws IllegalStateException if a scrape fails
    */
   @Override
   public ServerFigures get() {
     return figures(pages.stream().map(this::page).toList());
   }
 
-  /** CPU time is known only if every process tells; the rest are told by shards alone. */
+  /** CPU time is known only if every process reports it. Only shards report the other figures. */
   static ServerFigures figures(List<String> pages) {
     List<OptionalDouble> cpu = pages.stream().map(MetricsPages::cpuNanos).toList();
     return new ServerFigures(
@@ -72,12 +72,14 @@ public final class MetricsPages implements Supplier<ServerFigures> {
   }
 
   private static @Nullable Double sum(List<String> pages, String name) {
-    List<OptionalDouble> told =
+    List<OptionalDouble> reported =
         pages.stream().map(page -> sum(page, name)).filter(OptionalDouble::isPresent).toList();
-    return told.isEmpty() ? null : told.stream().mapToDouble(OptionalDouble::getAsDouble).sum();
+    return reported.isEmpty()
+        ? null
+        : reported.stream().mapToDouble(OptionalDouble::getAsDouble).sum();
   }
 
-  /** The sum of the samples of a name, whatever their labels. */
+  /** The sum of a metric's samples over all labels. */
   private static OptionalDouble sum(String page, String name) {
     double[] values =
         page.lines()
@@ -95,9 +97,9 @@ public final class MetricsPages implements Supplier<ServerFigures> {
     return sum;
   }
 
-  /** Once more if a connection kept from the time before was closed at the other end meanwhile. */
+  /** Retries once, because the server may have closed a pooled connection. */
   private HttpResponse<String> send(URI uri) throws IOException, InterruptedException {
-    HttpRequest.Builder builder = HttpRequest.newBuilder(uri).timeout(LIMIT);
+    HttpRequest.Builder builder = HttpRequest.newBuilder(uri).timeout(TIMEOUT);
     credentials.token().ifPresent(token -> builder.header("authorization", "Bearer " + token));
     HttpRequest request = builder.build();
     try {

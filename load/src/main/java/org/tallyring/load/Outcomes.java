@@ -5,10 +5,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
-/** What became of a load's calls. Thread-safe. */
+/** Collects the latencies and failures of a load's calls. Thread-safe. */
 public final class Outcomes {
 
-  /** An increment that failed, by metric and rank. */
+  /** Identifies the metric and key of a failed increment. */
   private record Failed(int metric, int rank) {}
 
   private final Latencies acknowledgements = new Latencies();
@@ -18,7 +18,7 @@ public final class Outcomes {
   private final Map<Failed, LongAdder> lost = new ConcurrentHashMap<>();
   private final Map<Failed, LongAdder> inDoubt = new ConcurrentHashMap<>();
 
-  /** From when an increment was due to when its acknowledgement was there. */
+  /** Latencies from an increment's scheduled time to its acknowledgement. */
   public Latencies acknowledgements() {
     return acknowledgements;
   }
@@ -27,20 +27,20 @@ public final class Outcomes {
     return reads;
   }
 
-  /** From an acknowledgement to when the ranking of the cluster showed it. */
+  /** Latencies from an acknowledgement until a ranking shows the increment. */
   Latencies visibilities() {
     return visibilities;
   }
 
-  /** A call failed. */
+  /** Counts a failed call. */
   public void failed(String reason) {
     errors.computeIfAbsent(reason, unseen -> new LongAdder()).increment();
   }
 
   /**
-   * An increment that was sent failed.
+   * Counts an increment that failed after it was sent.
    *
-   * @param doubtful whether it may count all the same
+   * @param doubtful whether it may still have counted
    */
   public void failed(String reason, int metric, int rank, boolean doubtful) {
     failed(reason);
@@ -49,12 +49,12 @@ public final class Outcomes {
         .increment();
   }
 
-  /** How many increments of a key were sent and do not count. */
+  /** The number of a key's sent increments that definitely did not count. */
   long lost(int metric, int rank) {
     return sum(lost, metric, rank);
   }
 
-  /** How many increments of a key were sent and may or may not count. */
+  /** The number of a key's sent increments that are in doubt. */
   long inDoubt(int metric, int rank) {
     return sum(inDoubt, metric, rank);
   }
@@ -67,7 +67,7 @@ public final class Outcomes {
     return sum == null ? 0 : sum.sum();
   }
 
-  /** Failed calls of all kinds by reason, in the order of reasons. */
+  /** The number of failed calls of all kinds, sorted by reason. */
   public Map<String, Long> errors() {
     Map<String, Long> sums = new TreeMap<>();
     errors.forEach((reason, count) -> sums.put(reason, count.sum()));

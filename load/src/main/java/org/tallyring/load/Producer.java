@@ -1,29 +1,30 @@
 package org.tallyring.load;
 
-/** One sender's way into a system. Used by one thread. */
+/** One sender's connection to the system under test. Used by one thread. */
 public interface Producer {
 
   /**
-   * Sends an increment by 1, waiting while too much is unanswered.
+   * Sends an increment of 1, blocking while too many are unacknowledged.
    *
-   * @param metric which metric, from 0
+   * @param metric the metric's index, from 0
    * @param rank the rank of the key
-   * @param dueNanos when it was due
-   * @param sampled whether to note its latency
-   * @return false if it was not sent; the outcomes have been told why
+   * @param dueNanos its scheduled time
+   * @param sampled whether to record its latency
+   * @return false if it was not sent; the reason is reported to the {@link Outcomes}
    */
   boolean send(int metric, int rank, long dueNanos, boolean sampled);
 
   /**
-   * How many to send between two looks at the clock, which costs as much as some increments. What
-   * has no rate is due when the clock was last looked at, so where each is waited for, this is 1:
-   * otherwise the latency of the last of a burst would have the calls before it in it.
+   * The number of increments to send between two clock reads, each of which costs as much as
+   * several increments. Without a rate, the last clock read is the scheduled time. A producer that
+   * waits for each call must therefore return 1, or a call's latency would include the earlier
+   * calls of its burst.
    */
   int burst();
 
-  /** Nothing is due at the moment: sends what was held back, takes in what was answered. */
+  /** Called when nothing is due, to send buffered increments and process responses. */
   void idle();
 
-  /** Waits until everything that was sent is answered or has failed. */
+  /** Blocks until every sent increment is acknowledged or has failed. */
   void finish();
 }

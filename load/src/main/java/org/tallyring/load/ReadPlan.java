@@ -3,12 +3,12 @@ package org.tallyring.load;
 import org.tallyring.proto.limit.Limits;
 
 /**
- * How rankings are read beside the writing.
+ * The ranking reads that run concurrently with the writes.
  *
- * @param readers how many threads read; 0 for none
- * @param rate readings a second of all of them, open loop; 0 is as fast as it takes
- * @param watchers how many follow the ranking
- * @param k how many rows a ranking has
+ * @param readers the number of reading threads; 0 for none
+ * @param rate total reads per second, open loop; 0 for no limit
+ * @param watchers the number of subscribers to the ranking
+ * @param k the number of rows in a ranking
  */
 public record ReadPlan(int readers, double rate, int watchers, int k) {
 

@@ -1,9 +1,9 @@
 package org.tallyring.load;
 
 /**
- * When each call of an open loop is due: at a fixed rate, whatever became of the calls before.
- * Latency is measured from these times, so that a system which stalls is charged for every call
- * that should have been made meanwhile. Immutable.
+ * Schedules the calls of an open loop at a fixed rate, regardless of earlier calls. Latency is
+ * measured from the scheduled times, which avoids coordinated omission: a stall counts against
+ * every call that was due during it. Immutable.
  */
 final class Schedule {
 
@@ -13,23 +13,21 @@ final class Schedule {
   private final long startNanos;
 
   /**
-   * A schedule.
-   *
-   * @param rate calls a second; 0 makes each due at once, as fast as it takes
-   * @param startNanos when the first is due
+   * @param rate calls per second; 0 makes every call due immediately
+   * @param startNanos when the first call is due
    */
   Schedule(double rate, long startNanos) {
     this.rate = rate;
     this.startNanos = startNanos;
   }
 
-  /** One of so many equal parts of a load, shifted so that together they are due evenly. */
-  static Schedule part(double wholeRate, long startNanos, int number, int of) {
-    long shift = wholeRate == 0 ? 0 : (long) (number * NANOS / wholeRate);
-    return new Schedule(wholeRate / of, startNanos + shift);
+  /** One of {@code parts} equal shares of a load, offset so that their calls are evenly spaced. */
+  static Schedule part(double totalRate, long startNanos, int number, int parts) {
+    long shift = totalRate == 0 ? 0 : (long) (number * NANOS / totalRate);
+    return new Schedule(totalRate / parts, startNanos + shift);
   }
 
-  /** Whether calls have times of their own. */
+  /** Whether the rate is limited. */
   boolean isPaced() {
     return rate > 0;
   }
@@ -39,13 +37,13 @@ final class Schedule {
     return isPaced() ? startNanos + (long) (number * NANOS / rate) : startNanos;
   }
 
-  /** How many calls are due by a time. */
+  /** The number of calls that are due at or before a time. */
   long dueBy(long nanos) {
     if (!isPaced()) {
       return Long.MAX_VALUE;
     }
     long number = (long) ((nanos - startNanos) * rate / NANOS);
-    // Rounding may have the last one on the wrong side.
+    // Correct for rounding errors.
     while (number > 0 && dueAt(number - 1) > nanos) {
       number--;
     }

@@ -3,14 +3,14 @@ package org.tallyring.load;
 import java.util.concurrent.TimeUnit;
 import org.tallyring.load.keys.RankStream;
 
-/** Sends its part of the increments, each when it is due. */
+/** Sends one thread's share of the increments on schedule. */
 final class Sender implements Worker {
 
   /**
-   * The shortest rest, since waking up costs more than many increments. It delays increments by as
-   * much at most, which their latency includes.
+   * The minimum sleep, because a wake-up costs more than many increments. It delays increments by
+   * at most this long, which their latency includes.
    */
-  private static final long REST_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
+  private static final long MIN_SLEEP_NANOS = TimeUnit.MICROSECONDS.toNanos(250);
 
   private final LoadPlan plan;
   private final RankStream ranks;
@@ -20,7 +20,9 @@ final class Sender implements Worker {
   private long attempts;
   private long unsent;
 
-  /** The {@code number}-th of the plan's senders. */
+  /**
+   * @param number the sender's index among the plan's threads
+   */
   Sender(LoadPlan plan, RankStream ranks, int number, Producer producer, SentCounts sent) {
     this.plan = plan;
     this.ranks = ranks;
@@ -42,18 +44,18 @@ final class Sender implements Worker {
   @Override
   public void work(Window window, Clock clock) {
     Schedule schedule = Schedule.part(plan.rate(), window.startNanos(), number, plan.threads());
-    long place = RankStream.partStart(number, plan.threads());
+    long position = RankStream.partStart(number, plan.threads());
     long now = clock.nanoTime();
     while (!window.isOver(now) && !Thread.currentThread().isInterrupted()) {
       long due = Math.min(schedule.dueBy(now), attempts + producer.burst());
       if (due == attempts) {
         producer.idle();
-        clock.parkUntil(Math.max(schedule.dueAt(attempts), now + REST_NANOS));
+        clock.parkUntil(Math.max(schedule.dueAt(attempts), now + MIN_SLEEP_NANOS));
       }
       for (; attempts < due; attempts++) {
         send(
             (int) (attempts % plan.metrics()),
-            ranks.at(place++),
+            ranks.at(position++),
             schedule.isPaced() ? schedule.dueAt(attempts) : now,
             attempts % plan.sampling() == 0);
       }
@@ -70,7 +72,9 @@ final class Sender implements Worker {
     }
   }
 
-  /** How many were due before the end and not sent, because the system took no more. */
+  /**
+   * The number of increments that were due before the end but not sent, because of backpressure.
+   */
   long unsent() {
     return unsent;
   }

@@ -3,11 +3,11 @@ package org.tallyring.load;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What servers have used since they were started, by their own accounts.
+ * The servers' cumulative resource usage since they started, as they report it.
  *
- * @param cpuNanos CPU time of all processes in nanoseconds; null if one does not tell
- * @param receivedBytes bytes of the messages that came in over the network; null if nobody tells
- * @param journalBytes bytes appended to journals; null if nobody tells
+ * @param cpuNanos CPU time of all processes in nanoseconds; null if any does not report it
+ * @param receivedBytes bytes of the messages received over the network; null if none reports it
+ * @param journalBytes bytes appended to journals; null if none reports it
  */
 public record ServerFigures(
     @Nullable Double cpuNanos, @Nullable Double receivedBytes, @Nullable Double journalBytes) {}

@@ -3,16 +3,16 @@ package org.tallyring.load;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Deals connections out to senders. */
+/** Distributes connections among senders. */
 public final class Shares {
 
   private Shares() {}
 
   /**
-   * The connections of one sender: each has its own; if there are more senders than connections,
-   * some share one.
+   * Returns the connections of one sender. Senders share a connection only if they outnumber the
+   * connections.
    *
-   * @param sender which one, from 0
+   * @param sender the sender's index, from 0
    */
   public static <C> List<C> of(List<C> connections, int sender, int senders) {
     int count = connections.size();

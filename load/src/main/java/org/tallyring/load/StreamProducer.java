@@ -14,27 +14,26 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.load.keys.ZipfKeys;
 
 /**
- * Through the client library, as a service does it: with the key of each increment made just then.
- * Made beforehand, a million keys would be read from memory that no cache holds, and how long the
- * driver waits for that would be taken for the library's time. Unless callers wait, only increments
- * whose latency is sampled have a future.
+ * Sends through the client library, creating each key on demand as a service would. Reading a
+ * million precomputed keys would cause cache misses that would be attributed to the library. Unless
+ * callers wait, only increments whose latency is sampled have a future.
  */
-final class StreamProducer implements TallyringTarget.Way {
+final class StreamProducer implements TallyringTarget.Transport {
 
-  /** At some millions a second, less than 0.1 ms. */
+  /** Less than 0.1 ms at several million increments per second. */
   private static final int BURST = 256;
 
   private static final int COUNTRIES = 20;
   private static final int DEVICES = 5;
 
-  /** Values of labels, made beforehand as a service has them. */
+  /** Label values are precomputed, as they would be in a service. */
   private static final String[] NAMES =
       IntStream.range(0, COUNTRIES).mapToObj(Integer::toString).toArray(String[]::new);
 
   /** A power of 2. */
   private static final int VISITORS = 1 << 14;
 
-  /** Where visitors come from and with what, chosen beforehand: most from few countries. */
+  /** Each simulated visitor's country and device, precomputed with a Zipf distribution. */
   private static final int[] COUNTRY_OF = choose(COUNTRIES, 1);
 
   private static final int[] DEVICE_OF = choose(DEVICES, 2);
@@ -86,42 +85,42 @@ final class StreamProducer implements TallyringTarget.Way {
     clients.forEach(TallyringClient::close);
   }
 
-  /** One sender's clients, which take turns. */
+  /** Uses one sender's clients round-robin. */
   private final class ClientProducer implements Producer {
 
-    private final List<TallyringClient> mine;
+    private final List<TallyringClient> assigned;
     private final boolean waits = destination.style() == CallStyle.WAITING;
     private int next;
 
-    /** Whose labels are next. */
+    /** The simulated visitor whose labels were used last. */
     private int visitor;
 
-    ClientProducer(List<TallyringClient> mine) {
-      this.mine = mine;
+    ClientProducer(List<TallyringClient> assigned) {
+      this.assigned = assigned;
     }
 
     @Override
     public boolean send(int metric, int rank, long dueNanos, boolean sampled) {
-      TallyringClient client = mine.get(next);
-      next = next + 1 == mine.size() ? 0 : next + 1;
+      TallyringClient client = assigned.get(next);
+      next = next + 1 == assigned.size() ? 0 : next + 1;
       String name = destination.metrics().get(metric);
       String key = ZipfKeys.key(rank);
       try {
         if (waits) {
-          ended(metric, rank, dueNanos, await(client.recordAsync(increment(name, key))));
+          completed(metric, rank, dueNanos, await(client.recordAsync(increment(name, key))));
         } else if (sampled) {
           var unused =
               client
                   .recordAsync(increment(name, key))
-                  .whenComplete((result, failure) -> ended(metric, rank, dueNanos, failure));
+                  .whenComplete((result, failure) -> completed(metric, rank, dueNanos, failure));
         } else if (destination.labelled()) {
           client.record(labelled(name, key));
         } else {
           client.record(name, key);
         }
         return true;
-      } catch (TallyringException refused) {
-        outcomes.failed(FailureReasons.of(refused));
+      } catch (TallyringException rejected) {
+        outcomes.failed(FailureReasons.of(rejected));
         return false;
       }
     }
@@ -148,7 +147,7 @@ final class StreamProducer implements TallyringTarget.Way {
           .build();
     }
 
-    private void ended(int metric, int rank, long dueNanos, @Nullable Throwable failure) {
+    private void completed(int metric, int rank, long dueNanos, @Nullable Throwable failure) {
       if (failure == null) {
         outcomes.acknowledgements().record(dueNanos, System.nanoTime());
       } else if (failure instanceof TallyringException cause) {
@@ -165,12 +164,12 @@ final class StreamProducer implements TallyringTarget.Way {
 
     @Override
     public void idle() {
-      // The library has its own thread to send what waits.
+      // The client sends buffered increments on its own thread.
     }
 
     @Override
     public void finish() {
-      mine.forEach(TallyringClient::flush);
+      assigned.forEach(TallyringClient::flush);
     }
   }
 }

@@ -7,47 +7,48 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.WindowSelection;
 
 /**
- * A load into a cluster.
+ * A load against a cluster.
  *
- * @param plan how much
- * @param destination where
- * @param reading what is read meanwhile
- * @param visibility whether to measure how soon the ranking shows what is acknowledged; needs the
- *     metric {@value VisibilityProbe#METRIC}
- * @param verify whether to compare every count with what was sent
+ * @param plan the write load
+ * @param destination the cluster and how it is called
+ * @param reading the concurrent read load
+ * @param visibility whether to measure how soon a ranking shows an acknowledged increment; needs
+ *     the metric {@value VisibilityProbe#METRIC}
+ * @param verify whether to compare every count with the sent increments
  */
 public record TallyringLoad(
     LoadPlan plan, Destination destination, ReadPlan reading, boolean visibility, boolean verify) {
 
   /**
-   * Runs it.
+   * Runs the load.
    *
-   * @param accounts what the servers have used
+   * @param usage supplies the servers' resource usage
    * @throws org.tallyring.client.TallyringException if counts cannot be read
    * @throws InterruptedException if interrupted
    */
-  public LoadReport run(Supplier<ServerFigures> accounts, LoadWatcher watcher)
+  public LoadReport run(Supplier<ServerFigures> usage, LoadWatcher watcher)
       throws InterruptedException {
     Outcomes outcomes = new Outcomes();
     LoadPlan plan = this.plan;
     if (plan.fill() && destination.style() != CallStyle.PIPELINED) {
-      // By single calls a million keys would take minutes, of which nothing is measured.
+      // The fill is not measured, and a million keys would take minutes with individual calls.
       try (Target streams =
-          TallyringTarget.open(destination.overOneStream(), plan.keys(), outcomes, accounts)) {
+          TallyringTarget.open(
+              destination.withOnePipelinedClient(), plan.keys(), outcomes, usage)) {
         new LoadRun(plan, streams, outcomes, Clock.SYSTEM, watcher).fill();
       }
       plan = plan.alreadyFilled();
     }
-    try (Target target = TallyringTarget.open(destination, plan.keys(), outcomes, accounts)) {
+    try (Target target = TallyringTarget.open(destination, plan.keys(), outcomes, usage)) {
       LoadRun run = new LoadRun(plan, target, outcomes, Clock.SYSTEM, watcher);
       for (int i = 0; i < reading.readers(); i++) {
-        run.beside(new TopKReader(destination, reading, i, outcomes));
+        run.addWorker(new TopKReader(destination, reading, i, outcomes));
       }
       if (reading.watchers() > 0) {
-        run.beside(new TopKWatchers(destination, reading, outcomes));
+        run.addWorker(new TopKWatchers(destination, reading, outcomes));
       }
       if (visibility) {
-        run.beside(new VisibilityProbe(destination, outcomes));
+        run.addWorker(new VisibilityProbe(destination, outcomes));
       }
       if (!verify) {
         return run.run();

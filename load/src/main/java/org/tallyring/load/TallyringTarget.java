@@ -2,14 +2,14 @@ package org.tallyring.load;
 
 import java.util.function.Supplier;
 
-/** A cluster that a load goes to. */
+/** A Tallyring cluster as the target of a load. */
 public final class TallyringTarget implements Target {
 
-  private final Supplier<ServerFigures> accounts;
-  private final Way way;
+  private final Supplier<ServerFigures> usage;
+  private final Transport transport;
 
-  /** One of the two ways in. */
-  interface Way extends AutoCloseable {
+  /** Sends increments through the client library or through unary calls. */
+  interface Transport extends AutoCloseable {
 
     Producer producer(int sender, int senders);
 
@@ -19,43 +19,43 @@ public final class TallyringTarget implements Target {
     void close();
   }
 
-  private TallyringTarget(Way way, Supplier<ServerFigures> accounts) {
-    this.way = way;
-    this.accounts = accounts;
+  private TallyringTarget(Transport transport, Supplier<ServerFigures> usage) {
+    this.transport = transport;
+    this.usage = usage;
   }
 
   /**
    * Opens the connections.
    *
-   * @param outcomes told of failures and latencies
-   * @param accounts what the servers have used
+   * @param outcomes receives failures and latencies
+   * @param usage supplies the servers' resource usage
    */
   public static TallyringTarget open(
-      Destination destination, int keys, Outcomes outcomes, Supplier<ServerFigures> accounts) {
+      Destination destination, int keys, Outcomes outcomes, Supplier<ServerFigures> usage) {
     return new TallyringTarget(
         destination.style() == CallStyle.UNARY
             ? UnaryProducer.open(destination, keys, outcomes)
             : new StreamProducer(destination, outcomes),
-        accounts);
+        usage);
   }
 
   @Override
   public Producer producer(int sender, int senders) {
-    return way.producer(sender, senders);
+    return transport.producer(sender, senders);
   }
 
   @Override
   public long acknowledged() {
-    return way.acknowledged();
+    return transport.acknowledged();
   }
 
   @Override
   public ServerFigures figures() {
-    return accounts.get();
+    return usage.get();
   }
 
   @Override
   public void close() {
-    way.close();
+    transport.close();
   }
 }

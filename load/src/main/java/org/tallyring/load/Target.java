@@ -1,20 +1,20 @@
 package org.tallyring.load;
 
-/** A running system that a load goes to. */
+/** A running system under test. */
 public interface Target extends AutoCloseable {
 
   /**
-   * The way in for one of the senders.
+   * Returns the producer for one sender.
    *
-   * @param sender which one, from 0
-   * @param senders how many there are
+   * @param sender the sender's index, from 0
+   * @param senders the number of senders
    */
   Producer producer(int sender, int senders);
 
-  /** How many increments were acknowledged so far. */
+  /** The number of increments acknowledged so far. */
   long acknowledged();
 
-  /** What its servers have used so far. */
+  /** The servers' resource usage so far. */
   ServerFigures figures();
 
   @Override

@@ -14,11 +14,11 @@ import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Reads the ranking of the current hour, each time when it is due, on a connection of its own.
+ * Reads the current hour's ranking on schedule, over its own connection.
  *
- * <p>The thread of that connection also waits for the time, asks and notes the answer. Where reader
- * and network are two threads, each reading has two more of the driver's wake-ups in it, which on
- * busy cores take some tenths of a millisecond and are not the cluster's.
+ * <p>The connection's I/O thread also schedules the reads and records their latency. A separate
+ * thread would add two wake-ups per read, which take a few tenths of a millisecond on busy cores
+ * and would be attributed to the cluster.
  */
 final class TopKReader implements Worker {
 
@@ -29,7 +29,9 @@ final class TopKReader implements Worker {
   private final int number;
   private final Outcomes outcomes;
 
-  /** The {@code number}-th of the plan's readers. */
+  /**
+   * @param number the reader's index among the plan's readers
+   */
   TopKReader(Destination destination, ReadPlan plan, int number, Outcomes outcomes) {
     this.destination = destination;
     this.plan = plan;
@@ -41,23 +43,24 @@ final class TopKReader implements Worker {
   public void work(Window window, Clock clock) throws InterruptedException {
     try (NetworkLoop loop = NetworkLoop.start("reader-" + number);
         ShardChannels channels = ShardChannels.on(loop, destination.visitor().credentials())) {
-      Readings readings =
-          new Readings(
+      ReadLoop readLoop =
+          new ReadLoop(
               TopKServiceGrpc.newStub(channels.channel(destination.server())), window, clock, loop);
-      loop.execute(readings::next);
+      loop.execute(readLoop::next);
       try {
-        readings.over.await();
+        readLoop.done.await();
       } finally {
-        // Whoever is interrupted closes the channel, and each call on that would end at once.
-        readings.over.countDown();
+        // Stop the reads after an interrupt too, because every call on the closed channel would
+        // fail immediately.
+        readLoop.done.countDown();
       }
     }
   }
 
-  /** One after the other, on the loop. */
-  private final class Readings {
+  /** Issues the reads one at a time, on the loop. */
+  private final class ReadLoop {
 
-    private final CountDownLatch over = new CountDownLatch(1);
+    private final CountDownLatch done = new CountDownLatch(1);
     private final TopKServiceStub stub;
     private final Window window;
     private final Clock clock;
@@ -70,9 +73,9 @@ final class TopKReader implements Worker {
             .setWindow(WindowSelection.current(WindowLevel.HOUR).toSelector())
             .setK(plan.k())
             .build();
-    private long read;
+    private long readsStarted;
 
-    Readings(TopKServiceStub stub, Window window, Clock clock, NetworkLoop loop) {
+    ReadLoop(TopKServiceStub stub, Window window, Clock clock, NetworkLoop loop) {
       this.stub = stub;
       this.window = window;
       this.clock = clock;
@@ -82,26 +85,26 @@ final class TopKReader implements Worker {
 
     void next() {
       long now = clock.nanoTime();
-      long due = schedule.isPaced() ? schedule.dueAt(read) : now;
-      if (over.getCount() == 0) {
+      long due = schedule.isPaced() ? schedule.dueAt(readsStarted) : now;
+      if (done.getCount() == 0) {
         return;
       }
       if (window.isOver(now)) {
-        over.countDown();
+        done.countDown();
       } else if (due - now > 0) {
         loop.schedule(this::next, Duration.ofNanos(due - now));
       } else {
-        read++;
+        readsStarted++;
         stub.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-            .getTopK(request, new Answer(due));
+            .getTopK(request, new ResponseObserver(due));
       }
     }
 
-    private final class Answer implements StreamObserver<GetTopKResponse> {
+    private final class ResponseObserver implements StreamObserver<GetTopKResponse> {
 
       private final long dueNanos;
 
-      Answer(long dueNanos) {
+      ResponseObserver(long dueNanos) {
         this.dueNanos = dueNanos;
       }
 
@@ -113,13 +116,13 @@ final class TopKReader implements Worker {
       @Override
       public void onError(Throwable failure) {
         outcomes.failed("GetTopK: " + FailureReasons.of(failure));
-        // A call may fail before it is begun, and the next one, too: not one inside the other.
-        loop.execute(Readings.this::next);
+        // A call can fail synchronously, so starting the next one directly could recurse.
+        loop.execute(ReadLoop.this::next);
       }
 
       @Override
       public void onCompleted() {
-        loop.execute(Readings.this::next);
+        loop.execute(ReadLoop.this::next);
       }
     }
   }

@@ -14,18 +14,17 @@ import org.tallyring.proto.v1.WatchTopKResponse;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Follow the ranking of the current hour as long as the load lasts, a few hundred on a connection:
- * as browsers do behind a service, which are many and of whom nobody waits for an answer.
+ * Subscribes to the current hour's ranking for the duration of the load, with 500 watches per
+ * connection. It simulates many browsers behind a service, and measures no latency.
  */
 final class TopKWatchers implements Worker {
 
-  private static final int ON_A_CONNECTION = 500;
+  private static final int WATCHES_PER_CONNECTION = 500;
 
   private final Destination destination;
   private final ReadPlan plan;
   private final Outcomes outcomes;
 
-  /** All of a plan. */
   TopKWatchers(Destination destination, ReadPlan plan, Outcomes outcomes) {
     this.destination = destination;
     this.plan = plan;
@@ -41,23 +40,23 @@ final class TopKWatchers implements Worker {
             .setWindow(WindowSelection.current(WindowLevel.HOUR).toSelector())
             .setK(plan.k())
             .build();
-    CountDownLatch over = new CountDownLatch(1);
+    CountDownLatch done = new CountDownLatch(1);
     List<ShardChannels> connections = new ArrayList<>();
     try (NetworkLoop loop = NetworkLoop.start("watchers")) {
       try {
         for (int i = 0; i < plan.watchers(); i++) {
-          if (i % ON_A_CONNECTION == 0) {
+          if (i % WATCHES_PER_CONNECTION == 0) {
             connections.add(ShardChannels.on(loop, destination.visitor().credentials()));
           }
           TopKServiceGrpc.newStub(
                   connections.get(connections.size() - 1).channel(destination.server()))
-              .watchTopK(request, new Watcher(over));
+              .watchTopK(request, new Watcher(done));
         }
-        loop.schedule(over::countDown, Duration.ofNanos(window.untilNanos() - clock.nanoTime()));
-        over.await();
+        loop.schedule(done::countDown, Duration.ofNanos(window.untilNanos() - clock.nanoTime()));
+        done.await();
       } finally {
-        // Each watch ends with its connection, which is no failure any more.
-        over.countDown();
+        // Closing the connections fails the watches, which must not count as errors.
+        done.countDown();
         connections.forEach(ShardChannels::close);
       }
     }
@@ -65,10 +64,10 @@ final class TopKWatchers implements Worker {
 
   private final class Watcher implements StreamObserver<WatchTopKResponse> {
 
-    private final CountDownLatch over;
+    private final CountDownLatch done;
 
-    Watcher(CountDownLatch over) {
-      this.over = over;
+    Watcher(CountDownLatch done) {
+      this.done = done;
     }
 
     @Override
@@ -76,7 +75,7 @@ final class TopKWatchers implements Worker {
 
     @Override
     public void onError(Throwable failure) {
-      if (over.getCount() > 0) {
+      if (done.getCount() > 0) {
         outcomes.failed("WatchTopK: " + FailureReasons.of(failure));
       }
     }

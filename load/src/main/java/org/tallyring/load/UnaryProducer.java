@@ -23,11 +23,10 @@ import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /**
- * Through calls of {@code Record} with one increment each, as a client in another language does it:
- * without knowing which shard owns a key, without a request id. The channels take turns among the
- * shards.
+ * Sends one {@code Record} call per increment, as a client in another language would: without
+ * routing by key and without a request id. The channels are assigned to the shards round-robin.
  */
-final class UnaryProducer implements TallyringTarget.Way {
+final class UnaryProducer implements TallyringTarget.Transport {
 
   private static final int DEADLINE_SECONDS = 30;
 
@@ -48,7 +47,7 @@ final class UnaryProducer implements TallyringTarget.Way {
     }
   }
 
-  /** Asks the server for the shards, and opens the channels to them. */
+  /** Discovers the shards through the server and opens the channels to them. */
   static UnaryProducer open(Destination destination, int keys, Outcomes outcomes) {
     Credentials credentials = destination.visitor().credentials();
     List<String> shards = shards(destination.server(), credentials);
@@ -102,18 +101,18 @@ final class UnaryProducer implements TallyringTarget.Way {
     channels.forEach(ManagedChannel::shutdownNow);
   }
 
-  /** One sender's channels; each stands in the queue once for each call that it may still make. */
+  /** Uses one sender's channels. The queue holds one stub per free call slot of each channel. */
   private final class CallProducer implements Producer {
 
     private final BlockingQueue<CounterServiceStub> free;
     private final int slots;
 
-    CallProducer(List<ManagedChannel> mine) {
-      slots = mine.size() * destination.depth();
+    CallProducer(List<ManagedChannel> assigned) {
+      slots = assigned.size() * destination.depth();
       free = new ArrayBlockingQueue<>(slots);
-      // By turns, so that all channels have a first call before one has a second.
+      // Round-robin, so that every channel gets its first call before any gets a second.
       for (int i = 0; i < destination.depth(); i++) {
-        mine.forEach(channel -> free.add(CounterServiceGrpc.newStub(channel)));
+        assigned.forEach(channel -> free.add(CounterServiceGrpc.newStub(channel)));
       }
     }
 
@@ -135,7 +134,7 @@ final class UnaryProducer implements TallyringTarget.Way {
                       .setKey(keys[rank]))
               .build();
       stub.withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-          .record(request, new Answer(stub, metric, rank, dueNanos));
+          .record(request, new ResponseObserver(stub, metric, rank, dueNanos));
       return true;
     }
 
@@ -146,7 +145,7 @@ final class UnaryProducer implements TallyringTarget.Way {
 
     @Override
     public void idle() {
-      // Every call is on its way already.
+      // Calls are never buffered.
     }
 
     @Override
@@ -162,15 +161,17 @@ final class UnaryProducer implements TallyringTarget.Way {
       free.addAll(all);
     }
 
-    /** The answer to one call. All latencies are noted, since a call costs far more than that. */
-    private final class Answer implements StreamObserver<RecordResponse> {
+    /**
+     * Handles one response. Every latency is recorded, because that costs far less than the call.
+     */
+    private final class ResponseObserver implements StreamObserver<RecordResponse> {
 
       private final CounterServiceStub stub;
       private final int metric;
       private final int rank;
       private final long dueNanos;
 
-      Answer(CounterServiceStub stub, int metric, int rank, long dueNanos) {
+      ResponseObserver(CounterServiceStub stub, int metric, int rank, long dueNanos) {
         this.stub = stub;
         this.metric = metric;
         this.rank = rank;
@@ -185,7 +186,7 @@ final class UnaryProducer implements TallyringTarget.Way {
 
       @Override
       public void onError(Throwable failure) {
-        outcomes.failed(FailureReasons.of(failure), metric, rank, mayCount(failure));
+        outcomes.failed(FailureReasons.of(failure), metric, rank, isInDoubt(failure));
         free.add(stub);
       }
 
@@ -195,8 +196,8 @@ final class UnaryProducer implements TallyringTarget.Way {
       }
     }
 
-    /** Only a refusal is definite, and that the shard did not get to write it down. */
-    private static boolean mayCount(Throwable failure) {
+    /** Whether a failed increment is in doubt. Only a rejection before the write is definite. */
+    private static boolean isInDoubt(Throwable failure) {
       return switch (Status.fromThrowable(failure).getCode()) {
         case INVALID_ARGUMENT, NOT_FOUND, RESOURCE_EXHAUSTED, OUT_OF_RANGE, FAILED_PRECONDITION ->
             false;

@@ -12,25 +12,25 @@ import org.tallyring.client.WindowSelection;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Records an increment, waits for its acknowledgement, and asks for the ranking of the cluster
- * until it is in it; then another. The increments have a metric of their own, in which few keys are
- * ranked, so a count of 1 more can be seen there, and the load's counts stay what they are.
+ * Measures how soon an acknowledged increment appears in a ranking. Each probe records an
+ * increment, waits for its acknowledgement, and polls the ranking. Probes use their own metric with
+ * few keys, so that a change of 1 is visible and the load's counts are unaffected.
  */
 public final class VisibilityProbe implements Worker {
 
-  /** The metric of its increments. */
+  /** The metric of the probe increments. */
   public static final String METRIC = "bench-visibility";
 
-  /** As many keys, so that many ranges take part. */
+  /** Enough keys to involve many ranges. */
   private static final int KEYS = 64;
 
-  private static final long ASK_AGAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /**
-   * Rests of any length up to the time between two collections: without them each increment would
-   * come just after one, and wait longest.
+   * Probes pause for a random time up to the aggregator's collection interval. Otherwise each would
+   * start just after a collection and measure the worst case.
    */
-  private static final long LONGEST_REST_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private static final Duration DEADLINE = Duration.ofSeconds(30);
 
@@ -52,7 +52,7 @@ public final class VisibilityProbe implements Worker {
         } catch (TallyringException failure) {
           outcomes.failed("visibility: " + FailureReasons.of(failure));
         }
-        rest(clock);
+        pause(clock);
       }
     }
   }
@@ -68,18 +68,18 @@ public final class VisibilityProbe implements Worker {
       throw failed;
     }
     long acknowledged = clock.nanoTime();
-    long giveUpAt = acknowledged + DEADLINE.toNanos();
-    while (ranked(client, key) < expected) {
-      if (clock.nanoTime() - giveUpAt > 0 || isInterrupted()) {
+    long deadlineAt = acknowledged + DEADLINE.toNanos();
+    while (rankedCount(client, key) < expected) {
+      if (clock.nanoTime() - deadlineAt > 0 || isInterrupted()) {
         outcomes.failed("visibility: NOT_SEEN");
         return;
       }
-      clock.parkUntil(clock.nanoTime() + ASK_AGAIN_NANOS);
+      clock.parkUntil(clock.nanoTime() + POLL_NANOS);
     }
     outcomes.visibilities().record(acknowledged, clock.nanoTime());
   }
 
-  private static long ranked(TallyringClient client, String key) {
+  private static long rankedCount(TallyringClient client, String key) {
     TopK top = client.topK(METRIC, WindowSelection.current(WindowLevel.ALL), KEYS);
     return top.items().stream()
         .filter(item -> item.key().equals(key))
@@ -88,8 +88,8 @@ public final class VisibilityProbe implements Worker {
         .orElse(0);
   }
 
-  private void rest(Clock clock) {
-    long until = clock.nanoTime() + (long) (random.nextDouble() * LONGEST_REST_NANOS);
+  private void pause(Clock clock) {
+    long until = clock.nanoTime() + (long) (random.nextDouble() * MAX_PAUSE_NANOS);
     while (clock.nanoTime() - until < 0 && !isInterrupted()) {
       clock.parkUntil(until);
     }

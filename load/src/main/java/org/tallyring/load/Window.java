@@ -1,15 +1,15 @@
 package org.tallyring.load;
 
 /**
- * The time that a load runs and the part of it that is measured, by the nanoseconds of its clock.
+ * The duration of a load and its measured period, in nanoseconds of the load's clock.
  *
- * @param startNanos when it begins
- * @param fromNanos from when on it is measured; before that it warms up
- * @param untilNanos when it ends, exclusive
+ * @param startNanos the start of the warm-up
+ * @param fromNanos the start of the measured period
+ * @param untilNanos the end, exclusive
  */
 record Window(long startNanos, long fromNanos, long untilNanos) {
 
-  /** Whether a moment is in the part that is measured. */
+  /** Whether a time is in the measured period. */
   boolean measures(long nanos) {
     return nanos - fromNanos >= 0 && nanos - untilNanos < 0;
   }

@@ -1,8 +1,8 @@
 package org.tallyring.load;
 
-/** What a thread of a load does: calls, from the window's start to its end. */
+/** A thread of a load, which makes calls from the window's start to its end. */
 interface Worker {
 
-  /** Works until the window is over and everything it called has ended. */
+  /** Runs until the window is over and all its calls have ended. */
   void work(Window window, Clock clock) throws InterruptedException;
 }

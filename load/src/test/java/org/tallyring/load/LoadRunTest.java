@@ -14,7 +14,7 @@ import java.util.function.BiPredicate;
 import org.junit.jupiter.api.Test;
 import org.tallyring.load.keys.ZipfKeys;
 
-/** A whole run, against a target that counts in a map. */
+/** Tests whole runs against a target that counts in a map. */
 final class LoadRunTest {
 
   private static final int KEYS = 50;
@@ -23,10 +23,10 @@ final class LoadRunTest {
   private final Map<String, LongAdder> counts = new ConcurrentHashMap<>();
   private final LongAdder acknowledged = new LongAdder();
 
-  /** Which increments are counted, by how many were sent before and their rank. */
+  /** Decides whether an increment is counted, from the number sent before it and its rank. */
   private BiPredicate<Long, Integer> counted = (before, rank) -> true;
 
-  private final class Counting implements Target {
+  private final class MapTarget implements Target {
     @Override
     public Producer producer(int sender, int senders) {
       return new Producer() {
@@ -75,24 +75,24 @@ final class LoadRunTest {
   }
 
   private Map<String, Long> read(int metric, List<String> keys) {
-    Map<String, Long> answer = new HashMap<>();
+    Map<String, Long> result = new HashMap<>();
     for (String key : keys) {
       LongAdder count = counts.get(metric + key);
-      answer.put(key, count == null ? 0 : count.sum());
+      result.put(key, count == null ? 0 : count.sum());
     }
-    return answer;
+    return result;
   }
 
   private LoadReport run(boolean fill) throws InterruptedException {
     LoadPlan plan =
         new LoadPlan(20_000, Duration.ZERO, Duration.ofSeconds(1), KEYS, 1.0, 2, 2, fill, 10);
-    return new LoadRun(plan, new Counting(), outcomes, Clock.SYSTEM, LoadWatcher.NONE)
+    return new LoadRun(plan, new MapTarget(), outcomes, Clock.SYSTEM, LoadWatcher.NONE)
         .verifyingWith(this::read)
         .run();
   }
 
   @Test
-  void whatIsSentAndCountedIsVerifiedAndMeasured() throws InterruptedException {
+  void measuresAndVerifiesACorrectRun() throws InterruptedException {
     count(0, ZipfKeys.key(3)); // from before the run
 
     LoadReport report = run(true);
@@ -110,7 +110,7 @@ final class LoadRunTest {
   }
 
   @Test
-  void oneIncrementThatIsLostIsFound() throws InterruptedException {
+  void detectsALostIncrement() throws InterruptedException {
     counted = (before, rank) -> before != 1_000 || rank < 0;
 
     Verification verification = requireNonNull(run(false).verification());
@@ -126,7 +126,7 @@ final class LoadRunTest {
   }
 
   @Test
-  void oneIncrementThatIsCountedTwiceIsFound() throws InterruptedException {
+  void detectsADoubleCountedIncrement() throws InterruptedException {
     counted =
         (before, rank) -> {
           if (before == 1_000) {
@@ -143,7 +143,7 @@ final class LoadRunTest {
   }
 
   @Test
-  void whatFailedIsNotExpectedAndWhatIsInDoubtMayBe() throws InterruptedException {
+  void verificationAllowsForFailedAndInDoubtIncrements() throws InterruptedException {
     counted =
         (before, rank) -> {
           if (before == 500) {

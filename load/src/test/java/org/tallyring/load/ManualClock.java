@@ -1,6 +1,6 @@
 package org.tallyring.load;
 
-/** A clock that stands still until somebody waits for it or moves it. */
+/** A clock that advances only when it is parked on or advanced explicitly. */
 final class ManualClock implements Clock {
 
   private long now;
@@ -19,7 +19,7 @@ final class ManualClock implements Clock {
     now = Math.max(now, nanos);
   }
 
-  void pass(long nanos) {
+  void advance(long nanos) {
     now += nanos;
   }
 }

@@ -26,13 +26,13 @@ final class MetricsPagesTest {
   }
 
   @Test
-  void cpuTimeIsUnknownIfOneProcessDoesNotTell() {
+  void cpuTimeIsUnknownIfOneProcessOmitsIt() {
     assertThat(MetricsPages.figures(List.of(SHARDS, "up 1\n")))
         .isEqualTo(new ServerFigures(null, 150.0, 12.0));
   }
 
   @Test
-  void withoutPagesNothingIsKnown() {
+  void allFiguresAreUnknownWithoutEndpoints() {
     assertThat(MetricsPages.figures(List.of())).isEqualTo(new ServerFigures(null, null, null));
   }
 }

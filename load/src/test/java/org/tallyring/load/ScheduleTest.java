@@ -13,7 +13,7 @@ final class ScheduleTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {0.5, 3, 7, 999, 20_000, 1_000_000, 333_333.3})
-  void whatIsDueByATimeIsExactlyWhatIsDueUntilThen(double rate) {
+  void dueByIsConsistentWithDueAt(double rate) {
     Schedule schedule = new Schedule(rate, START);
     Random random = new Random(1);
     for (int i = 0; i < 2_000; i++) {
@@ -27,7 +27,7 @@ final class ScheduleTest {
   }
 
   @Test
-  void aSecondHasAsManyAsTheRate() {
+  void callsPerSecondEqualTheRate() {
     Schedule schedule = new Schedule(250_000, START);
 
     assertThat(schedule.dueBy(START + 999_999_999)).isEqualTo(250_000);
@@ -35,7 +35,7 @@ final class ScheduleTest {
   }
 
   @Test
-  void theFirstIsDueAtTheStartAndNothingIsBefore() {
+  void theFirstCallIsDueExactlyAtTheStart() {
     Schedule schedule = new Schedule(10, START);
 
     assertThat(schedule.dueBy(START - 1)).isZero();
@@ -44,7 +44,7 @@ final class ScheduleTest {
   }
 
   @Test
-  void partsOfALoadAreDueEvenly() {
+  void partsOfALoadInterleaveEvenly() {
     Schedule[] parts = new Schedule[4];
     for (int i = 0; i < 4; i++) {
       parts[i] = Schedule.part(1_000, START, i, 4);

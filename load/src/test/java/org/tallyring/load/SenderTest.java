@@ -8,7 +8,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.tallyring.load.keys.RankStream;
 
-/** The open loop, on a clock of its own. */
+/** Tests the open loop on a manual clock. */
 final class SenderTest {
 
   private static final long SECOND = 1_000_000_000L;
@@ -17,13 +17,13 @@ final class SenderTest {
   private final ManualClock clock = new ManualClock(START);
   private final RankStream ranks = new RankStream(10, 1.0, 1);
   private final Outcomes outcomes = new Outcomes();
-  private final Answering producer = new Answering();
+  private final FakeProducer producer = new FakeProducer();
 
-  /** Answers each increment a moment later, and stalls when told to. */
-  private final class Answering implements Producer {
+  /** Acknowledges each increment after a fixed latency, and stalls on demand. */
+  private final class FakeProducer implements Producer {
 
     private final List<Long> due = new ArrayList<>();
-    private long answerNanos = 1_000;
+    private long latencyNanos = 1_000;
     private long stallAt = Long.MAX_VALUE;
     private long stallNanos;
     private int burst = 256;
@@ -37,10 +37,10 @@ final class SenderTest {
     @Override
     public boolean send(int metric, int rank, long dueNanos, boolean sampled) {
       if (due.size() == stallAt) {
-        clock.pass(stallNanos);
+        clock.advance(stallNanos);
       }
       due.add(dueNanos);
-      clock.pass(answerNanos);
+      clock.advance(latencyNanos);
       outcomes.acknowledgements().record(dueNanos, clock.nanoTime());
       return true;
     }
@@ -82,23 +82,23 @@ final class SenderTest {
   }
 
   @Test
-  void aStallIsChargedToEverythingThatWasDueMeanwhile() {
+  void aStallAddsLatencyToEveryIncrementDueDuringIt() {
     producer.stallAt = 3_000;
     producer.stallNanos = 2 * SECOND;
 
     sender(1_000).work(window(), clock);
 
     assertThat(producer.due).hasSize(10_000);
-    // A fifth of all increments was due in the stall: they waited for 1 s on average.
+    // 20% of the increments were due during the stall, and waited 1 s on average.
     assertThat(outcomes.acknowledgements().millis(79)).isLessThan(10);
     assertThat(outcomes.acknowledgements().millis(90)).isBetween(900.0, 1_100.0);
     assertThat(outcomes.acknowledgements().millis(99.9)).isBetween(1_900.0, 2_100.0);
   }
 
   @Test
-  void underMoreLoadThanIsTakenTheWaitOfWhatIsTakenIsMeasured() {
-    // 2 ms each, so half of the rate is taken, and what is due after 5 s is never sent.
-    producer.answerNanos = SECOND / 500;
+  void measuresQueueingDelayUnderOverload() {
+    // At 2 ms each, throughput is half the rate, and increments due after 5 s are never sent.
+    producer.latencyNanos = SECOND / 500;
     Window late = new Window(START, START + 6 * SECOND, START + 10 * SECOND);
     outcomes.measure(late);
 
@@ -108,7 +108,7 @@ final class SenderTest {
   }
 
   @Test
-  void whatIsNotSentBeforeTheEndIsTold() {
+  void reportsUnsentIncrements() {
     producer.stallAt = 9_000;
     producer.stallNanos = 5 * SECOND;
     Sender sender = sender(1_000);
@@ -120,20 +120,20 @@ final class SenderTest {
   }
 
   @Test
-  void withoutARateItSendsWithoutRest() {
+  void sendsContinuouslyWithoutARate() {
     Sender sender = sender(0);
 
     sender.work(new Window(START, START, START + SECOND / 10), clock);
 
-    // 1 µs each for 0.1 s; the last burst may end after the end.
+    // 1 µs each for 0.1 s; the last burst may overrun the window.
     assertThat(producer.due.size()).isBetween(100_000, 100_300);
     assertThat(sender.unsent()).isZero();
   }
 
   @Test
-  void withoutARateTheLatencyOfACallThatIsWaitedForHasNoOtherInIt() {
+  void unpacedBlockingCallLatencyExcludesEarlierCalls() {
     producer.burst = 1;
-    producer.answerNanos = SECOND / 1_000;
+    producer.latencyNanos = SECOND / 1_000;
 
     sender(0).work(window(), clock);
 

@@ -21,55 +21,51 @@ import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.credential.Credentials;
 
 /**
- * One gRPC channel per address, opened when first asked for.
+ * Caches one gRPC channel per address, opened on first use.
  *
- * <p>gRPC waits longer and longer, up to two minutes, before it connects again to an address that
- * refused, and until it is connected answers calls with what went wrong the last time, though the
- * server may be back. Callers here have their own, shorter waits, so who asks for a channel that
- * could not connect gets another one, whose first call finds out how it is now. A server that is
- * gone without a word, as after the loss of its machine, is noticed when it gives no sign: its
- * calls fail, where they would have waited for ever. A server that does not permit to be asked that
- * often ends the connection, and gRPC asks half as often from then on.
+ * <p>After a failed connection, gRPC backs off for up to 2 minutes and fails calls with the last
+ * error, even if the server is back. Callers have their own, shorter backoff, so a failed channel
+ * is replaced with a new one, whose first call reconnects.
  *
- * <p>Calls on these channels run their callbacks on the network threads: a callback must not block.
- * Thread-safe.
+ * <p>Keepalive pings detect a server that disappears without closing its connections, so that calls
+ * fail instead of hanging. A server that does not permit pings this often closes the connection,
+ * and gRPC then doubles the interval.
+ *
+ * <p>Callbacks run on the network threads and must not block. Thread-safe.
  */
 public final class ShardChannels implements AutoCloseable {
 
-  /** Room for the counts of 10,000 keys of the greatest length in one answer. */
+  /** Fits a response with the counts of 10,000 keys of the maximum length. */
   private static final int MAX_INBOUND_MESSAGE_BYTES = 16 << 20;
 
-  /** After how long without a byte, while calls are open, the other side is asked for a sign. */
-  private static final Duration QUIET = Duration.ofSeconds(30);
+  /** A connection with open calls is pinged after this long without incoming data. */
+  private static final Duration PING_AFTER = Duration.ofSeconds(30);
 
-  /**
-   * How long that may take: longer than a process stands still to collect garbage, since all calls
-   * on the connection end with it.
-   */
-  private static final Duration ANSWER = Duration.ofSeconds(10);
+  /** Longer than a GC pause, because a timeout fails all calls on the connection. */
+  private static final Duration PING_TIMEOUT = Duration.ofSeconds(10);
 
   private static final long CLOSE_SECONDS = 2;
 
   private final Function<String, ManagedChannelBuilder<?>> builders;
-  private final Duration quiet;
-  private final Duration answer;
+  private final Duration pingAfter;
+  private final Duration pingTimeout;
   private final Map<String, ManagedChannel> channels = new HashMap<>();
   private boolean closed;
 
-  /** Channels over TCP without encryption, on network threads that all such channels share. */
+  /** Creates plaintext TCP channels on gRPC's shared network threads. */
   public ShardChannels() {
     this(address -> Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()));
   }
 
-  /** Channels over TCP without encryption, whose network thread is the loop. */
+  /** Creates plaintext TCP channels whose I/O runs on the loop. */
   public static ShardChannels on(NetworkLoop loop) {
     return on(loop, Credentials.NONE);
   }
 
   /**
-   * Channels over TCP, whose network thread is the loop.
+   * Creates TCP channels whose I/O runs on the loop.
    *
-   * @param credentials how servers are reached, and as whom
+   * @param credentials the TLS settings and the client's identity
    */
   public static ShardChannels on(NetworkLoop loop, Credentials credentials) {
     return new ShardChannels(
@@ -77,26 +73,27 @@ public final class ShardChannels implements AutoCloseable {
   }
 
   /**
-   * Channels of another transport.
+   * Creates channels over a custom transport.
    *
-   * @param builders makes the builder of the channel to an address, {@code host:port}
+   * @param builders returns the channel builder for an address, {@code host:port}
    */
   public ShardChannels(Function<String, ManagedChannelBuilder<?>> builders) {
-    this(builders, QUIET, ANSWER);
+    this(builders, PING_AFTER, PING_TIMEOUT);
   }
 
   /**
-   * Channels with other times.
+   * Creates channels with custom keepalive settings.
    *
-   * @param quiet after how long without a byte a connection asks for a sign; gRPC raises less than
-   *     10 s to that
-   * @param answer after how long without one it ends, and all calls on it
+   * @param pingAfter the time without incoming data before a ping; gRPC raises it to at least 10 s
+   * @param pingTimeout the time without a reply after which the connection and its calls fail
    */
   ShardChannels(
-      Function<String, ManagedChannelBuilder<?>> builders, Duration quiet, Duration answer) {
+      Function<String, ManagedChannelBuilder<?>> builders,
+      Duration pingAfter,
+      Duration pingTimeout) {
     this.builders = builders;
-    this.quiet = quiet;
-    this.answer = answer;
+    this.pingAfter = pingAfter;
+    this.pingTimeout = pingTimeout;
   }
 
   /**
@@ -111,21 +108,21 @@ public final class ShardChannels implements AutoCloseable {
     }
     ManagedChannel channel = channels.get(address);
     if (channel != null && channel.getState(false) == ConnectivityState.TRANSIENT_FAILURE) {
-      // What is still under way on an earlier connection runs to its end.
+      // Calls in flight on an earlier connection still complete.
       channel.shutdown();
       channel = null;
     }
     if (channel == null) {
-      // Retries are the business of callers, who know what a repeat means; without them gRPC does
-      // not keep a copy of what was sent.
+      // Callers retry, because they know whether that is safe. Without retries, gRPC does not
+      // buffer sent messages.
       channel =
           builders
               .apply(address)
               .disableRetry()
               .directExecutor()
               .maxInboundMessageSize(MAX_INBOUND_MESSAGE_BYTES)
-              .keepAliveTime(quiet.toNanos(), TimeUnit.NANOSECONDS)
-              .keepAliveTimeout(answer.toNanos(), TimeUnit.NANOSECONDS)
+              .keepAliveTime(pingAfter.toNanos(), TimeUnit.NANOSECONDS)
+              .keepAliveTimeout(pingTimeout.toNanos(), TimeUnit.NANOSECONDS)
               .build();
       channels.put(address, channel);
     }
@@ -133,8 +130,8 @@ public final class ShardChannels implements AutoCloseable {
   }
 
   /**
-   * Gives up the channels to all other addresses. Calls on them run to their end; asking for such
-   * an address again opens a new channel.
+   * Shuts down the channels to all other addresses. Their calls still complete, and a later {@link
+   * #channel} call opens a new channel.
    */
   public synchronized void retainOnly(Collection<String> addresses) {
     Set<String> others = new HashSet<>(channels.keySet());
@@ -147,18 +144,18 @@ public final class ShardChannels implements AutoCloseable {
     }
   }
 
-  /** What a server said, or what broke on the way to it. */
+  /** The server's error message, or that of the transport failure. */
   public static String textOf(Throwable failure) {
     Status status = Status.fromThrowable(failure);
-    // gRPC says no more of it than "io exception"; the cause knows that nobody listens, say.
-    if (status.getCause() instanceof IOException broken && broken.getMessage() != null) {
-      return broken.getMessage();
+    // gRPC only says "io exception"; the cause has the detail, such as "Connection refused".
+    if (status.getCause() instanceof IOException cause && cause.getMessage() != null) {
+      return cause.getMessage();
     }
     @Nullable String description = status.getDescription();
     return description == null ? String.valueOf(failure.getMessage()) : description;
   }
 
-  /** Ends all calls and closes all channels, waiting a moment for their connections to end. */
+  /** Cancels all calls and closes all channels, waiting briefly for each to terminate. */
   @Override
   public void close() {
     Set<ManagedChannel> open;
@@ -173,7 +170,7 @@ public final class ShardChannels implements AutoCloseable {
         channel.awaitTermination(CLOSE_SECONDS, TimeUnit.SECONDS);
       }
     } catch (InterruptedException interrupted) {
-      // The channels end by themselves; the caller is told that it was asked to hurry.
+      // The channels terminate in the background. Preserve the interrupt for the caller.
       Thread.currentThread().interrupt();
     }
   }

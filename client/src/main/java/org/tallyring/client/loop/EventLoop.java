@@ -4,26 +4,26 @@ import java.time.Duration;
 import java.util.concurrent.Executor;
 
 /**
- * One thread and its clock. State that only tasks of one loop touch needs no locks, and a loop
- * whose clock is turned by hand makes a test of time-outs exact.
+ * A single thread and its clock. State that is confined to one loop needs no locks, and a manual
+ * clock makes timeout tests deterministic.
  *
- * <p>Tasks run one at a time, in the order in which they were given; all methods may be called from
- * any thread. A task that throws is logged as a defect and does not end the loop. After {@link
- * #close()} tasks are dropped in silence, since answers from the network may still come in.
+ * <p>Tasks run one at a time, in submission order. All methods may be called from any thread. A
+ * task that throws is logged as a bug and does not stop the loop. After {@link #close()}, tasks are
+ * dropped silently, because network responses may still arrive.
  */
 public interface EventLoop extends Executor, AutoCloseable {
 
-  /** Runs a task soon. */
+  /** Queues a task. */
   @Override
   void execute(Runnable task);
 
-  /** Runs a task once, when {@code delay} is over. */
+  /** Runs a task once, after {@code delay}. */
   void schedule(Runnable task, Duration delay);
 
-  /** The loop's clock in nanoseconds, from an arbitrary origin; it never goes back. */
+  /** The loop's monotonic clock in nanoseconds, from an arbitrary origin. */
   long nanoTime();
 
-  /** Drops the tasks that have not begun and takes no more. */
+  /** Drops the queued tasks and stops accepting new ones. */
   @Override
   void close();
 }

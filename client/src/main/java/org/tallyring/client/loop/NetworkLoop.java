@@ -16,13 +16,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The {@link EventLoop} of a thread that also serves connections, those of the channels that are
- * given to it with {@link #connect}.
+ * An {@link EventLoop} whose thread also does the I/O of the channels passed to {@link #connect}.
  *
- * <p>What a task sends is then written by the same thread when the task is over, with what the
- * tasks behind it send, and an answer is handled by the thread that has read it. Between two
- * threads each of these is a wake-up, which for a batch of a hundred increments costs more than the
- * batch.
+ * <p>The same thread runs a task, writes its messages together with those of the following tasks,
+ * and handles the responses. With two threads, each step would need a wake-up, which costs more
+ * than a batch of 100 increments.
  */
 public final class NetworkLoop implements EventLoop {
 
@@ -36,9 +34,9 @@ public final class NetworkLoop implements EventLoop {
     this.name = name;
     ThreadFactory daemon =
         task -> {
-          Thread made = new FastThreadLocalThread(task, name);
-          made.setDaemon(true);
-          return made;
+          Thread created = new FastThreadLocalThread(task, name);
+          created.setDaemon(true);
+          return created;
         };
     thread =
         new MultiThreadIoEventLoopGroup(
@@ -47,12 +45,12 @@ public final class NetworkLoop implements EventLoop {
             Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
   }
 
-  /** A loop on a new daemon thread of this name, with the clock of the machine. */
+  /** Starts a loop on a new daemon thread, with the system clock. */
   public static NetworkLoop start(String threadName) {
     return new NetworkLoop(threadName);
   }
 
-  /** Has the channel's connections served by this loop, which has to be closed after it. */
+  /** Runs the channel's I/O on this loop. Close the channel before the loop. */
   public NettyChannelBuilder connect(NettyChannelBuilder channel) {
     return channel
         .eventLoopGroup(thread)
@@ -64,7 +62,7 @@ public final class NetworkLoop implements EventLoop {
     try {
       thread.execute(() -> run(task));
     } catch (RejectedExecutionException ended) {
-      // As the interface says: dropped in silence.
+      // The loop is closed, so the task is dropped.
     }
   }
 
@@ -73,7 +71,7 @@ public final class NetworkLoop implements EventLoop {
     try {
       var unused = thread.schedule(() -> run(task), delay.toNanos(), TimeUnit.NANOSECONDS);
     } catch (RejectedExecutionException ended) {
-      // As the interface says: dropped in silence.
+      // The loop is closed, so the task is dropped.
     }
   }
 
@@ -94,8 +92,8 @@ public final class NetworkLoop implements EventLoop {
     }
     try {
       task.run();
-    } catch (RuntimeException | Error defect) {
-      logger.error("A task of {} failed; this is a bug, please report it.", name, defect);
+    } catch (RuntimeException | Error bug) {
+      logger.error("A task of {} failed; this is a bug, please report it.", name, bug);
     }
   }
 }

@@ -4,73 +4,77 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordResult;
 
-/** A sealed batch and what has happened to it so far. Confined to the loop. */
+/** A sealed batch and its delivery state. Confined to the loop. */
 final class Batch {
 
   /** Completes when every row has a definite result or has failed. */
   final CompletableFuture<Void> settled = new CompletableFuture<>();
 
   /** When its oldest row was recorded, by the loop's clock. */
-  final long begunAt;
+  final long startedAt;
 
   Columns columns;
 
-  /** For each row the future to complete, or null; null if no row has one. */
+  /** Each row's future, or null for a row without one; null if no row has one. */
   @Nullable CompletableFuture<RecordResult> @Nullable [] futures;
 
-  /** What it takes of the byte budget. */
+  /** The bytes that it holds in the {@link ByteBudget}. */
   long bytes;
 
-  /** Its number in the lane's session; meaningful while it is among the lane's sent batches. */
+  /**
+   * Its sequence number in the lane's producer session; valid only while it is in the sent queue.
+   */
   long sequence;
 
-  /** When it was first sent under that number. */
+  /** When it was first sent with that sequence number. */
   long firstSentAt;
 
-  /** The stream that carries the attempt that has not been answered; null if there is none. */
+  /** The stream of the attempt in flight; null if there is none. */
   @Nullable ShardStream pendingOn;
 
-  /** When that attempt began. */
+  /** When that attempt was sent. */
   long pendingSince;
 
-  /** Whether the latest attempt was made when nothing else of the lane was on its way. */
+  /** Whether the latest attempt was sent while the lane had nothing else in flight. */
   boolean leading;
 
-  /** Why the latest attempt was refused; null if it was not. */
-  @Nullable Refusal refusal;
+  /** Why the latest attempt was rejected; null if it was not. */
+  @Nullable Rejection rejection;
 
-  /** Whether it has left at all, under whatever number. */
+  /** Whether it was ever sent, with any sequence number. */
   boolean sentBefore;
 
-  /** Whether an attempt under the present number ended without a definite answer. */
-  boolean doubtful;
+  /** Whether an attempt with the current sequence number ended without a definite response. */
+  boolean inDoubt;
 
-  /** Whether its rows have been told that they are in doubt; its number still has to be settled. */
-  boolean givenUp;
+  /**
+   * Whether its callers were told that it is in doubt. Its sequence number must still be settled.
+   */
+  boolean timedOut;
 
   Batch(
       Columns columns,
       @Nullable CompletableFuture<RecordResult> @Nullable [] futures,
       long bytes,
-      long begunAt) {
+      long startedAt) {
     this.columns = columns;
     this.futures = futures;
     this.bytes = bytes;
-    this.begunAt = begunAt;
+    this.startedAt = startedAt;
   }
 
-  /** Ends the attempt on its way without an answer. */
-  void lose() {
+  /** Ends the attempt in flight, if any, which leaves the batch in doubt. */
+  void markAttemptLost() {
     if (pendingOn != null) {
       pendingOn = null;
-      doubtful = true;
+      inDoubt = true;
     }
   }
 
-  /** Makes it as if it had never been sent. */
-  void forgetAttempts() {
+  /** Resets the attempt state to that of an unsent batch. */
+  void resetAttempts() {
     pendingOn = null;
-    refusal = null;
-    doubtful = false;
+    rejection = null;
+    inDoubt = false;
   }
 }

@@ -6,36 +6,35 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Bounds the bytes of increments that wait for their answers, and makes callers wait while there is
- * no room. Thread-safe.
+ * Bounds the bytes of unacknowledged increments, and blocks callers at the limit (backpressure).
+ * Thread-safe.
  *
- * <p>The common case is one atomic addition. The sum may pass the limit for the moment in which
- * callers find out that there is no room and take their addition back; what is kept never does.
+ * <p>The fast path is one atomic addition. The counter may briefly exceed the limit until a failed
+ * attempt is rolled back, but the acquired bytes never do.
  */
 final class ByteBudget {
 
   private final long limit;
   private final LongSupplier nanoTime;
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private final AtomicLong used = new AtomicLong();
   private volatile int waiting;
   private volatile boolean closed;
 
   /**
-   * @param limit the most bytes
-   * @param patienceNanos how long a caller waits for room, by {@code nanoTime}
+   * @param limit the maximum number of bytes
+   * @param timeoutNanos how long a caller blocks, measured by {@code nanoTime}
    */
-  ByteBudget(long limit, long patienceNanos, LongSupplier nanoTime) {
+  ByteBudget(long limit, long timeoutNanos, LongSupplier nanoTime) {
     this.limit = limit;
-    this.patienceNanos = patienceNanos;
+    this.timeoutNanos = timeoutNanos;
     this.nanoTime = nanoTime;
   }
 
   /**
-   * Takes room, waiting for it if need be.
+   * Acquires bytes, blocking until they are available.
    *
-   * @throws TallyringException with OVERLOADED if there is none in time, or the thread is
-   *     interrupted
+   * @throws TallyringException with OVERLOADED on a timeout or an interrupt
    * @throws IllegalStateException if the budget is closed
    */
   void acquire(int bytes) {
@@ -44,35 +43,33 @@ final class ByteBudget {
     }
   }
 
-  /** Gives room back. */
   void release(long bytes) {
     used.addAndGet(-bytes);
-    // A caller counts itself as waiting before it looks at the sum for the last time, so either it
-    // sees this release or it is seen here.
+    // A caller increments waiting before its last check of the counter, so either it sees this
+    // release or this check sees the caller.
     if (waiting > 0) {
       wake();
     }
   }
 
-  /** Lets waiting callers look at the clock; their patience ends in no other way. */
+  /** Wakes blocked callers to check their timeouts. They have no timer of their own. */
   void tick() {
     if (waiting > 0) {
       wake();
     }
   }
 
-  /** Refuses all callers from now on, also those that wait. */
+  /** Fails all callers that are blocked or would block. */
   void close() {
     closed = true;
     wake();
   }
 
-  /** The bytes taken. */
   long used() {
     return used.get();
   }
 
-  /** How many callers wait. */
+  /** The number of blocked callers. */
   int waiting() {
     return waiting;
   }
@@ -94,7 +91,7 @@ final class ByteBudget {
     waiting++;
     try {
       while (!closed && !tryAcquire(bytes)) {
-        if (nanoTime.getAsLong() - begin >= patienceNanos) {
+        if (nanoTime.getAsLong() - begin >= timeoutNanos) {
           throw TallyringException.definite(
               ErrorReason.ERROR_REASON_OVERLOADED,
               "maxBytesInFlight: "

@@ -11,23 +11,23 @@ import org.tallyring.client.Increment;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**
- * The rows of a batch, column by column, in growing arrays: a row costs no object.
+ * Stores the rows of a batch in growable column arrays, without an allocation per row.
  *
- * <p>A column whose rows are all alike is not there (one metric, deltas of 1), as in the message it
- * becomes. Either every row has an event time or none has: a message has one base time or leaves
- * the time of all its rows to the shard. Increments that are alike in everything are one row with a
- * number of repeats; one with an event id or a user is a row of its own. Not thread-safe.
+ * <p>As in the wire format, a column with only default values (one metric, deltas of 1) is omitted.
+ * Either all rows have an event time or none has, because a message either has one base time or
+ * lets the shard assign all times. Identical increments are merged into one row with a repeat
+ * count, unless they have an event id or a user. Not thread-safe.
  */
 final class Columns {
 
-  /** In place of an event time: there is none. Outside of the years that can be counted. */
+  /** Sentinel for a missing event time. It is outside the valid years. */
   static final long UNTIMED = Long.MIN_VALUE;
 
-  private static final int FIRST_KEY_BYTES = 512;
-  private static final int FIRST_ROWS = 16;
+  private static final int INITIAL_KEY_BYTES = 512;
+  private static final int INITIAL_ROWS = 16;
 
   /** At least twice the longest event id, so that doubling always makes room for one. */
-  private static final int FIRST_EVENT_ID_BYTES = 256;
+  private static final int INITIAL_EVENT_ID_BYTES = 256;
 
   private static final byte[] NO_BYTES = {};
   private static final int[] NO_INTS = {};
@@ -40,18 +40,20 @@ final class Columns {
   private int[] keyLengths;
   private int rows;
 
-  /** How often each row occurs; nothing while every row is one increment. */
+  /** Each row's number of increments, minus 1; empty while no row is merged. */
   private int[] repeats = NO_INTS;
 
-  /** All of them together. */
+  /** The total number of increments in all rows. */
   private int increments;
 
   private int[] keyStarts;
 
-  /** For each row that has the key of another one which that is, plus one; nothing if none has. */
+  /**
+   * For each row that shares another row's key, that row's index plus 1; empty if no key is shared.
+   */
   private int[] keyRows = NO_INTS;
 
-  /** What the keys of these rows would take. */
+  /** The bytes that the shared keys would take if each row stored its own. */
   private int sharedKeyBytes;
 
   private int[] metricIndexes = NO_INTS;
@@ -67,23 +69,23 @@ final class Columns {
   /** Null until a row has labels. */
   private @Nullable LabelColumn labels;
 
-  /** Where the rows were read; null if nobody said. */
-  private @Nullable Places places;
+  /** The source positions of the rows; null if they are not from a source. */
+  private @Nullable SourceColumn locations;
 
-  /** No rows yet; {@code timed} says whether they will have event times. */
+  /** Creates empty columns; {@code timed} is whether the rows will have event times. */
   Columns(boolean timed) {
     this(timed, 0, 0);
   }
 
   /**
-   * No rows yet, and room for so many and for so many bytes of keys.
+   * Creates empty columns with an initial capacity for rows and key bytes.
    *
-   * @param timed whether they will have event times
+   * @param timed whether the rows will have event times
    */
   Columns(boolean timed, int rows, int keyBytes) {
     this.timed = timed;
-    keys = new byte[Math.max(FIRST_KEY_BYTES, keyBytes)];
-    keyLengths = new int[Math.max(FIRST_ROWS, rows)];
+    keys = new byte[Math.max(INITIAL_KEY_BYTES, keyBytes)];
+    keyLengths = new int[Math.max(INITIAL_ROWS, rows)];
     keyStarts = new int[keyLengths.length];
   }
 
@@ -91,17 +93,16 @@ final class Columns {
     return rows;
   }
 
-  /** How many increments the rows are. */
   int increments() {
     return increments;
   }
 
-  /** How many increments a row is. */
+  /** The number of increments that are merged into a row. */
   int increments(int row) {
     return row < repeats.length ? repeats[row] + 1 : 1;
   }
 
-  /** Whether a row without event id and user is this. */
+  /** Whether a row without an event id or user has these values. */
   boolean isRow(int row, String metric, byte[] key, long delta, long time) {
     return delta(row) == delta
         && time(row) == time
@@ -110,9 +111,9 @@ final class Columns {
   }
 
   /**
-   * Counts one more increment to a row that it is alike.
+   * Merges one more identical increment into a row.
    *
-   * @return how many the row is now
+   * @return the row's new number of increments
    */
   int repeat(int row) {
     if (repeats.length < rows) {
@@ -122,12 +123,15 @@ final class Columns {
     return ++repeats[row] + 1;
   }
 
-  /** The bytes of keys and users, those of shared keys for each row: not all shards read less. */
+  /**
+   * The bytes of keys and users. A shared key counts for each row, because older shards need it
+   * repeated.
+   */
   int rowBytes() {
     return keyBytes + sharedKeyBytes + userBytes;
   }
 
-  /** Whether a row has this key, and has it for itself. */
+  /** Whether a row has this key and stores it itself, instead of sharing it. */
   boolean ownsKey(int row, byte[] key) {
     return (row >= keyRows.length || keyRows[row] == 0) && hasKey(row, key);
   }
@@ -144,8 +148,8 @@ final class Columns {
   /**
    * Adds a row.
    *
-   * @param time {@link #UNTIMED} exactly if the rows have no event times
-   * @param eventId says which event it is; null for none
+   * @param time {@link #UNTIMED} if and only if the rows have no event times
+   * @param eventId null for none
    */
   void append(
       String metric,
@@ -155,7 +159,7 @@ final class Columns {
       long delta,
       long time,
       byte @Nullable [] eventId) {
-    makeRoom();
+    ensureRowCapacity();
     if (keyBytes + length > keys.length) {
       keys = Arrays.copyOf(keys, Math.max(keys.length * 2, keyBytes + length));
     }
@@ -167,12 +171,13 @@ final class Columns {
   }
 
   /**
-   * Adds a row with the key of an earlier one.
+   * Adds a row that shares the key of an earlier row.
    *
-   * @param keyRow which {@link #ownsKey}
+   * @param keyRow the row that {@linkplain #ownsKey owns} the key
    */
-  void appendAgain(int keyRow, String metric, long delta, long time, byte @Nullable [] eventId) {
-    makeRoom();
+  void appendWithSharedKey(
+      int keyRow, String metric, long delta, long time, byte @Nullable [] eventId) {
+    ensureRowCapacity();
     if (keyRows.length <= rows) {
       keyRows = Arrays.copyOf(keyRows, keyLengths.length);
     }
@@ -183,7 +188,7 @@ final class Columns {
     appendRest(metric, delta, time, eventId);
   }
 
-  private void makeRoom() {
+  private void ensureRowCapacity() {
     if (rows == keyLengths.length) {
       keyLengths = Arrays.copyOf(keyLengths, rows * 2);
       keyStarts = Arrays.copyOf(keyStarts, rows * 2);
@@ -204,7 +209,7 @@ final class Columns {
     rows++;
   }
 
-  /** Gives the row added last a user; without a length it has none. */
+  /** Sets the user of the last row. A length of 0 means none. */
   void setUser(byte[] user, int offset, int length) {
     if (length == 0) {
       return;
@@ -220,19 +225,18 @@ final class Columns {
     userLengths[rows - 1] = length;
   }
 
-  /** Gives the row added last labels. */
+  /** Sets the labels of the last row. */
   void setLabels(Labels labelSet) {
-    LabelColumn known = labels;
-    if (known == null && !labelSet.isEmpty()) {
-      known = new LabelColumn();
-      labels = known;
+    LabelColumn column = labels;
+    if (column == null && !labelSet.isEmpty()) {
+      column = new LabelColumn();
+      labels = column;
     }
-    if (known != null) {
-      known.set(rows - 1, labelSet);
+    if (column != null) {
+      column.set(rows - 1, labelSet);
     }
   }
 
-  /** Whether a row has these labels. */
   boolean hasLabels(int row, Labels labelSet) {
     return labels(row).equals(labelSet);
   }
@@ -241,28 +245,27 @@ final class Columns {
     return labels == null ? Labels.NONE : labels.get(row);
   }
 
-  /** Says where the row added last was read. A recorder has places for all rows or for none. */
-  void setPlace(Place place) {
-    Places known = places;
-    if (known == null) {
-      known = new Places();
-      places = known;
+  /** Sets the source position of the last row. A recorder sets it for all rows or for none. */
+  void setLocation(SourceLocation location) {
+    SourceColumn column = locations;
+    if (column == null) {
+      column = new SourceColumn();
+      locations = column;
     }
-    known.set(rows - 1, place);
+    column.set(rows - 1, location);
   }
 
-  /** Whether the rows have places. */
-  boolean hasPlaces() {
-    return places != null;
+  boolean hasSourcePositions() {
+    return locations != null;
   }
 
-  /** Whether a row from this place can be the next one: positions rise within a part. */
-  boolean goesOnWith(@Nullable Place place) {
-    return places == null || place == null || places.goOnWith(place);
+  /** Whether a row from this location can be appended: positions must increase within a part. */
+  boolean canAppend(@Nullable SourceLocation location) {
+    return locations == null || location == null || locations.canAppend(location);
   }
 
   private void appendMetric(String metric) {
-    // A batch has very few metrics, most often the very string of the row before.
+    // A batch has very few metrics, and usually the same string instance as in the previous row.
     int index = metrics.indexOf(metric);
     if (index < 0) {
       index = metrics.size();
@@ -293,7 +296,7 @@ final class Columns {
       eventIdLengths = Arrays.copyOf(eventIdLengths, keyLengths.length);
     }
     if (eventIdBytes + eventId.length > eventIds.length) {
-      eventIds = Arrays.copyOf(eventIds, Math.max(eventIds.length * 2, FIRST_EVENT_ID_BYTES));
+      eventIds = Arrays.copyOf(eventIds, Math.max(eventIds.length * 2, INITIAL_EVENT_ID_BYTES));
     }
     System.arraycopy(eventId, 0, eventIds, eventIdBytes, eventId.length);
     eventIdBytes += eventId.length;
@@ -305,15 +308,16 @@ final class Columns {
   }
 
   /**
-   * The rows as a {@link RecordBatch}, in its bytes.
+   * Serializes the rows as a {@link RecordBatch}.
    *
-   * @param compact whether every shard reads a batch that names keys, and values of labels, once
+   * @param compact whether all shards support shared keys and label dictionaries
    */
   ByteString encode(
       String namespace, int rangeId, long sequence, boolean rejectionIsFinal, boolean compact) {
     LabelDictionary dictionary = compact && labels != null ? labels.dictionary() : null;
-    // Both or neither: a shard that knows no dictionary must not take a row for one without a key.
-    Keys ofRows = keys(dictionary != null);
+    // Keys are shared only together with a dictionary: a shard without support for both would read
+    // a shared key as an empty one.
+    Keys keyColumns = keys(dictionary != null);
     return WireFields.encode(
         batch -> {
           batch.text(RecordBatch.NAMESPACE_FIELD_NUMBER, namespace);
@@ -323,7 +327,7 @@ final class Columns {
           for (String metric : metrics) {
             batch.element(RecordBatch.METRICS_FIELD_NUMBER, metric);
           }
-          ofRows.writeTo(batch, rows);
+          keyColumns.writeTo(batch, rows);
           writeTo(batch);
           if (labels != null) {
             writeLabels(batch, labels, dictionary);
@@ -339,22 +343,22 @@ final class Columns {
     } else {
       dictionary.writeTo(batch);
     }
-    column.writeNumbers(batch, rows);
+    column.writeSetIndexes(batch, rows);
   }
 
   /**
-   * Keys as a message has them.
+   * The key columns in wire format.
    *
-   * @param lengths 0 for a row that has the key of another one
-   * @param rowsOfOthers for each of these rows which that is
+   * @param lengths 0 for a row that shares another row's key
+   * @param ownerRows for each such row, the index of the row that stores the key
    */
-  private record Keys(byte[] bytes, int size, int[] lengths, int[] rowsOfOthers) {
+  private record Keys(byte[] bytes, int size, int[] lengths, int[] ownerRows) {
 
     void writeTo(WireFields batch, int rows) throws IOException {
       batch.bytes(RecordBatch.KEYS_FIELD_NUMBER, bytes, size);
       batch.uint32s(RecordBatch.KEY_LENGTHS_FIELD_NUMBER, lengths, rows, 0);
-      if (rowsOfOthers.length > 0) {
-        batch.uint32s(RecordBatch.KEY_ROWS_FIELD_NUMBER, rowsOfOthers, rowsOfOthers.length, 0);
+      if (ownerRows.length > 0) {
+        batch.uint32s(RecordBatch.KEY_ROWS_FIELD_NUMBER, ownerRows, ownerRows.length, 0);
       }
     }
   }
@@ -373,15 +377,15 @@ final class Columns {
       return new Keys(all, end, keyLengths, NO_INTS);
     }
     int[] lengths = keyLengths.clone();
-    int[] others = new int[rows];
+    int[] owners = new int[rows];
     int shared = 0;
     for (int row = 0; row < Math.min(rows, keyRows.length); row++) {
       if (keyRows[row] > 0) {
         lengths[row] = 0;
-        others[shared++] = keyRows[row] - 1;
+        owners[shared++] = keyRows[row] - 1;
       }
     }
-    return new Keys(keys, keyBytes, lengths, Arrays.copyOf(others, shared));
+    return new Keys(keys, keyBytes, lengths, Arrays.copyOf(owners, shared));
   }
 
   private void writeTo(WireFields batch) throws IOException {
@@ -407,12 +411,11 @@ final class Columns {
     if (repeats.length > 0) {
       batch.uint32s(RecordBatch.REPEATS_FIELD_NUMBER, repeats, rows, 1);
     }
-    if (places != null) {
-      places.writeTo(batch, rows);
+    if (locations != null) {
+      locations.writeTo(batch, rows);
     }
   }
 
-  /** The rows that have an event id. */
   BitSet rowsWithEventId() {
     BitSet found = new BitSet();
     for (int i = 0; i < Math.min(rows, eventIdLengths.length); i++) {
@@ -421,7 +424,7 @@ final class Columns {
     return found;
   }
 
-  /** The other rows, in their order. */
+  /** Returns a copy without the given rows, in the same order. */
   Columns without(BitSet dropped) {
     Columns rest = new Columns(timed);
     int userOffset = 0;
@@ -432,8 +435,8 @@ final class Columns {
         rest.append(metric(i), keys, keyStarts[i], keyLengths[i], delta(i), time(i), eventId);
         rest.setUser(users, userOffset, userLength(i));
         rest.setLabels(labels(i));
-        if (places != null) {
-          rest.setPlace(places.get(i));
+        if (locations != null) {
+          rest.setLocation(locations.get(i));
         }
         for (int repeat = 1; repeat < increments(i); repeat++) {
           rest.repeat(rest.rows - 1);
@@ -445,8 +448,8 @@ final class Columns {
     return rest;
   }
 
-  /** Of each row one of the increments that it is, as the caller gave it. */
-  List<Increment> examples() {
+  /** Rebuilds one increment per row, as the caller recorded it. */
+  List<Increment> toIncrements() {
     List<Increment> increments = new ArrayList<>(rows);
     int userOffset = 0;
     int idOffset = 0;

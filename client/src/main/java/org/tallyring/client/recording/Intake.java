@@ -8,26 +8,26 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordResult;
 
 /**
- * The caller's side of a lane: the batch of one range that is being built.
+ * The caller side of a lane: builds the open batch of one range.
  *
- * <p>Callers hold the lock only to add a row. Sealed batches are handed over while it is held, so
- * that they arrive in the order in which they were built: the order of a key is kept. Thread-safe.
+ * <p>Callers hold the lock only to add a row. Sealed batches are handed over under the lock, so
+ * they arrive in order, which preserves the order of each key's increments. Thread-safe.
  */
 final class Intake {
 
-  /** What became of an increment. */
-  enum Taken {
-    /** It begins a batch, which the recorder must seal in time. */
+  /** How an increment was added. */
+  enum AppendResult {
+    /** It starts a batch, so the recorder must arm the linger timer. */
     FIRST,
-    /** It is the first row of its batch whose result is awaited; it may also begin the batch. */
+    /** It is the first row of its batch whose result is awaited; it may also start the batch. */
     FIRST_AWAITED,
-    /** It is another row of the batch. */
+    /** It is a further row of the batch. */
     ADDED,
-    /** It repeats a row of the batch, and takes no room. */
+    /** It was merged into an identical row, and uses none of the byte budget. */
     REPEATED
   }
 
-  /** As many as a row can be. */
+  /** The maximum number of increments in one row. */
   private static final int MAX_REPEATS = 1_000_000;
 
   /** 2^64 / golden ratio. */
@@ -39,12 +39,12 @@ final class Intake {
   private @Nullable Columns columns;
   private @Nullable CompletableFuture<RecordResult> @Nullable [] futures;
   private long bytes;
-  private long begunAt;
+  private long startedAt;
 
-  /** How many increments the sealed batches had. */
+  /** The total number of increments in sealed batches. */
   private long sealedIncrements;
 
-  /** The batch before: the next one will have about as many rows, and need not grow to that. */
+  /** The size of the previous batch, which presizes the next one. */
   private int lastRows;
 
   private int lastRowBytes;
@@ -55,7 +55,7 @@ final class Intake {
 
   /**
    * @param nanoTime the loop's clock
-   * @param sealed takes the batches, in order; must neither block nor call back
+   * @param sealed receives the batches in order; must neither block nor call back
    */
   Intake(LongSupplier nanoTime, Consumer<Batch> sealed) {
     this.nanoTime = nanoTime;
@@ -63,15 +63,14 @@ final class Intake {
   }
 
   /**
-   * Adds an increment: to a row that is alike, if nobody asks for its result, or as another row.
+   * Adds an increment. A fire-and-forget increment may be merged into an identical row.
    *
-   * @param keyHash the key's hash
    * @param labels {@link Labels#NONE} for none
-   * @param rowBytes what a row takes of the byte budget
-   * @param place where it was read; null if nobody said
+   * @param rowBytes the row's share of the byte budget
+   * @param location its source position; null if it is not from a source
    * @throws IllegalStateException if the intake is closed; the increment was not added
    */
-  synchronized Taken append(
+  synchronized AppendResult append(
       String metric,
       byte[] key,
       long keyHash,
@@ -81,66 +80,66 @@ final class Intake {
       byte @Nullable [] eventId,
       Labels labels,
       int rowBytes,
-      @Nullable Place place,
+      @Nullable SourceLocation location,
       @Nullable CompletableFuture<RecordResult> future) {
     if (closed) {
       throw new IllegalStateException("client: closed (expected: open)");
     }
     boolean timed = time != Columns.UNTIMED;
     Columns open = columns;
-    if (open != null && (open.isTimed() != timed || !open.goesOnWith(place))) {
+    if (open != null && (open.isTimed() != timed || !open.canAppend(location))) {
       seal();
       open = null;
     }
-    // Of a popular key there are as many rows as it has sets of labels: each is looked for apart.
+    // A hot key has one row per label set, so the labels are part of the hash.
     long rowHash = keyHash + labels.hashCode() * HASH_SPREAD;
     // A metric with a minimum rejects a merged row whole, and the client does not know which have
     // one.
-    boolean canRepeat =
-        delta > 0 && future == null && eventId == null && user.length == 0 && place == null;
-    if (canRepeat && open != null && repeat(open, metric, key, rowHash, delta, time, labels)) {
-      return Taken.REPEATED;
+    boolean canMerge =
+        delta > 0 && future == null && eventId == null && user.length == 0 && location == null;
+    if (canMerge && open != null && repeat(open, metric, key, rowHash, delta, time, labels)) {
+      return AppendResult.REPEATED;
     }
-    boolean begins = open == null;
+    boolean startsBatch = open == null;
     if (open == null) {
       open = new Columns(timed, lastRows, lastRowBytes);
       columns = open;
-      begunAt = nanoTime.getAsLong();
+      startedAt = nanoTime.getAsLong();
     }
-    if (canRepeat) {
+    if (canMerge) {
       index.add(rowHash, open.rows());
     }
     int keyRow = labels.isEmpty() ? RowIndex.NONE : rowOfKey(open, key, keyHash);
     if (keyRow == RowIndex.NONE) {
       open.append(metric, key, 0, key.length, delta, time, eventId);
     } else {
-      open.appendAgain(keyRow, metric, delta, time, eventId);
+      open.appendWithSharedKey(keyRow, metric, delta, time, eventId);
     }
     open.setUser(user, 0, user.length);
     open.setLabels(labels);
-    if (place != null) {
-      open.setPlace(place);
+    if (location != null) {
+      open.setLocation(location);
     }
     bytes += rowBytes;
     boolean firstAwaited = future != null && futures == null;
     if (future != null) {
-      keep(future, open.rows() - 1);
+      storeFuture(future, open.rows() - 1);
     }
     if (open.rows() >= RecordingSettings.BATCH_ROWS
         || open.rowBytes() >= RecordingSettings.BATCH_KEY_BYTES) {
       seal();
-      return Taken.ADDED;
+      return AppendResult.ADDED;
     }
     if (firstAwaited) {
       awaited = true;
-      return Taken.FIRST_AWAITED;
+      return AppendResult.FIRST_AWAITED;
     }
-    return begins ? Taken.FIRST : Taken.ADDED;
+    return startsBatch ? AppendResult.FIRST : AppendResult.ADDED;
   }
 
   /**
-   * The row that has a key, to be named in place of it. Of a popular key there is a row for each
-   * set of labels; without labels there are few, and none is looked for.
+   * Finds the row that stores a key, so that a new row can share it; otherwise indexes the new row.
+   * Used only for rows with labels, because a hot key has one row per label set.
    */
   private int rowOfKey(Columns open, byte[] key, long keyHash) {
     int row = index.find(keyHash, each -> open.ownsKey(each, key));
@@ -165,13 +164,13 @@ final class Intake {
     return true;
   }
 
-  /** Hands over the batch being built, if there is one. */
+  /** Seals and hands over the open batch, if there is one. */
   synchronized void seal() {
     Columns full = columns;
     if (full == null) {
       return;
     }
-    sealed.accept(new Batch(full, futures, bytes, begunAt));
+    sealed.accept(new Batch(full, futures, bytes, startedAt));
     sealedIncrements += full.increments();
     lastRows = full.rows();
     lastRowBytes = full.rowBytes();
@@ -182,43 +181,43 @@ final class Intake {
     bytes = 0;
   }
 
-  /** Hands over the batch being built if it was begun at {@code time} or before. */
-  synchronized void sealIfBegunBy(long time) {
-    if (columns != null && begunAt - time <= 0) {
+  /** Seals the open batch if it was started at or before {@code time}. */
+  synchronized void sealIfStartedBy(long time) {
+    if (columns != null && startedAt - time <= 0) {
       seal();
     }
   }
 
-  /** Whether a batch is being built. */
+  /** Whether a batch is open. */
   synchronized boolean isBuilding() {
     return columns != null;
   }
 
-  /** Whether a caller awaits the result of a row of the batch being built. */
+  /** Whether a caller awaits the result of a row in the open batch. */
   boolean isAwaited() {
     return awaited;
   }
 
-  /** How many increments came in so far. */
+  /** The total number of increments added so far. */
   synchronized long increments() {
     return columns == null ? sealedIncrements : sealedIncrements + columns.increments();
   }
 
-  /** Hands over what there is and takes no more. */
+  /** Seals the open batch and rejects further increments. */
   synchronized void close() {
     closed = true;
     seal();
   }
 
   @SuppressWarnings({"unchecked", "rawtypes"})
-  private void keep(CompletableFuture<RecordResult> future, int row) {
-    @Nullable CompletableFuture<RecordResult>[] kept = futures;
-    if (kept == null) {
-      kept = new CompletableFuture[Math.max(16, row + 1)];
-    } else if (row >= kept.length) {
-      kept = Arrays.copyOf(kept, Math.max(kept.length * 2, row + 1));
+  private void storeFuture(CompletableFuture<RecordResult> future, int row) {
+    @Nullable CompletableFuture<RecordResult>[] array = futures;
+    if (array == null) {
+      array = new CompletableFuture[Math.max(16, row + 1)];
+    } else if (row >= array.length) {
+      array = Arrays.copyOf(array, Math.max(array.length * 2, row + 1));
     }
-    kept[row] = future;
-    futures = kept;
+    array[row] = future;
+    futures = array;
   }
 }

@@ -9,72 +9,70 @@ import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**
- * The labels of a batch's rows: each different set once, and for each row which one it has. Not
- * thread-safe.
+ * The labels of a batch's rows, dictionary-encoded: each distinct set once, and a set index per
+ * row. Not thread-safe.
  */
 final class LabelColumn {
 
-  private static final int FEWEST_PLACES = 32;
+  private static final int MIN_SLOTS = 32;
 
-  /** The different sets; the first is none. */
+  /** The distinct sets; index 0 is the empty set. */
   private final List<Labels> sets = new ArrayList<>(List.of(Labels.NONE));
 
   /**
-   * Finds the sets by their hashes: open addressing with linear probing, 0 where nothing is. There
-   * are as many sets as rows if each has another value.
+   * A hash table of set indexes, with open addressing and linear probing; 0 marks a free slot.
+   * There can be as many sets as rows.
    */
-  private int[] places = new int[FEWEST_PLACES];
+  private int[] slots = new int[MIN_SLOTS];
 
-  private int[] ofRows = new int[16];
+  private int[] rowSets = new int[16];
 
-  /** Gives a row labels. */
   void set(int row, Labels labels) {
-    if (row >= ofRows.length) {
-      ofRows = Arrays.copyOf(ofRows, 2 * row);
+    if (row >= rowSets.length) {
+      rowSets = Arrays.copyOf(rowSets, 2 * row);
     }
-    ofRows[row] = labels.isEmpty() ? 0 : numberOf(labels);
+    rowSets[row] = labels.isEmpty() ? 0 : numberOf(labels);
   }
 
   private int numberOf(Labels labels) {
-    int place = placeOf(labels);
-    if (places[place] == 0) {
-      places[place] = sets.size();
+    int slot = slotOf(labels);
+    if (slots[slot] == 0) {
+      slots[slot] = sets.size();
       sets.add(labels);
-      if (2 * sets.size() > places.length) {
+      if (2 * sets.size() > slots.length) {
         grow();
       }
       return sets.size() - 1;
     }
-    return places[place];
+    return slots[slot];
   }
 
-  private int placeOf(Labels labels) {
-    int place = labels.hashCode() & (places.length - 1);
-    while (places[place] != 0 && !sets.get(places[place]).equals(labels)) {
-      place = (place + 1) & (places.length - 1);
+  private int slotOf(Labels labels) {
+    int slot = labels.hashCode() & (slots.length - 1);
+    while (slots[slot] != 0 && !sets.get(slots[slot]).equals(labels)) {
+      slot = (slot + 1) & (slots.length - 1);
     }
-    return place;
+    return slot;
   }
 
   private void grow() {
-    places = new int[2 * places.length];
+    slots = new int[2 * slots.length];
     for (int number = 1; number < sets.size(); number++) {
-      places[placeOf(sets.get(number))] = number;
+      slots[slotOf(sets.get(number))] = number;
     }
   }
 
-  /** The labels of a row. */
   Labels get(int row) {
-    return sets.get(row < ofRows.length ? ofRows[row] : 0);
+    return sets.get(row < rowSets.length ? rowSets[row] : 0);
   }
 
-  /** The sets in few bytes; null if they have too many names for that. */
+  /** The compact encoding of the sets; null if they have too many distinct names. */
   @Nullable LabelDictionary dictionary() {
     LabelDictionary dictionary = new LabelDictionary(sets.subList(1, sets.size()));
     return dictionary.isWritable() ? dictionary : null;
   }
 
-  /** Writes the sets as messages of their own. */
+  /** Writes each set as a separate message. */
   void writeSets(WireFields batch) throws IOException {
     for (Labels set : sets.subList(1, sets.size())) {
       byte[] message = LabelSet.newBuilder().putAllLabels(set.toMap()).build().toByteArray();
@@ -82,8 +80,8 @@ final class LabelColumn {
     }
   }
 
-  /** Writes which set each row has. */
-  void writeNumbers(WireFields batch, int rows) throws IOException {
-    batch.uint32s(RecordBatch.LABEL_SET_INDEXES_FIELD_NUMBER, ofRows, rows, 0);
+  /** Writes the set index of each row. */
+  void writeSetIndexes(WireFields batch, int rows) throws IOException {
+    batch.uint32s(RecordBatch.LABEL_SET_INDEXES_FIELD_NUMBER, rowSets, rows, 0);
   }
 }

@@ -9,8 +9,8 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.topology.name.LabelRules;
 
 /**
- * Sets of labels in few bytes: the names and the different values once, and for each set the
- * numbers of its values. Not thread-safe.
+ * The compact encoding of label sets: each name and each distinct value once, and value indexes per
+ * set. Not thread-safe.
  */
 final class LabelDictionary {
 
@@ -18,8 +18,8 @@ final class LabelDictionary {
   private final List<String> values = new ArrayList<>();
   private final Map<String, Integer> numbers = new HashMap<>();
 
-  /** For each set, for each name the number of its value, from 1; 0 for none. */
-  private final int[] ofSets;
+  /** For each set and name, the 1-based index of the value; 0 for none. */
+  private final int[] setValues;
 
   LabelDictionary(List<Labels> sets) {
     for (Labels set : sets) {
@@ -29,12 +29,12 @@ final class LabelDictionary {
         }
       }
     }
-    ofSets = new int[sets.size() * names.size()];
+    setValues = new int[sets.size() * names.size()];
     for (int set = 0; set < sets.size(); set++) {
       Labels labels = sets.get(set);
       for (int label = 0; label < labels.size(); label++) {
         int name = names.indexOf(labels.name(label));
-        ofSets[set * names.size() + name] = numberOf(labels.value(label));
+        setValues[set * names.size() + name] = numberOf(labels.value(label));
       }
     }
   }
@@ -50,7 +50,7 @@ final class LabelDictionary {
   }
 
   /**
-   * Whether a batch can have it: metrics with different labels may have too many names together.
+   * Whether the names fit in a batch. Metrics with different labels can exceed the limit together.
    */
   boolean isWritable() {
     return names.size() <= LabelRules.MAX_LABELS;
@@ -63,6 +63,6 @@ final class LabelDictionary {
     for (String value : values) {
       batch.element(RecordBatch.LABEL_VALUES_FIELD_NUMBER, value);
     }
-    batch.uint32s(RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER, ofSets, ofSets.length, 0);
+    batch.uint32s(RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER, setValues, setValues.length, 0);
   }
 }

@@ -7,83 +7,81 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The labels of an increment. Every increment has its own, mostly equal to those of many others, so
- * they are made, compared and hashed without a map. Immutable.
+ * The labels of an increment. Every increment has its own instance, so they are built, compared and
+ * hashed without a map. Immutable.
  */
 public final class Labels {
 
   /** No labels. */
   public static final Labels NONE = new Labels(new String[0]);
 
-  /** Names, rising, each before its value. */
-  private final String[] texts;
+  /** Alternating names and values, sorted by name. */
+  private final String[] pairs;
 
   private final int hash;
 
-  private Labels(String[] texts) {
-    this.texts = texts;
+  private Labels(String[] pairs) {
+    this.pairs = pairs;
     int sum = 0;
-    for (String text : texts) {
+    for (String text : pairs) {
       sum = 31 * sum + text.hashCode();
     }
-    // Those who look for it take the low bits.
+    // Hash tables use the low bits.
     hash = sum ^ (sum >>> 15) ^ (sum >>> 7);
   }
 
-  /** These and another one, which takes the place of one of the same name. */
+  /** Returns a copy with a label added, replacing any label of the same name. */
   public Labels with(String name, String value) {
     int at = 0;
-    while (at < texts.length && texts[at].compareTo(name) < 0) {
+    while (at < pairs.length && pairs[at].compareTo(name) < 0) {
       at += 2;
     }
-    int after = at < texts.length && texts[at].equals(name) ? at + 2 : at;
-    String[] more = new String[at + 2 + texts.length - after];
-    System.arraycopy(texts, 0, more, 0, at);
-    more[at] = name;
-    more[at + 1] = value;
-    System.arraycopy(texts, after, more, at + 2, texts.length - after);
-    return new Labels(more);
+    int after = at < pairs.length && pairs[at].equals(name) ? at + 2 : at;
+    String[] copy = new String[at + 2 + pairs.length - after];
+    System.arraycopy(pairs, 0, copy, 0, at);
+    copy[at] = name;
+    copy[at + 1] = value;
+    System.arraycopy(pairs, after, copy, at + 2, pairs.length - after);
+    return new Labels(copy);
   }
 
-  /** Whether there are none. */
+  /** Whether there are no labels. */
   public boolean isEmpty() {
-    return texts.length == 0;
+    return pairs.length == 0;
   }
 
-  /** The values by the names. */
+  /** The values by name. */
   public SortedMap<String, String> toMap() {
     SortedMap<String, String> map = new TreeMap<>();
-    for (int i = 0; i < texts.length; i += 2) {
-      map.put(texts[i], texts[i + 1]);
+    for (int i = 0; i < pairs.length; i += 2) {
+      map.put(pairs[i], pairs[i + 1]);
     }
     return Collections.unmodifiableSortedMap(map);
   }
 
-  /** How many there are. */
   int size() {
-    return texts.length / 2;
+    return pairs.length / 2;
   }
 
-  /** The name of one of them; they rise. */
+  /** The name at an index, in sort order. */
   String name(int label) {
-    return texts[2 * label];
+    return pairs[2 * label];
   }
 
-  /** The value of one of them. */
   String value(int label) {
-    return texts[2 * label + 1];
+    return pairs[2 * label + 1];
   }
 
-  /** What they take of memory for increments under way, about. */
+  /** The approximate size, for the byte budget. */
   int bytes() {
     int bytes = 0;
-    for (String text : texts) {
+    for (String text : pairs) {
       bytes += text.length();
     }
     return bytes;
   }
 
-  /** 0 if there are none. */
+  /** Returns 0 if there are no labels. */
   @Override
   public int hashCode() {
     return hash;
@@ -92,7 +90,7 @@ public final class Labels {
   @Override
   public boolean equals(@Nullable Object other) {
     return this == other
-        || (other instanceof Labels that && hash == that.hash && Arrays.equals(texts, that.texts));
+        || (other instanceof Labels that && hash == that.hash && Arrays.equals(pairs, that.pairs));
   }
 
   @Override

@@ -17,50 +17,46 @@ import org.tallyring.proto.v1.RangeOwnership;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
 /**
- * Brings the batches of one range to its owner, in order and exactly once. Confined to the loop,
- * but for its intake.
+ * Delivers the batches of one range to its owner, in order and exactly once. Confined to the loop,
+ * except for its intake.
  *
- * <p>Exactly once is a matter of the numbers that batches are sent under, see {@link
- * NumberedBatches}. The lane finds the way, and judges answers.
+ * <p>Exactly-once delivery rests on sequence numbers; see {@link NumberedBatches}. The lane routes
+ * the batches and interprets the responses.
  *
- * <h2>Why a sent batch outlives its deadline</h2>
+ * <h2>Deadlines</h2>
  *
- * <p>When the deadline ends, a batch without a number is simply removed: it is definitely not
- * recorded. One with a number is not. To remove it would leave a hole that the range never lets
- * anything past, and to give its number to the next batch would break the rule about numbers. To
- * begin a new session would be allowed, but would take the protection from the batches behind it:
- * their callers still wait, and an attempt of theirs may be applied under the old session after
- * they were sent under the new one. So its callers are told that it is in doubt, and the batch
- * itself stays and is sent until its number is settled one way or the other, or the client is
- * closed.
+ * <p>At its deadline, a batch without a sequence number is removed and fails definitely. A numbered
+ * batch must stay. Removing it would leave a gap that blocks the range, and reusing its number
+ * could lose the next batch. A new session would end deduplication for the later batches, whose old
+ * attempts could still be applied in the old session. So its callers are told that it is in doubt,
+ * and the batch is retried until its number is settled or the client is closed.
  *
- * <h2>Whose verdict counts</h2>
+ * <h2>Rejections</h2>
  *
- * <p>After a refusal everything behind it on the same stream is refused as well, with a gap, or in
- * a session the range has not seen yet even as expired. So a refusal stops the sending; when all
- * that was on its way has been answered, the lane acts on the refusal of the first batch alone and
- * sends the rest again from there. That a session is expired or has a gap is believed only about an
- * attempt that was made while nothing else was on its way: any other may be the consequence of an
- * earlier refusal. "Applied" and "duplicate" are facts about the range and are believed from any
- * stream.
+ * <p>After a rejection, the range also rejects all later batches on the stream, with a sequence gap
+ * or, in a session that it has not seen yet, as expired. So a rejection stops sending. Once all
+ * batches in flight have a response, the lane acts only on the first batch's rejection and resends
+ * the rest. A gap or an expired session is trusted only for an attempt that was sent with nothing
+ * else in flight, because otherwise an earlier rejection may have caused it. "Applied" and
+ * "duplicate" are facts about the range, and are trusted from any stream.
  *
- * <h2>Asking a range that does not serve</h2>
+ * <h2>Probing a recovering range</h2>
  *
- * <p>A range that is being recovered refuses whatever comes, and to be refused costs the shard the
- * time that it needs for recovering. When a shard has died all lanes of its ranges ask at once, so
- * each does with its first batch alone until that is answered, and ever more seldom. It comes to no
- * harm: the topology says when the range is served, and ends the wait.
+ * <p>A recovering range rejects every batch, and each rejection slows its recovery. After a shard
+ * dies, the lanes of all its ranges retry at once. Each therefore sends only its first batch, with
+ * backoff, until that gets a response. The backoff costs little, because a topology update ends the
+ * wait when the range is served.
  */
 final class Lane {
 
   private static final Duration FIRST_DELAY = Duration.ofMillis(20);
-  private static final Duration LONGEST_DELAY = Duration.ofSeconds(1);
+  private static final Duration MAX_DELAY = Duration.ofSeconds(1);
 
   /**
-   * How many times longer than it was asked to a lane waits at most. The picture that ends a wait
-   * comes a moment before the range takes batches, so a long one would be too long again and again.
+   * Caps the backoff at this multiple of the shard's retry delay. The topology update that ends a
+   * wait arrives just before the range accepts batches, so a long backoff would often overshoot.
    */
-  private static final int MOST_TIMES_THE_DELAY = 4;
+  private static final int MAX_RETRY_DELAY_FACTOR = 4;
 
   private final int rangeId;
   private final RecordingSettings settings;
@@ -74,35 +70,38 @@ final class Lane {
   private final Intake intake;
 
   private final NumberedBatches batches;
-  private final OwnerSearch owner;
+  private final OwnerResolver owner;
 
   private LaneState state = LaneState.FLOWING;
   private @Nullable ShardStream stream;
 
-  /** The ownership at the beginning of the present wait: another one ends it. */
-  private @Nullable RangeOwnership waitingSince;
+  /** The range's ownership when the current wait began. A change ends the wait. */
+  private @Nullable RangeOwnership ownershipAtWait;
 
-  /** Counts the waits, so that the timer of an earlier one is recognised. */
+  /** Numbers the waits, so that a stale timer is ignored. */
   private int waits;
 
-  /** Whether the first batch is on its way alone, to find out whether the range takes anything. */
+  /** Whether only the first batch is sent, to test whether the range accepts writes. */
   private boolean probing;
 
   /**
-   * Why nothing more is sent of what was read at places. A range that got what comes behind a batch
-   * without the batch itself would take that for counted when it is read again.
+   * The failure that stopped a source's batches; null if none. If a later batch overtook the failed
+   * one, the range would treat the failed rows as duplicates when they are reread.
    */
-  private @Nullable TallyringException brokenOff;
+  private @Nullable TallyringException sourceFailure;
 
   private boolean blocked;
   private long blockedSince;
   private boolean stuck;
   private long stuckSince;
 
-  /** Read by other threads, to decide how long a batch waits for more rows. */
+  /** Read by other threads, to choose the linger time. */
   private volatile boolean idle = true;
 
-  /** Read by other threads: sealed batches wait, behind which another would only wait, too. */
+  /**
+   * Whether sealed batches are queued, so that sealing another gains nothing. Read by other
+   * threads.
+   */
   private volatile boolean backedUp;
 
   Lane(
@@ -122,23 +121,22 @@ final class Lane {
     this.topology = topology;
 
     this.counts = counts;
-    backoff = new Backoff(FIRST_DELAY, LONGEST_DELAY, random);
+    backoff = new Backoff(FIRST_DELAY, MAX_DELAY, random);
     intake = new Intake(loop::nanoTime, batch -> loop.execute(() -> accept(batch)));
     batches = new NumberedBatches(random, results::release);
-    owner = new OwnerSearch(rangeId, topology);
+    owner = new OwnerResolver(rangeId, topology);
   }
 
-  /** Where callers put their rows. */
   Intake intake() {
     return intake;
   }
 
-  /** Whether a batch that is sealed now could not be sent. */
+  /** Whether a batch that is sealed now would have to queue. */
   boolean isBackedUp() {
     return backedUp;
   }
 
-  private void noteLoad() {
+  private void publishLoad() {
     idle = batches.isEmpty();
     backedUp = batches.hasUnsent();
   }
@@ -146,25 +144,25 @@ final class Lane {
   /** The batches whose callers still wait. */
   List<Batch> unsettled() {
     List<Batch> unsettled = new ArrayList<>(batches.sent());
-    unsettled.removeIf(batch -> batch.givenUp);
+    unsettled.removeIf(batch -> batch.timedOut);
     unsettled.addAll(batches.unsent());
     return unsettled;
   }
 
   private void accept(Batch batch) {
-    if (state == LaneState.CLOSED || brokenOff != null) {
-      results.fail(batch, brokenOff == null ? closed() : brokenOff);
+    if (state == LaneState.CLOSED || sourceFailure != null) {
+      results.fail(batch, sourceFailure == null ? closed() : sourceFailure);
       return;
     }
     batches.add(batch);
     pump();
-    noteLoad();
+    publishLoad();
   }
 
-  /** Sends what may be sent. */
+  /** Sends as many batches as the state, the in-flight limit and flow control allow. */
   private void pump() {
     while (state == LaneState.FLOWING) {
-      if (!batches.hasNext() || (probing && batches.isUnderWay())) {
+      if (!batches.hasNext() || (probing && batches.hasSentSinceRewind())) {
         return;
       }
       ShardStream open = stream == null ? attach() : stream;
@@ -189,14 +187,14 @@ final class Lane {
     }
     batch.sentBefore = true;
     batch.leading = batches.pending() == 0;
-    batch.refusal = null;
+    batch.rejection = null;
     batch.pendingOn = open;
     batch.pendingSince = loop.nanoTime();
-    ClusterTopology picture = topology.get();
-    boolean compact = picture != null && picture.readsCompactBatches();
+    ClusterTopology cluster = topology.get();
+    boolean compact = cluster != null && cluster.readsCompactBatches();
     // Rows with source positions are deduplicated in any session, and may wait for memory in this
     // one.
-    boolean rejectionIsFinal = batch.doubtful && !batch.columns.hasPlaces();
+    boolean rejectionIsFinal = batch.inDoubt && !batch.columns.hasSourcePositions();
     open.send(
         EncodedStreamRequest.newBuilder()
             .setSessionId(batches.session())
@@ -206,7 +204,7 @@ final class Lane {
             .build());
   }
 
-  /** Finds the owner and the stream to it, or waits for one. */
+  /** Attaches the lane to the owner's stream. Returns null and backs off if no owner is known. */
   private @Nullable ShardStream attach() {
     Route next = owner.take();
     if (next == null) {
@@ -217,25 +215,24 @@ final class Lane {
     return stream;
   }
 
-  /** Takes an answer that came in on a stream. */
-  void answered(ShardStream from, RecordStreamResponse response) {
+  void onResponse(ShardStream from, RecordStreamResponse response) {
     Batch batch = batches.find(response.getSessionId(), response.getSequence());
     if (batch == null) {
       return;
     }
     switch (response.getOutcome()) {
       case OUTCOME_APPLIED -> settle(batch, duplicateRows(response, batch.columns.rows()));
-      // The session is the lane's own, so it was an earlier send of the batch that was applied.
-      // Which of its event ids had counted even before, only the lost answer said.
+      // The session belongs to this lane, so an earlier attempt was applied. Only its lost response
+      // said which event ids were duplicates.
       case OUTCOME_DUPLICATE -> settle(batch, batch.columns.rowsWithEventId());
       default -> {
         if (batch.pendingOn != from) {
           return;
         }
         batch.pendingOn = null;
-        batch.refusal = Refusal.of(response, batch.columns.rows());
+        batch.rejection = Rejection.of(response, batch.columns.rows());
         if (response.getOutcome() != RecordStreamResponse.Outcome.OUTCOME_REFUSED) {
-          batch.doubtful = true;
+          batch.inDoubt = true;
         }
         if (state == LaneState.FLOWING) {
           state = state.become(LaneState.DRAINING);
@@ -246,18 +243,18 @@ final class Lane {
       resolve();
     }
     pump();
-    noteLoad();
+    publishLoad();
     if (!backedUp) {
-      intake.sealIfBegunBy(loop.nanoTime() - lingerNanos());
+      intake.sealIfStartedBy(loop.nanoTime() - lingerNanos());
     }
   }
 
-  /** Whether nothing of the range is on its way. */
+  /** Whether the lane has no queued or in-flight batches. */
   boolean isIdle() {
     return idle;
   }
 
-  /** How long a batch waits for more rows now. */
+  /** The current linger time. */
   long lingerNanos() {
     return (idle ? RecordingSettings.LINGER : RecordingSettings.LINGER_WHILE_BUSY).toNanos();
   }
@@ -269,7 +266,7 @@ final class Lane {
     }
   }
 
-  /** The rows whose event ids had counted already. */
+  /** The rows whose event ids were already counted. */
   private static BitSet duplicateRows(RecordStreamResponse response, int rows) {
     BitSet duplicate = new BitSet();
     response.getDuplicateRowsList().stream()
@@ -280,41 +277,41 @@ final class Lane {
 
   private void settle(Batch batch, BitSet duplicateRows) {
     batches.remove(batch);
-    results.succeed(batch, duplicateRows, loop.nanoTime() - batch.begunAt);
+    results.succeed(batch, duplicateRows, loop.nanoTime() - batch.startedAt);
     backoff.reset();
     probing = false;
     stuck = false;
   }
 
-  /** Everything on its way has been answered after a refusal: acts on it. */
+  /** Acts on a rejection, once all batches in flight have a response. */
   private void resolve() {
     Batch head = batches.head();
-    Refusal refusal = head == null ? null : head.refusal;
-    if (head == null || refusal == null) {
+    Rejection rejection = head == null ? null : head.rejection;
+    if (head == null || rejection == null) {
       flow();
       return;
     }
     probing = false;
-    switch (refusal.kind()) {
-      case ELSEWHERE -> redirect(refusal);
-      case LATER -> await(delayAfter(refusal));
+    switch (rejection.kind()) {
+      case REDIRECT -> redirect(rejection);
+      case RETRY -> await(delayAfter(rejection));
       case SEQUENCE -> {
         if (!head.leading) {
           flow();
         } else if (head.sequence == 1) {
-          // No range can miss anything before the first number; asked again, it may know better.
+          // There can be no gap before sequence number 1, so retry later.
           await(backoff.next());
         } else {
-          abandonSession(refusal.message());
+          abandonSession(rejection.message());
           flow();
         }
       }
       case ROWS -> {
-        if (refusal.mayPass() && head.columns.hasPlaces()) {
-          await(delayAfter(refusal));
+        if (rejection.isRetryable() && head.columns.hasSourcePositions()) {
+          await(delayAfter(rejection));
           return;
         }
-        results.failRows(head, refusal);
+        results.failRows(head, rejection);
         if (head.columns.rows() == 0) {
           batches.remove(head);
           results.release(head);
@@ -322,41 +319,43 @@ final class Lane {
         batches.renumberFrom(head);
         flow();
       }
-      case WHOLE -> {
+      case PERMANENT -> {
         batches.remove(head);
-        results.fail(head, refusal.failure());
+        results.fail(head, rejection.failure());
         batches.renumberFrom(head);
-        breakOffBehind(head, refusal.failure());
+        stopSourceAfter(head, rejection.failure());
         flow();
       }
     }
   }
 
-  /** Fails what waits behind a batch that will never be sent, if it must not overtake that. */
-  private void breakOffBehind(Batch failed, TallyringException cause) {
-    if (failed.columns.hasPlaces()) {
-      brokenOff = cause;
-      results.breakOff(cause);
+  /**
+   * If a failed batch is from a source, fails the queued batches too, so that none overtakes it.
+   */
+  private void stopSourceAfter(Batch failed, TallyringException cause) {
+    if (failed.columns.hasSourcePositions()) {
+      sourceFailure = cause;
+      results.stopSource(cause);
       batches.unsent().forEach(batch -> results.fail(batch, cause));
       batches.unsent().clear();
     }
   }
 
-  /** What the shard asked for, or longer the more often it did. */
-  private Duration delayAfter(Refusal refusal) {
+  /** The shard's retry delay, lengthened by the backoff after repeated rejections. */
+  private Duration delayAfter(Rejection rejection) {
     Duration own = backoff.next();
-    Duration asked = refusal.delay();
-    if (asked == null) {
+    Duration requested = rejection.delay();
+    if (requested == null) {
       return own;
     }
-    Duration longest = asked.multipliedBy(MOST_TIMES_THE_DELAY);
-    Duration bounded = own.compareTo(longest) < 0 ? own : longest;
-    return bounded.compareTo(asked) > 0 ? bounded : asked;
+    Duration max = requested.multipliedBy(MAX_RETRY_DELAY_FACTOR);
+    Duration bounded = own.compareTo(max) < 0 ? own : max;
+    return bounded.compareTo(requested) > 0 ? bounded : requested;
   }
 
-  private void redirect(Refusal refusal) {
+  private void redirect(Rejection rejection) {
     stream = null;
-    if (owner.goesOnAfter(refusal.hint())) {
+    if (owner.followRedirect(rejection.hint())) {
       flow();
     } else {
       await(backoff.next());
@@ -364,23 +363,23 @@ final class Lane {
   }
 
   /**
-   * The range has forgotten the session, or misses what it had acknowledged: whether doubtful
-   * batches were applied cannot be found out any more. The others begin a new session.
+   * Starts a new session after the range has expired this one or lost acknowledged batches. Batches
+   * in doubt fail, because they can no longer be deduplicated. The others are resent.
    */
-  private void abandonSession(String why) {
-    // With places it can be sent again in any session: what has counted does not count again.
+  private void abandonSession(String reason) {
+    // Source positions deduplicate a batch in any session, so such a batch can be resent.
     batches
-        .abandonSession(batch -> batch.doubtful && !batch.columns.hasPlaces())
+        .abandonSession(batch -> batch.inDoubt && !batch.columns.hasSourcePositions())
         .forEach(
             batch ->
                 results.fail(
                     batch,
                     TallyringException.inDoubt(
                         "the outcome is unknown, and the range can no longer deduplicate a retry: "
-                            + why)));
+                            + reason)));
   }
 
-  /** Sends again, from the first unanswered batch on. */
+  /** Resumes sending from the first unacknowledged batch. */
   private void flow() {
     batches.rewind();
     blocked = false;
@@ -395,8 +394,8 @@ final class Lane {
     blocked = false;
     state = state.become(LaneState.WAITING);
     probing = true;
-    ClusterTopology picture = topology.get();
-    waitingSince = picture == null ? null : picture.range(rangeId);
+    ClusterTopology cluster = topology.get();
+    ownershipAtWait = cluster == null ? null : cluster.range(rangeId);
     if (!stuck) {
       stuck = true;
       stuckSince = loop.nanoTime();
@@ -411,7 +410,7 @@ final class Lane {
         delay);
   }
 
-  /** Ends a wait. The owner may have changed meanwhile. */
+  /** Ends a wait. The owner may have changed in the meantime. */
   private void reroute() {
     Route next = owner.known();
     ShardStream open = stream;
@@ -421,10 +420,9 @@ final class Lane {
     flow();
   }
 
-  /** There is a new picture of the cluster. */
-  void topologyChanged(ClusterTopology picture) {
+  void topologyChanged(ClusterTopology cluster) {
     if (state == LaneState.WAITING) {
-      if (!picture.range(rangeId).equals(waitingSince)) {
+      if (!cluster.range(rangeId).equals(ownershipAtWait)) {
         backoff.reset();
         reroute();
       }
@@ -438,29 +436,29 @@ final class Lane {
         || next.address().equals(open.address())) {
       return;
     }
-    // The former owner is fenced, so nothing more is lost by not waiting for its answers: a paused
-    // process would never give them. Those that come in all the same are still believed.
-    batches.sent().forEach(Batch::lose);
+    // The former owner is fenced, so there is no need to wait for its responses, which a paused
+    // process would never send. Acknowledgements that still arrive are trusted.
+    batches.sent().forEach(Batch::markAttemptLost);
     stream = null;
     flow();
   }
 
-  /** There is room on a stream. */
+  /** Resumes sending when flow control allows it. */
   void ready(ShardStream open) {
     if (open == stream) {
       pump();
-      noteLoad();
+      publishLoad();
     }
   }
 
-  /** A stream has ended. */
+  /** Handles the end of a stream, which leaves its unacknowledged batches in doubt. */
   void lost(ShardStream ended) {
     if (ended != stream || state == LaneState.CLOSED) {
       return;
     }
-    batches.sent().forEach(Batch::lose);
+    batches.sent().forEach(Batch::markAttemptLost);
     stream = null;
-    owner.forgetHint();
+    owner.clearHint();
     if (state == LaneState.WAITING) {
       return;
     }
@@ -472,42 +470,42 @@ final class Lane {
   }
 
   /**
-   * Looks at the clock: deadlines, and answers that do not come.
+   * Checks deadlines and response timeouts.
    *
-   * @return whether there has been no progress for so long that the topology may be out of date
+   * @return whether the lane has been stuck for so long that the topology may be stale
    */
   boolean tick() {
     long now = loop.nanoTime();
     expire(now);
-    distrustOldSession(now);
+    abandonSessionIfStale(now);
     ShardStream open = stream;
     if (open != null) {
-      boolean silent =
+      boolean overdue =
           batches.sent().stream()
-              .anyMatch(batch -> batch.pendingOn == open && isOver(batch.pendingSince, now));
-      if (silent || (blocked && isOver(blockedSince, now))) {
-        open.abort("no response within " + RecordingSettings.ANSWER_LIMIT.toSeconds() + " s");
+              .anyMatch(
+                  batch -> batch.pendingOn == open && isResponseOverdue(batch.pendingSince, now));
+      if (overdue || (blocked && isResponseOverdue(blockedSince, now))) {
+        open.abort("no response within " + RecordingSettings.RESPONSE_TIMEOUT.toSeconds() + " s");
       }
     }
     if (idle) {
       stuck = false;
     }
-    return stuck && now - stuckSince > RecordingSettings.SUSPICION.toNanos();
+    return stuck && now - stuckSince > RecordingSettings.STALE_TOPOLOGY_AFTER.toNanos();
   }
 
   /**
-   * A range forgets a session that was idle for an hour, and then takes number 1 for the beginning
-   * of a new one: a first batch that was applied would count twice if it came again so late. Later
-   * numbers are refused as expired. So a first batch that is in doubt is not sent again after half
-   * of that time.
+   * Abandons a session whose first batch has been in doubt for 30 minutes. A range expires a
+   * session after 1 idle hour, and then treats sequence number 1 as a new session, so a late retry
+   * would count twice. Higher numbers are safe, because they are rejected as expired.
    */
-  private void distrustOldSession(long now) {
+  private void abandonSessionIfStale(long now) {
     Batch head = batches.head();
     if (head == null
         || head.sequence != 1
-        || !head.doubtful
+        || !head.inDoubt
         || batches.pending() > 0
-        || now - head.firstSentAt < RecordingSettings.SESSION_TRUST.toNanos()) {
+        || now - head.firstSentAt < RecordingSettings.MAX_SESSION_DOUBT.toNanos()) {
       return;
     }
     abandonSession("its producer session may have expired");
@@ -516,28 +514,28 @@ final class Lane {
     }
   }
 
-  private static boolean isOver(long since, long now) {
-    return now - since > RecordingSettings.ANSWER_LIMIT.toNanos();
+  private static boolean isResponseOverdue(long since, long now) {
+    return now - since > RecordingSettings.RESPONSE_TIMEOUT.toNanos();
   }
 
   private void expire(long now) {
     long deadline = settings.deadline().toNanos();
     for (Batch batch : batches.sent()) {
-      if (!batch.givenUp && now - batch.begunAt >= deadline) {
-        TallyringException late =
+      if (!batch.timedOut && now - batch.startedAt >= deadline) {
+        TallyringException timeout =
             TallyringException.inDoubt(
                 "no definite response within " + settings.deadline() + " after it was sent");
-        results.giveUp(batch, late);
-        if (batch.columns.hasPlaces()) {
-          results.breakOff(late);
+        results.timeOut(batch, timeout);
+        if (batch.columns.hasSourcePositions()) {
+          results.stopSource(timeout);
         }
       }
     }
     for (Batch batch = batches.unsent().peek();
-        batch != null && now - batch.begunAt >= deadline;
+        batch != null && now - batch.startedAt >= deadline;
         batch = batches.unsent().peek()) {
       batches.unsent().remove();
-      TallyringException late =
+      TallyringException timeout =
           TallyringException.definite(
               ErrorReason.ERROR_REASON_DEADLINE,
               "not sent within "
@@ -545,13 +543,13 @@ final class Lane {
                   + ", because range "
                   + rangeId
                   + " accepted no writes. Check the cluster with tally shards");
-      results.fail(batch, late);
-      breakOffBehind(batch, late);
+      results.fail(batch, timeout);
+      stopSourceAfter(batch, timeout);
     }
-    noteLoad();
+    publishLoad();
   }
 
-  /** Fails what is left. Nothing is sent or listened to afterwards. */
+  /** Fails the remaining batches. The lane then sends nothing and ignores responses. */
   void close() {
     state = state.become(LaneState.CLOSED);
     for (Batch batch : batches.sent()) {

@@ -5,42 +5,39 @@ import java.util.EnumSet;
 import java.util.Map;
 import java.util.Set;
 
-/** What a lane is doing. */
+/** The sending state of a {@link Lane}. */
 enum LaneState {
-  /** Batches are sent as they come, as many at a time as are allowed. */
+  /** Batches are sent as they arrive, up to the in-flight limit. */
   FLOWING,
-  /** A batch was refused: nothing is sent until every batch on its way has been answered. */
+  /** A batch was rejected. Nothing is sent until every batch in flight has a response. */
   DRAINING,
-  /**
-   * Nothing is on its way; a delay has to end or the topology to change before batches are sent.
-   */
+  /** Nothing is in flight. Sending resumes after a delay or a topology change. */
   WAITING,
   /** Nothing is sent any more. */
   CLOSED;
 
-  private static final Map<LaneState, Set<LaneState>> MOVES = new EnumMap<>(LaneState.class);
+  private static final Map<LaneState, Set<LaneState>> TRANSITIONS = new EnumMap<>(LaneState.class);
 
   static {
-    MOVES.put(FLOWING, EnumSet.of(DRAINING, WAITING, CLOSED));
-    MOVES.put(DRAINING, EnumSet.of(FLOWING, WAITING, CLOSED));
-    MOVES.put(WAITING, EnumSet.of(FLOWING, CLOSED));
-    MOVES.put(CLOSED, EnumSet.noneOf(LaneState.class));
+    TRANSITIONS.put(FLOWING, EnumSet.of(DRAINING, WAITING, CLOSED));
+    TRANSITIONS.put(DRAINING, EnumSet.of(FLOWING, WAITING, CLOSED));
+    TRANSITIONS.put(WAITING, EnumSet.of(FLOWING, CLOSED));
+    TRANSITIONS.put(CLOSED, EnumSet.noneOf(LaneState.class));
   }
 
-  /** Whether a lane may go from this state to {@code next}. */
   boolean canBecome(LaneState next) {
-    return MOVES.getOrDefault(this, Set.of()).contains(next);
+    return TRANSITIONS.getOrDefault(this, Set.of()).contains(next);
   }
 
   /**
-   * The next state.
+   * Validates a transition and returns {@code next}.
    *
-   * @throws IllegalStateException if a lane may not go there from here
+   * @throws IllegalStateException if the transition is not allowed
    */
   LaneState become(LaneState next) {
     if (!canBecome(next)) {
       throw new IllegalStateException(
-          "lane: " + this + " to " + next + " (expected: " + MOVES.get(this) + ")");
+          "lane: " + this + " to " + next + " (expected: " + TRANSITIONS.get(this) + ")");
     }
     return next;
   }

@@ -12,33 +12,30 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The batches of a range that have no definite result yet, in their order, and the numbers under
- * which they are sent. Confined to the loop.
+ * Queues the unsettled batches of a range and assigns their sequence numbers. Confined to the loop.
  *
- * <p>There are two queues: {@code unsent} has those without a number, {@code sent} those with one.
- * A number is given at the moment of sending, from 1 and without gaps within a session of the
- * lane's own. The range applies number n+1 only after n and answers a number it has applied with
- * "duplicate". Everything follows from one rule:
+ * <p>{@code unsent} holds the batches without a number, and {@code sent} those with one. Numbers
+ * are assigned on sending, from 1 and without gaps within the lane's producer session. The range
+ * applies n+1 only after n, and responds "duplicate" to a number that it has applied. The invariant
+ * is:
  *
  * <blockquote>
  *
- * A number that may have reached the range means the same increments for ever.
+ * A sequence number that may have reached the range always denotes the same increments.
  *
  * </blockquote>
  *
- * <p>If it could come to mean others, an old attempt that is still somewhere on its way could be
- * applied under it, and the others would then be answered with "duplicate" and be lost. Such an old
- * attempt exists for as long as an attempt ended without a definite answer: its stream broke, or
- * the answer was "in doubt". The batch is then {@code doubtful}, and for it there is only to send
- * the same again. A batch whose attempts were all refused, on the other hand, has a number that
- * means nothing to anybody; it goes back to {@code unsent}, its number to the next batch that is
- * sent.
+ * <p>Otherwise a delayed attempt could be applied under the number, and the new increments would be
+ * lost as a duplicate. A delayed attempt may exist whenever an attempt ended without a definite
+ * response: its stream broke, or the response was "in doubt". The batch is then {@code inDoubt},
+ * and can only be resent unchanged. If all attempts of a batch were rejected, its number is unused:
+ * the batch returns to {@code unsent}, and the next batch sent takes the number.
  *
- * <p>So a batch that is dropped for good (its metric does not exist) leaves no hole: it and all
- * that follow it were refused, since the range saw a gap, and the numbering goes on where the range
- * stands. Only if one of them is doubtful a new session begins. In the old one the number of the
- * dropped batch stays missing, which bars every old attempt behind it. An old attempt of the batch
- * itself gets the same rejection, because the retry asked for a final one.
+ * <p>A permanently rejected batch, for example with an unknown metric, therefore leaves no gap. The
+ * range rejected all later batches too, and numbering resumes at the number that it expects. A new
+ * session starts only if one of these batches is in doubt. In the old session, the gap blocks
+ * delayed attempts of the later batches. A delayed attempt of the rejected batch gets the same
+ * rejection, because the retry requested a final one.
  */
 final class NumberedBatches {
 
@@ -46,7 +43,7 @@ final class NumberedBatches {
 
   private final Deque<Batch> unsent = new ArrayDeque<>();
   private final List<Batch> sent = new ArrayList<>(RecordingSettings.BATCHES_IN_FLIGHT);
-  private final List<Batch> sentForOthers = Collections.unmodifiableList(sent);
+  private final List<Batch> sentView = Collections.unmodifiableList(sent);
 
   private final RandomGenerator random;
   private final Consumer<Batch> release;
@@ -54,14 +51,12 @@ final class NumberedBatches {
   private ByteString session;
   private long nextSequence = 1;
 
-  /** How many of {@code sent}, from the first on, have been sent since the last {@link #rewind}. */
+  /** The length of the prefix of {@code sent} that was sent since the last {@link #rewind}. */
   private int resent;
 
   /**
-   * None.
-   *
-   * @param random what names of sessions are made of
-   * @param release told of batches that are over and for which nobody waits any more
+   * @param random generates session ids
+   * @param release receives timed-out batches when they are dropped
    */
   NumberedBatches(RandomGenerator random, Consumer<Batch> release) {
     this.random = random;
@@ -69,42 +64,39 @@ final class NumberedBatches {
     session = newSession();
   }
 
-  /** The session that the numbers belong to. */
+  /** The id of the current producer session. */
   ByteString session() {
     return session;
   }
 
-  /** Adds a batch behind all others. */
   void add(Batch batch) {
     unsent.add(batch);
   }
 
-  /** Whether there are none. */
   boolean isEmpty() {
     return sent.isEmpty() && unsent.isEmpty();
   }
 
-  /** Whether some have no number. */
   boolean hasUnsent() {
     return !unsent.isEmpty();
   }
 
-  /** Those without a number; the caller may remove what fails. */
+  /** The batches without a sequence number. The caller may remove failed ones. */
   Deque<Batch> unsent() {
     return unsent;
   }
 
-  /** Those with a number, in its order. */
+  /** The numbered batches, in sequence order. */
   List<Batch> sent() {
-    return sentForOthers;
+    return sentView;
   }
 
-  /** The first with a number; null if none has one. */
+  /** The first numbered batch; null if there is none. */
   @Nullable Batch head() {
     return sent.isEmpty() ? null : sent.get(0);
   }
 
-  /** How many have been sent and not been answered. */
+  /** The number of batches in flight. */
   int pending() {
     int count = 0;
     for (Batch batch : sent) {
@@ -115,18 +107,18 @@ final class NumberedBatches {
     return count;
   }
 
-  /** Whether any has been sent since the last {@link #rewind}. */
-  boolean isUnderWay() {
+  /** Whether any batch in {@code sent} was sent since the last {@link #rewind}. */
+  boolean hasSentSinceRewind() {
     return resent > 0;
   }
 
-  /** Whether one may be sent now: again, or for the first time if not too many are on their way. */
+  /** Whether a batch can be sent now: a retry, or a new batch within the in-flight limit. */
   boolean hasNext() {
     return resent < sent.size()
         || (!unsent.isEmpty() && sent.size() < RecordingSettings.BATCHES_IN_FLIGHT);
   }
 
-  /** The next one to send, which has a number. */
+  /** Returns the next batch to send, and numbers it if necessary. */
   Batch next(long now) {
     if (resent == sent.size()) {
       Batch first = unsent.remove();
@@ -137,9 +129,9 @@ final class NumberedBatches {
     return sent.get(resent++);
   }
 
-  /** The one with a number of a session; null if it is settled, or was of another session. */
-  @Nullable Batch find(ByteString ofSession, long sequence) {
-    if (!ofSession.equals(session)) {
+  /** Finds a batch by sequence number; null if it is settled or belongs to another session. */
+  @Nullable Batch find(ByteString sessionId, long sequence) {
+    if (!sessionId.equals(session)) {
       return null;
     }
     for (Batch batch : sent) {
@@ -150,7 +142,7 @@ final class NumberedBatches {
     return null;
   }
 
-  /** Takes out one with a number, which stays as it is for the others. */
+  /** Removes a numbered batch without renumbering the others. */
   void remove(Batch batch) {
     int index = sent.indexOf(batch);
     sent.remove(index);
@@ -159,14 +151,14 @@ final class NumberedBatches {
     }
   }
 
-  /** Begins to send again from the first one that has no answer. */
+  /** Restarts sending from the first unacknowledged batch. */
   void rewind() {
-    for (int last = sent.size() - 1; last >= 0 && !sent.get(last).doubtful; last--) {
-      // What it was sent under means nothing to anybody.
+    for (int last = sent.size() - 1; last >= 0 && !sent.get(last).inDoubt; last--) {
+      // No attempt can have been applied, so the sequence number can be reused.
       Batch batch = sent.remove(last);
       nextSequence = batch.sequence;
-      batch.forgetAttempts();
-      if (batch.givenUp) {
+      batch.resetAttempts();
+      if (batch.timedOut) {
         release.accept(batch);
       } else {
         unsent.addFirst(batch);
@@ -176,25 +168,25 @@ final class NumberedBatches {
   }
 
   /**
-   * Frees the number of the first batch, which the range refused for good in this form, and those
-   * of the batches behind it, which it refused because of that.
+   * Frees the sequence numbers of a permanently rejected first batch, and of the later batches that
+   * were rejected as a result.
    *
-   * @param refused the first batch; it may have been removed
+   * @param rejected the first batch, which may already be removed
    */
-  void renumberFrom(Batch refused) {
-    if (refused.doubtful || sent.stream().anyMatch(batch -> batch.doubtful)) {
+  void renumberFrom(Batch rejected) {
+    if (rejected.inDoubt || sent.stream().anyMatch(batch -> batch.inDoubt)) {
       beginSession();
     } else {
       rewind();
-      nextSequence = refused.sequence;
+      nextSequence = rejected.sequence;
     }
   }
 
   /**
-   * Begins a new session, in which all are sent for the first time.
+   * Starts a new session, in which the remaining batches count as unsent.
    *
-   * @param isLost which of those with a number cannot be sent in another session
-   * @return these, which are here no more
+   * @param isLost selects the numbered batches that cannot be resent in another session
+   * @return the selected batches, which are removed
    */
   List<Batch> abandonSession(Predicate<Batch> isLost) {
     List<Batch> lost = sent.stream().filter(isLost).toList();
@@ -204,13 +196,12 @@ final class NumberedBatches {
   }
 
   private void beginSession() {
-    sent.forEach(Batch::forgetAttempts);
+    sent.forEach(Batch::resetAttempts);
     rewind();
     session = newSession();
     nextSequence = 1;
   }
 
-  /** Takes out all. */
   void clear() {
     sent.clear();
     unsent.clear();

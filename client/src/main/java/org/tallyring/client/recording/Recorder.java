@@ -25,31 +25,30 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Records the increments of one namespace: the way in to the lanes, of which there is one for each
- * range. Thread-safe.
+ * Records the increments of one namespace by routing them to one {@link Lane} per range.
+ * Thread-safe.
  *
  * <p>A batch is sealed when it is full or has lingered. If a caller awaits one of its results, it
  * is also sealed as soon as no request to its shard is in flight and earlier results are delivered.
  * A lone caller therefore waits for no timer, and concurrent callers share the batches that collect
  * during a round trip.
  *
- * <p>Rows are taken as valid; they were checked before.
+ * <p>The caller must have validated the rows.
  */
 public final class Recorder implements AutoCloseable {
 
-  /** In place of an event time: the clock of the shard that accepts the increment. */
+  /** Sentinel for a missing event time. The accepting shard then uses its own clock. */
   public static final long UNTIMED = Columns.UNTIMED;
 
-  /** In place of a user: nobody. */
+  /** Sentinel for a missing user. */
   public static final byte[] NO_USER = {};
 
   /**
-   * What a row takes besides its key and user: the other columns, and its part of the arrays'
-   * slack.
+   * The estimated overhead of a row: the fixed-size columns and its share of spare array capacity.
    */
   private static final int ROW_BYTES = 32;
 
-  /** What a future and its callbacks take. */
+  /** The estimated size of a future and its callbacks. */
   private static final int FUTURE_BYTES = 96;
 
   private final RecordingSettings settings;
@@ -71,14 +70,14 @@ public final class Recorder implements AutoCloseable {
   private volatile @Nullable Ring ring;
   private boolean closed;
 
-  /** The lanes in their order. They exist from the first picture of the cluster on. */
+  /** The lanes, indexed by range. They are created from the first topology snapshot. */
   private record Ring(RangeTable ranges, List<Lane> lanes) {}
 
   /**
-   * A recorder; it listens to the feed, which somebody else starts and closes.
+   * Creates a recorder that listens to the feed. The caller starts and closes the feed.
    *
-   * @param callbacks runs what callers hang on futures, and their listener; one task at a time
-   * @param random makes sessions, so it must be unpredictable enough never to repeat 16 bytes
+   * @param callbacks runs future callbacks and the failure listener, one task at a time
+   * @param random generates the 16-byte session ids, which must never collide
    */
   public Recorder(
       RecordingSettings settings,
@@ -100,13 +99,14 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Records without asking for the result; the failure listener is told if it fails. Waits while
-   * there is no room.
+   * Records an increment, fire-and-forget. Failures go to the failure listener. Blocks while the
+   * buffer is full.
    *
-   * @param user {@link #NO_USER} for nobody
+   * @param user {@link #NO_USER} for none
    * @param time event time in milliseconds since 1970-01-01T00:00:00Z, or {@link #UNTIMED}
-   * @param eventId says which event this is; null for none
-   * @throws TallyringException if there was no room, or no cluster, before the deadline
+   * @param eventId null for none
+   * @throws TallyringException if the buffer stays full, or the cluster unreachable, until the
+   *     deadline
    * @throws IllegalStateException if the recorder is closed
    */
   public void record(
@@ -131,13 +131,13 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * As {@link #record}, of an increment that was read at a place; one whose range has counted it is
-   * not sent. When one fails that is not refused for a reason of its own, nothing that was read
-   * behind it is sent to its range any more: the range would take it for counted.
+   * As {@link #record}, for an increment from a source. It is not sent if its range has already
+   * counted it. If an increment fails, other than by the rejection of its own row, no later
+   * increment is sent to its range, because the range would then treat the failed one as counted.
    *
-   * @param part the part of a source that it was read from
-   * @param position where it was read there
-   * @throws TallyringException as there, and once some increment has failed so
+   * @param part the part of the source that it was read from
+   * @param position its position in the part
+   * @throws TallyringException as in {@link #record}, and after such a failure
    */
   public void recordFrom(
       SourceSection part,
@@ -149,23 +149,24 @@ public final class Recorder implements AutoCloseable {
       long time,
       byte @Nullable [] eventId,
       Labels labels) {
-    requireUnbroken();
-    append(metric, key, user, delta, time, eventId, labels, new Place(part, position), null);
+    requireRunning();
+    append(
+        metric, key, user, delta, time, eventId, labels, new SourceLocation(part, position), null);
   }
 
-  /** Why increments that were read at places cannot be sent any more; null while they can. */
+  /** The failure that stopped recording from a source; null if there is none. */
   public @Nullable TallyringException broken() {
     return results.broken();
   }
 
-  private void requireUnbroken() {
+  private void requireRunning() {
     TallyringException broken = broken();
     if (broken != null) {
       throw broken;
     }
   }
 
-  /** As {@link #record}, with the result. */
+  /** As {@link #record}, but returns the outcome as a future. */
   public CompletableFuture<RecordResult> recordAsync(
       String metric,
       byte[] key,
@@ -187,7 +188,7 @@ public final class Recorder implements AutoCloseable {
       long time,
       byte @Nullable [] eventId,
       Labels labels,
-      @Nullable Place place,
+      @Nullable SourceLocation location,
       @Nullable CompletableFuture<RecordResult> future) {
     Ring to = ring;
     if (to == null) {
@@ -195,8 +196,8 @@ public final class Recorder implements AutoCloseable {
     }
     long keyHash = hash.get().hash(key);
     int range = to.ranges.rangeOf(keyHash);
-    if (place != null && place.isCountedIn(range, metric)) {
-      results.noteCounted();
+    if (location != null && location.isCountedIn(range, metric)) {
+      results.countSkippedDuplicate();
       return;
     }
     int bytes =
@@ -207,17 +208,18 @@ public final class Recorder implements AutoCloseable {
             + (future == null ? ROW_BYTES : ROW_BYTES + FUTURE_BYTES);
     budget.acquire(bytes);
     Lane lane = to.lanes.get(range);
-    Intake.Taken taken;
+    Intake.AppendResult outcome;
     try {
-      taken =
+      outcome =
           lane.intake()
               .append(
-                  metric, key, keyHash, user, delta, time, eventId, labels, bytes, place, future);
+                  metric, key, keyHash, user, delta, time, eventId, labels, bytes, location,
+                  future);
     } catch (IllegalStateException closed) {
       budget.release(bytes);
       throw closed;
     }
-    switch (taken) {
+    switch (outcome) {
       case FIRST -> armLinger();
       case FIRST_AWAITED -> awaited(lane);
       case REPEATED -> budget.release(bytes);
@@ -225,7 +227,10 @@ public final class Recorder implements AutoCloseable {
     }
   }
 
-  /** Without a picture of the cluster nobody knows how many ranges there are. */
+  /**
+   * Blocks until the first topology snapshot arrives, because the number of ranges is unknown
+   * before.
+   */
   private Ring awaitRing() {
     CompletableFuture<Ring> arrival = firstRing.copy();
     loop.schedule(
@@ -243,8 +248,8 @@ public final class Recorder implements AutoCloseable {
     try {
       return arrival.join();
     } catch (CompletionException failure) {
-      if (failure.getCause() instanceof TallyringException late) {
-        throw late;
+      if (failure.getCause() instanceof TallyringException timeout) {
+        throw timeout;
       }
       throw new IllegalStateException("client: closed (expected: open)", failure);
     }
@@ -262,8 +267,8 @@ public final class Recorder implements AutoCloseable {
   }
 
   private void delivered() {
-    Ring known = ring;
-    if (known != null && known.lanes.stream().anyMatch(lane -> lane.intake().isAwaited())) {
+    Ring current = ring;
+    if (current != null && current.lanes.stream().anyMatch(lane -> lane.intake().isAwaited())) {
       sealAwaitedSoon();
     }
   }
@@ -281,13 +286,13 @@ public final class Recorder implements AutoCloseable {
 
   /** Callers that are being woken are about to record again, and can share the next batch. */
   private void sealAwaited() {
-    Ring known = ring;
-    if (known != null && !results.isDelivering()) {
-      known.lanes.forEach(Lane::sealIfAwaited);
+    Ring current = ring;
+    if (current != null && !results.isDelivering()) {
+      current.lanes.forEach(Lane::sealIfAwaited);
     }
   }
 
-  /** One timer serves all lanes; it runs only while somewhere a batch is being built. */
+  /** One timer serves all lanes. It runs only while a batch is open. */
   private void armLinger() {
     if (!lingering.get() && lingering.compareAndSet(false, true)) {
       loop.schedule(this::linger, RecordingSettings.LINGER);
@@ -295,138 +300,141 @@ public final class Recorder implements AutoCloseable {
   }
 
   /**
-   * Seals what has waited long enough. Then something leaves in any case, so what other idle ranges
-   * have goes along: a message costs more than the batches in it.
+   * Seals the batches whose linger time is over. The batches of idle lanes are sealed early to
+   * share the messages, because a message costs more than its batches.
    */
   private void linger() {
-    // Before the scan: a row that begins a batch behind its back finds the timer unarmed.
+    // Before the scan, so that a batch that the scan misses arms the timer again.
     lingering.set(false);
-    Ring known = ring;
-    if (known == null) {
+    Ring current = ring;
+    if (current == null) {
       return;
     }
     long now = loop.nanoTime();
 
-    boolean left = false;
-    for (Lane lane : known.lanes) {
+    boolean anyOpen = false;
+    for (Lane lane : current.lanes) {
 
       if (!lane.isBackedUp()) {
-        lane.intake().sealIfBegunBy(lane.isIdle() ? now : now - lane.lingerNanos());
+        lane.intake().sealIfStartedBy(lane.isIdle() ? now : now - lane.lingerNanos());
       }
-      left |= lane.intake().isBuilding();
+      anyOpen |= lane.intake().isBuilding();
     }
 
-    if (left) {
+    if (anyOpen) {
       armLinger();
     }
   }
 
   /**
-   * Waits until everything recorded so far has a definite answer or has failed, and callbacks have
-   * been told. Must not be called by a callback, which would wait for itself.
+   * Blocks until everything recorded so far is acknowledged or has failed, and its callbacks have
+   * run. Calling it from a callback would deadlock.
    */
   public void flush() {
-    Ring known = ring;
-    if (known != null) {
+    Ring current = ring;
+    if (current != null) {
       sendNow();
-      settled(known).join();
+      settled(current).join();
     }
   }
 
-  /** Lets no batch wait for more rows. */
+  /** Seals all open batches without lingering. */
   void sendNow() {
-    Ring known = ring;
-    if (known != null) {
-      known.lanes.forEach(lane -> lane.intake().seal());
+    Ring current = ring;
+    if (current != null) {
+      current.lanes.forEach(lane -> lane.intake().seal());
     }
   }
 
-  private CompletableFuture<?> settled(Ring known) {
+  private CompletableFuture<?> settled(Ring current) {
     CompletableFuture<Void> done = new CompletableFuture<>();
-    // Behind the batches sealed just now, which are on their way to the lanes by the same queue.
+    // Runs after the batches that were just sealed reach their lanes, because they use the same
+    // queue.
     loop.execute(
         () -> {
           List<CompletableFuture<Void>> waits = new ArrayList<>();
-          for (Lane lane : known.lanes) {
+          for (Lane lane : current.lanes) {
             lane.unsettled().forEach(batch -> waits.add(batch.settled));
           }
           CompletableFuture.allOf(waits.toArray(CompletableFuture<?>[]::new))
-              // A batch that ended just before is not among them, but its listener may not know
-              // yet.
-              .thenRun(() -> results.whenHeard(() -> done.complete(null)));
+              // A batch that settled just before is not included, but its callbacks may still be
+              // queued.
+              .thenRun(() -> results.afterCallbacks(() -> done.complete(null)));
         });
     return CompletableFuture.anyOf(done, ended);
   }
 
-  /** How the increments have ended so far. */
+  /** The cumulative outcomes of the increments. */
   public RecordTotals totals() {
     return counts.totals();
   }
 
-  /** How many increments were taken so far. */
+  /** The number of increments accepted so far. */
   public long recorded() {
-    Ring known = ring;
-    return known == null
+    Ring current = ring;
+    return current == null
         ? 0
-        : known.lanes.stream().mapToLong(lane -> lane.intake().increments()).sum();
+        : current.lanes.stream().mapToLong(lane -> lane.intake().increments()).sum();
   }
 
-  /** How many of them have not ended. */
+  /** The number of accepted increments without an outcome. */
   public long waiting() {
-    // In this order, or those that end in between would make it negative.
+    // Read the outcomes first; otherwise concurrent increments could make the result negative.
     RecordTotals ended = totals();
     return recorded() - ended.applied() - ended.duplicate() - ended.failed() - ended.inDoubt();
   }
 
-  /** How many shards there is a connected stream to. */
+  /** The number of connected shard streams. */
   public int streams() {
     return streams.connections();
   }
 
-  /** How often a batch was sent that had been sent before. */
+  /** The number of batch retries. */
   public long repeatedBatches() {
     return counts.repeatedBatches();
   }
 
   /**
-   * Tells for each batch that counts from now on how long that took from its first increment, in
-   * nanoseconds. The listener is called on the loop and must not block.
+   * Adds a listener for the latency of each acknowledged batch, in nanoseconds since its first
+   * increment. It is called on the loop and must not block.
    */
   public void onDuration(LongConsumer listener) {
     counts.onDuration(listener);
   }
 
   /**
-   * Tells of each reason for which increments were definitely not recorded, once, and of their
-   * count, which goes on.
+   * Adds a listener that is called once per reason of definite failures, with that reason's live
+   * counter.
    */
   public void onNewReason(BiConsumer<ErrorReason, LongAdder> listener) {
     counts.onNewReason(listener);
   }
 
-  /** An increment was refused before it was taken. */
+  /** Counts an increment that was rejected before it was buffered. */
   public void noteRefused(ErrorReason reason) {
     counts.refused(reason, 1);
   }
 
-  /** The bytes of increments that wait for their answers. */
+  /** The size of the unacknowledged increments, in bytes. */
   public long bytesInFlight() {
     return budget.used();
   }
 
-  /** Takes no more, flushes, and gives up what has no answer when the deadline ends. */
+  /**
+   * Stops accepting increments, flushes, and fails those that are unacknowledged at their deadline.
+   */
   @Override
   public void close() {
     if (!closing.compareAndSet(false, true)) {
       ended.join();
       return;
     }
-    Ring known = refuseFromNowOn();
+    Ring current = markClosed();
     budget.close();
     firstRing.completeExceptionally(new IllegalStateException("client: closed (expected: open)"));
-    if (known != null) {
-      known.lanes.forEach(lane -> lane.intake().close());
-      settled(known).join();
+    if (current != null) {
+      current.lanes.forEach(lane -> lane.intake().close());
+      settled(current).join();
     }
     loop.execute(
         () -> {
@@ -440,13 +448,18 @@ public final class Recorder implements AutoCloseable {
     ended.join();
   }
 
-  /** Hears of the cluster no more; after {@link #close}, for a recorder that ends before others. */
+  /**
+   * Unsubscribes from the topology feed. Call it after {@link #close} if the feed outlives this
+   * recorder.
+   */
   public void detach() {
     feed.removeListener(listener);
   }
 
-  /** From here on there is either a ring, whose intakes are closed next, or never one. */
-  private synchronized @Nullable Ring refuseFromNowOn() {
+  /**
+   * After this, either the ring exists and the caller closes its intakes, or it is never created.
+   */
+  private synchronized @Nullable Ring markClosed() {
     closed = true;
     return ring;
   }
@@ -458,17 +471,17 @@ public final class Recorder implements AutoCloseable {
     return !closed;
   }
 
-  private void topologyChanged(ClusterTopology picture) {
-    Ring known = ring;
-    if (known != null) {
-      known.lanes.forEach(lane -> lane.topologyChanged(picture));
+  private void topologyChanged(ClusterTopology topology) {
+    Ring current = ring;
+    if (current != null) {
+      current.lanes.forEach(lane -> lane.topologyChanged(topology));
       return;
     }
     List<Lane> lanes = new ArrayList<>();
-    for (int range = 0; range < picture.rangeTable().rangeCount(); range++) {
+    for (int range = 0; range < topology.rangeTable().rangeCount(); range++) {
       lanes.add(new Lane(range, settings, loop, streams, results, feed::current, counts, random));
     }
-    Ring first = new Ring(picture.rangeTable(), List.copyOf(lanes));
+    Ring first = new Ring(topology.rangeTable(), List.copyOf(lanes));
     if (openUnlessClosed(first)) {
       firstRing.complete(first);
       loop.schedule(this::tick, settings.tick());
@@ -476,32 +489,32 @@ public final class Recorder implements AutoCloseable {
   }
 
   private void tick() {
-    Ring known = ring;
-    if (known == null || ended.isDone()) {
+    Ring current = ring;
+    if (current == null || ended.isDone()) {
       return;
     }
     budget.tick();
-    boolean suspicious = false;
-    for (Lane lane : known.lanes) {
-      suspicious |= lane.tick();
+    boolean topologyMayBeStale = false;
+    for (Lane lane : current.lanes) {
+      topologyMayBeStale |= lane.tick();
     }
-    if (suspicious) {
+    if (topologyMayBeStale) {
       feed.resubscribe();
     }
     loop.schedule(this::tick, settings.tick());
   }
 
-  /** Brings what happens on the streams to the lanes. */
+  /** Dispatches stream events to the lanes. */
   private final class Dispatch implements ShardStream.Listener {
 
     private int nextFirst;
 
     @Override
-    public void answered(ShardStream stream, RecordStreamResponse response) {
-      Ring known = ring;
+    public void onResponse(ShardStream stream, RecordStreamResponse response) {
+      Ring current = ring;
       int range = response.getRangeId();
-      if (known != null && range >= 0 && range < known.lanes.size()) {
-        known.lanes.get(range).answered(stream, response);
+      if (current != null && range >= 0 && range < current.lanes.size()) {
+        current.lanes.get(range).onResponse(stream, response);
       }
     }
 
@@ -512,23 +525,23 @@ public final class Recorder implements AutoCloseable {
 
     @Override
     public void ready(ShardStream stream) {
-      Ring known = ring;
-      if (known == null) {
+      Ring current = ring;
+      if (current == null) {
         return;
       }
-      // Another lane is the first each time; otherwise the lowest ranges would fill a slow stream.
-      int lanes = known.lanes.size();
+      // Rotate the first lane, so that the lowest ranges cannot monopolize a slow stream.
+      int lanes = current.lanes.size();
       int first = nextFirst++;
       for (int i = 0; i < lanes; i++) {
-        known.lanes.get(Math.floorMod(first + i, lanes)).ready(stream);
+        current.lanes.get(Math.floorMod(first + i, lanes)).ready(stream);
       }
     }
 
     @Override
     public void lost(ShardStream stream, @Nullable Throwable failure) {
-      Ring known = ring;
-      if (known != null) {
-        known.lanes.forEach(lane -> lane.lost(stream));
+      Ring current = ring;
+      if (current != null) {
+        current.lanes.forEach(lane -> lane.lost(stream));
       }
     }
   }

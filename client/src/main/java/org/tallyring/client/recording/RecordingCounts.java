@@ -14,8 +14,8 @@ import org.tallyring.client.RecordTotals;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Counts how increments end and what it takes to bring them there. What is here happens to a batch
- * at a time, never to a single increment on its way in. Thread-safe.
+ * Counts outcomes, retries and latencies for metrics. The counters are updated per batch, which
+ * keeps them off the per-increment hot path. Thread-safe.
  */
 final class RecordingCounts {
 
@@ -29,7 +29,7 @@ final class RecordingCounts {
   private final List<LongConsumer> durationListeners = new CopyOnWriteArrayList<>();
 
   private final Map<ErrorReason, LongAdder> refused = new EnumMap<>(ErrorReason.class);
-  private final List<BiConsumer<ErrorReason, LongAdder>> refusalListeners = new ArrayList<>();
+  private final List<BiConsumer<ErrorReason, LongAdder>> reasonListeners = new ArrayList<>();
 
   void applied(long increments) {
     applied.add(increments);
@@ -47,12 +47,10 @@ final class RecordingCounts {
     inDoubt.add(increments);
   }
 
-  /** How the increments that were taken have ended. */
   RecordTotals totals() {
     return new RecordTotals(applied.sum(), duplicate.sum(), failed.sum(), inDoubt.sum());
   }
 
-  /** A batch that was sent before leaves again. */
   void repeatedBatch() {
     repeatedBatches.increment();
   }
@@ -61,40 +59,40 @@ final class RecordingCounts {
     return repeatedBatches.sum();
   }
 
-  /** A batch counts, so long after its first increment was recorded. */
+  /** Reports the latency of an acknowledged batch, measured from its first increment. */
   void duration(long nanos) {
-    durationListeners.forEach(listener -> tell(() -> listener.accept(nanos)));
+    durationListeners.forEach(listener -> notifySafely(() -> listener.accept(nanos)));
   }
 
-  /** Tells of each duration from now on, on the loop. */
+  /** Adds a latency listener, which is called on the loop. */
   void onDuration(LongConsumer listener) {
     durationListeners.add(listener);
   }
 
-  /** Increments were definitely not recorded, for this reason. */
+  /** Counts increments that definitely failed for a reason. */
   synchronized void refused(ErrorReason reason, long increments) {
     LongAdder count = refused.get(reason);
     if (count == null) {
       LongAdder first = new LongAdder();
       refused.put(reason, first);
-      refusalListeners.forEach(listener -> tell(() -> listener.accept(reason, first)));
+      reasonListeners.forEach(listener -> notifySafely(() -> listener.accept(reason, first)));
       count = first;
     }
     count.add(increments);
   }
 
-  /** Tells of the count of each reason that there is, or when the first increment meets it. */
+  /** Passes each reason's counter to a listener: existing ones now, and new ones on first use. */
   synchronized void onNewReason(BiConsumer<ErrorReason, LongAdder> listener) {
     refused.forEach(listener);
-    refusalListeners.add(listener);
+    reasonListeners.add(listener);
   }
 
-  /** Whoever counts along must not keep increments from their callers. */
-  private static void tell(Runnable listener) {
+  /** A failing metrics listener must not affect recording. */
+  private static void notifySafely(Runnable listener) {
     try {
       listener.run();
-    } catch (RuntimeException broken) {
-      logger.error("A metrics listener failed; recording is not affected.", broken);
+    } catch (RuntimeException failure) {
+      logger.error("A metrics listener failed; recording is not affected.", failure);
     }
   }
 }

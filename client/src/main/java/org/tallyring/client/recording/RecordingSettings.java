@@ -6,12 +6,12 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.client.RecordFailure;
 
 /**
- * How to record.
+ * The settings of a {@link Recorder}.
  *
  * @param namespace the namespace of every increment
- * @param deadline how long an increment may wait for its answer
- * @param maxBytesInFlight how many bytes of increments may wait for their answers
- * @param onFailure told of every failed increment that nobody holds a future of; null to log them
+ * @param deadline how long an increment may wait for its acknowledgement
+ * @param maxBytesInFlight the maximum size of the unacknowledged increments
+ * @param onFailure receives every failed increment that has no future; null to log them
  */
 public record RecordingSettings(
     String namespace,
@@ -38,21 +38,19 @@ public record RecordingSettings(
    */
   static final Duration LINGER_WHILE_BUSY = Duration.ofMillis(20);
 
-  /** How many batches of a range may be on their way. */
+  /** The maximum number of batches in flight per range. */
   static final int BATCHES_IN_FLIGHT = 8;
 
-  /** A stream that leaves a batch unanswered for this long is replaced. */
-  static final Duration ANSWER_LIMIT = Duration.ofSeconds(10);
+  /** A stream is replaced if a batch on it gets no response for this long. */
+  static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * How long the beginning of a session may stay in doubt; ranges forget sessions after an hour.
-   */
-  static final Duration SESSION_TRUST = Duration.ofMinutes(30);
+  /** How long a session's first batch may stay in doubt. Ranges expire sessions after 1 hour. */
+  static final Duration MAX_SESSION_DOUBT = Duration.ofMinutes(30);
 
-  /** After this long without progress, another server is asked for the topology. */
-  static final Duration SUSPICION = Duration.ofSeconds(2);
+  /** After this long without progress, the topology is requested from another server. */
+  static final Duration STALE_TOPOLOGY_AFTER = Duration.ofSeconds(2);
 
-  /** How often deadlines and other time limits are looked at: often enough to be a tenth off. */
+  /** The interval of timeout checks: 10% of the deadline, between 5 ms and 1 s. */
   Duration tick() {
     Duration tenth = deadline.dividedBy(10);
     if (tenth.compareTo(Duration.ofMillis(5)) < 0) {

@@ -19,11 +19,11 @@ import org.tallyring.client.RecordResult;
 import org.tallyring.client.TallyringException;
 
 /**
- * Tells callers how their increments ended, and gives back the room they took.
+ * Reports the outcomes of increments to callers, and releases their byte budget.
  *
- * <p>What callers hang on a future, and their listener, runs on a thread of its own: it may take
- * its time and may record again, neither of which the loop could afford. Room is given back before
- * that, so a listener that waits for room does not wait for itself.
+ * <p>Future callbacks and the failure listener run on a separate thread, because they may block or
+ * record again, which the loop must not do. The budget is released first, so that a listener that
+ * records cannot deadlock.
  *
  * <p>Confined to the loop.
  */
@@ -40,7 +40,7 @@ final class Results {
   /** The number of acknowledged batches whose futures are not all completed yet. */
   private final AtomicInteger undelivered = new AtomicInteger();
 
-  /** Why increments that were read at places cannot be sent any more; null while they can. */
+  /** The failure that stopped recording from a source; null if there is none. */
   private volatile @Nullable TallyringException broken;
 
   /**
@@ -60,19 +60,19 @@ final class Results {
   }
 
   /**
-   * The batch counts.
+   * Completes an acknowledged batch.
    *
-   * @param duplicateRows the rows that counted before
-   * @param nanos how long ago its first increment was recorded
+   * @param duplicateRows the rows that were already counted
+   * @param nanos the latency since its first increment was recorded
    */
   void succeed(Batch batch, BitSet duplicateRows, long nanos) {
     budget.release(batch.bytes);
-    if (batch.givenUp) {
+    if (batch.timedOut) {
       return;
     }
-    int repeated = duplicateRows.stream().map(batch.columns::increments).sum();
-    counts.applied(batch.columns.increments() - repeated);
-    counts.duplicate(repeated);
+    int duplicates = duplicateRows.stream().map(batch.columns::increments).sum();
+    counts.applied(batch.columns.increments() - duplicates);
+    counts.duplicate(duplicates);
     counts.duration(nanos);
     @Nullable CompletableFuture<RecordResult>[] futures = batch.futures;
     if (futures == null) {
@@ -101,90 +101,89 @@ final class Results {
     return undelivered.get() > 0;
   }
 
-  /** An increment counted before, and was not sent. */
-  void noteCounted() {
+  /** Counts a duplicate that was skipped without being sent. */
+  void countSkippedDuplicate() {
     counts.duplicate(1);
   }
 
-  /** Increments that were read at places cannot be sent any more. */
-  void breakOff(TallyringException cause) {
+  /** Stops recording from a source. The first cause is kept. */
+  void stopSource(TallyringException cause) {
     if (broken == null) {
       broken = cause;
     }
   }
 
-  /** Why they cannot; null if they can. */
   @Nullable TallyringException broken() {
     return broken;
   }
 
-  /** The batch has ended without success. */
   void fail(Batch batch, TallyringException cause) {
     budget.release(batch.bytes);
-    if (!batch.givenUp) {
+    if (!batch.timedOut) {
       failCallers(batch, row -> cause, row -> true);
     }
   }
 
   /**
-   * The callers wait no longer, but the batch goes on. It keeps its room, as it keeps its memory.
+   * Fails the callers of a batch that is still being retried. It stays in memory, so it keeps its
+   * budget.
    */
-  void giveUp(Batch batch, TallyringException cause) {
+  void timeOut(Batch batch, TallyringException cause) {
     failCallers(batch, row -> cause, row -> true);
-    batch.givenUp = true;
+    batch.timedOut = true;
     batch.futures = null;
   }
 
-  /** Nobody waits for the batch any more and it is over. */
+  /** Releases the budget of a batch that has no callers left to notify. */
   void release(Batch batch) {
     budget.release(batch.bytes);
   }
 
-  /** Some rows have failed: they leave the batch. */
-  void failRows(Batch batch, Refusal refusal) {
-    if (!batch.givenUp) {
-      failCallers(batch, refusal::failure, refusal.invalidRows()::get);
+  /** Fails the invalid rows and removes them from the batch. */
+  void failRows(Batch batch, Rejection rejection) {
+    if (!batch.timedOut) {
+      failCallers(batch, rejection::failure, rejection.invalidRows()::get);
     }
     @Nullable CompletableFuture<RecordResult>[] futures = batch.futures;
     if (futures != null) {
       int kept = 0;
       for (int row = 0; row < Math.min(futures.length, batch.columns.rows()); row++) {
-        if (!refusal.invalidRows().get(row)) {
+        if (!rejection.invalidRows().get(row)) {
           futures[kept++] = futures[row];
         }
       }
       Arrays.fill(futures, kept, futures.length, null);
     }
-    batch.columns = batch.columns.without(refusal.invalidRows());
+    batch.columns = batch.columns.without(rejection.invalidRows());
   }
 
-  /** Runs a task when everything said so far has reached those it was said to. */
-  void whenHeard(Runnable task) {
+  /** Runs a task after all callbacks that are queued so far. */
+  void afterCallbacks(Runnable task) {
     callbacks.execute(task);
   }
 
   private void failCallers(
-      Batch batch, IntFunction<TallyringException> causes, IntPredicate isMeant) {
+      Batch batch, IntFunction<TallyringException> causes, IntPredicate isSelected) {
     Columns columns = batch.columns;
     @Nullable CompletableFuture<RecordResult>[] futures =
         batch.futures == null ? null : batch.futures.clone();
-    int[] rows = IntStream.range(0, columns.rows()).filter(isMeant).toArray();
+    int[] rows = IntStream.range(0, columns.rows()).filter(isSelected).toArray();
     if (rows.length == 0) {
       batch.settled.complete(null);
       return;
     }
     boolean all = rows.length == columns.rows();
-    int lost = Arrays.stream(rows).map(columns::increments).sum();
+    int failedIncrements = Arrays.stream(rows).map(columns::increments).sum();
     boolean definite = !causes.apply(rows[0]).isInDoubt();
     if (definite) {
-      counts.failed(lost);
+      counts.failed(failedIncrements);
     } else {
-      counts.inDoubt(lost);
+      counts.inDoubt(failedIncrements);
     }
     callbacks.execute(
         () -> {
-          List<Increment> increments = columns.examples();
-          int unheard = 0;
+          List<Increment> increments = columns.toIncrements();
+          int unreported = 0;
           for (int row : rows) {
             TallyringException cause = causes.apply(row);
             if (definite) {
@@ -195,7 +194,7 @@ final class Results {
             if (future != null) {
               future.completeExceptionally(cause);
             } else if (onFailure == null) {
-              unheard += columns.increments(row);
+              unreported += columns.increments(row);
             } else {
               RecordFailure failure = new RecordFailure(increments.get(row), cause);
               for (int i = columns.increments(row); i > 0; i--) {
@@ -203,11 +202,11 @@ final class Results {
               }
             }
           }
-          if (unheard > 0) {
+          if (unreported > 0) {
             logger.warn(
                 "{} increments were not recorded, the first is {}: {}. Set onFailure to handle"
                     + " each of them.",
-                unheard,
+                unreported,
                 increments.get(rows[0]),
                 causes.apply(rows[0]).getMessage());
           }
@@ -221,7 +220,8 @@ final class Results {
     try {
       listener.accept(failure);
     } catch (RuntimeException | Error broken) {
-      // An assertion of a test, for instance. Whoever flushes waits for what comes after this.
+      // For example a test's AssertionError. It must not propagate, because flush waits for the
+      // rest of this task.
       logger.error("The onFailure listener failed on {}.", failure, broken);
     }
   }

@@ -1,9 +1,9 @@
 package org.tallyring.client.recording;
 
 /**
- * Where the batches of a range go.
+ * The destination of a range's batches.
  *
  * @param address the shard's address
- * @param epoch the epoch of its ownership, as far as is known
+ * @param epoch the last known epoch of its ownership
  */
 record Route(String address, long epoch) {}

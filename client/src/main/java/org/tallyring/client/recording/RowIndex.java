@@ -3,39 +3,42 @@ package org.tallyring.client.recording;
 import java.util.Arrays;
 
 /**
- * Finds the rows of a batch by their keys' hashes: an open-addressing table that is used again for
- * the next batch, so that a row costs no object. Not thread-safe.
+ * Finds the rows of a batch by key hash. The open-addressing table is reused across batches, so
+ * rows need no allocation. Not thread-safe.
  *
- * <p>A client has one for each range, and a row goes to any of them: were they all as large as the
- * largest batch needs, each row would be looked for in memory that no cache holds. So a table has
- * the size that its batches have needed lately, and a place in it is one word.
+ * <p>A client has one table per range, and consecutive rows go to arbitrary ranges. If every table
+ * were sized for the largest batch, each lookup would miss the CPU cache. So a table shrinks to fit
+ * its recent batches, and a slot is one word.
  */
 final class RowIndex {
 
-  /** In place of a row: there is none. */
+  /** Sentinel for no row. */
   static final int NONE = -1;
 
-  private static final int FEWEST_PLACES = 64;
+  private static final int MIN_CAPACITY = 64;
 
   private static final int HASH_SHIFT = 32;
 
-  /** The low half of a hash above row + 1; 0 where nothing is. Only the first places are in use. */
-  private long[] slots = new long[FEWEST_PLACES];
+  /**
+   * Each slot has the low 32 bits of a hash, then row + 1; 0 if free. Only the first {@code
+   * capacity} slots are used.
+   */
+  private long[] slots = new long[MIN_CAPACITY];
 
   /** A power of two, at least twice {@code size}. */
-  private int places = FEWEST_PLACES;
+  private int capacity = MIN_CAPACITY;
 
   private int size;
 
-  /** Whether a row is the one looked for. */
+  /** Confirms a row whose hash matches. */
   interface Match {
     boolean test(int row);
   }
 
   /** The row with this hash that matches, or {@link #NONE}. */
   int find(long hash, Match match) {
-    for (int place = place(hash); slots[place] != 0; place = next(place)) {
-      long slot = slots[place];
+    for (int index = index(hash); slots[index] != 0; index = next(index)) {
+      long slot = slots[index];
       if (slot >>> HASH_SHIFT == (hash & 0xFFFF_FFFFL) && match.test((int) slot - 1)) {
         return (int) slot - 1;
       }
@@ -43,44 +46,42 @@ final class RowIndex {
     return NONE;
   }
 
-  /** Adds a row. */
   void add(long hash, int row) {
-    if (2 * size == places) {
+    if (2 * size == capacity) {
       grow();
     }
     put(hash << HASH_SHIFT | (row + 1));
     size++;
   }
 
-  /** Forgets all rows. */
+  /** Removes all rows, and halves the capacity if less than 1/8 of it was used. */
   void clear() {
-    Arrays.fill(slots, 0, places, 0);
-    if (8 * size < places && places > FEWEST_PLACES) {
-      places /= 2;
+    Arrays.fill(slots, 0, capacity, 0);
+    if (8 * size < capacity && capacity > MIN_CAPACITY) {
+      capacity /= 2;
     }
     size = 0;
   }
 
-  /** How many places rows are looked for in. */
-  int places() {
-    return places;
+  int capacity() {
+    return capacity;
   }
 
   private void put(long slot) {
-    int place = place(slot >>> HASH_SHIFT);
-    while (slots[place] != 0) {
-      place = next(place);
+    int index = index(slot >>> HASH_SHIFT);
+    while (slots[index] != 0) {
+      index = next(index);
     }
-    slots[place] = slot;
+    slots[index] = slot;
   }
 
   private void grow() {
-    long[] before = Arrays.copyOf(slots, places);
-    places *= 2;
-    if (slots.length < places) {
-      slots = new long[places];
+    long[] before = Arrays.copyOf(slots, capacity);
+    capacity *= 2;
+    if (slots.length < capacity) {
+      slots = new long[capacity];
     } else {
-      Arrays.fill(slots, 0, places, 0);
+      Arrays.fill(slots, 0, capacity, 0);
     }
     for (long slot : before) {
       if (slot != 0) {
@@ -89,12 +90,12 @@ final class RowIndex {
     }
   }
 
-  /** The low bits, since the high ones chose the range. */
-  private int place(long hash) {
-    return (int) hash & (places - 1);
+  /** Uses the low bits, because the high bits select the range. */
+  private int index(long hash) {
+    return (int) hash & (capacity - 1);
   }
 
-  private int next(int place) {
-    return (place + 1) & (places - 1);
+  private int next(int index) {
+    return (index + 1) & (capacity - 1);
   }
 }

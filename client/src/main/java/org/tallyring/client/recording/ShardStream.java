@@ -11,47 +11,47 @@ import org.tallyring.proto.internal.v1.EncodedStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
 /**
- * One RecordStream to one shard, shared by the lanes of its ranges. The callbacks of gRPC may come
- * from any thread and go to the loop; everything else is confined to the loop.
+ * One RecordStream call to a shard, shared by the lanes of its ranges. gRPC callbacks may arrive on
+ * any thread and are passed to the loop. Everything else is confined to the loop.
  */
 final class ShardStream
     implements ClientResponseObserver<EncodedStreamRequest, RecordStreamResponse> {
 
-  /** What a stream tells, on the loop. After {@link #lost} it tells nothing more. */
+  /** Receives stream events on the loop. {@link #lost} is the last event. */
   interface Listener {
 
-    /** A batch was answered. */
-    void answered(ShardStream stream, RecordStreamResponse response);
+    /** A batch has received its response. */
+    void onResponse(ShardStream stream, RecordStreamResponse response);
 
     /** Every batch that was sent has its response. */
     void drained(ShardStream stream);
 
-    /** There is room to send again. */
+    /** Flow control allows sending again. */
     void ready(ShardStream stream);
 
-    /** The stream has ended; batches that were not answered are in doubt. */
+    /** The stream has ended. Batches without a response are in doubt. */
     void lost(ShardStream stream, @Nullable Throwable failure);
   }
 
-  /** What is larger is worth a message of its own. */
+  /** A larger batch is sent in a message of its own. */
   private static final int SMALL_BYTES = 4 << 10;
 
-  private static final int TOGETHER_BYTES = 64 << 10;
+  private static final int MAX_COALESCED_BYTES = 64 << 10;
 
   private final String address;
   private final EventLoop loop;
   private final Listener listener;
 
-  /** What leaves together when the loop has done what it has to do now. */
-  private final List<EncodedStreamRequest> leaving = new ArrayList<>();
+  /** Small batches that are coalesced into one message after the loop's queued tasks have run. */
+  private final List<EncodedStreamRequest> coalesced = new ArrayList<>();
 
-  private int leavingBytes;
+  private int coalescedBytes;
 
   /** The number of batches that were sent and have no response yet. */
   private int inFlight;
 
-  /** Whether the shard has said that it takes several batches in a message. */
-  private boolean takesTogether;
+  /** Whether the shard has announced that it accepts several batches per message. */
+  private boolean canCoalesce;
 
   private volatile @Nullable ClientCallStreamObserver<EncodedStreamRequest> call;
   private boolean ended;
@@ -66,7 +66,7 @@ final class ShardStream
     return address;
   }
 
-  /** Whether the stream is connected and the network keeps up with what was sent. */
+  /** Whether the stream is connected and flow control allows sending. */
   boolean isReady() {
     ClientCallStreamObserver<EncodedStreamRequest> open = call;
     return !ended && open != null && open.isReady();
@@ -77,36 +77,39 @@ final class ShardStream
     return inFlight == 0;
   }
 
-  /** Sends a batch. Only while {@link #isReady()}: what is sent otherwise piles up in memory. */
+  /**
+   * Sends a batch. Call it only while {@link #isReady()}, because messages otherwise pile up in
+   * memory.
+   */
   void send(EncodedStreamRequest request) {
     inFlight++;
     int bytes = request.getBatch().size();
-    if (!takesTogether || bytes > SMALL_BYTES) {
-      leave();
+    if (!canCoalesce || bytes > SMALL_BYTES) {
+      flushCoalesced();
       write(request);
       return;
     }
-    if (leaving.isEmpty()) {
-      loop.execute(this::leave);
+    if (coalesced.isEmpty()) {
+      loop.execute(this::flushCoalesced);
     }
-    leaving.add(request);
-    leavingBytes += bytes;
-    if (leavingBytes > TOGETHER_BYTES) {
-      leave();
+    coalesced.add(request);
+    coalescedBytes += bytes;
+    if (coalescedBytes > MAX_COALESCED_BYTES) {
+      flushCoalesced();
     }
   }
 
-  private void leave() {
-    if (leaving.isEmpty()) {
+  private void flushCoalesced() {
+    if (coalesced.isEmpty()) {
       return;
     }
-    EncodedStreamRequest first = leaving.get(0);
+    EncodedStreamRequest first = coalesced.get(0);
     write(
-        leaving.size() == 1
+        coalesced.size() == 1
             ? first
-            : first.toBuilder().addAllTogether(leaving.subList(1, leaving.size())).build());
-    leaving.clear();
-    leavingBytes = 0;
+            : first.toBuilder().addAllTogether(coalesced.subList(1, coalesced.size())).build());
+    coalesced.clear();
+    coalescedBytes = 0;
   }
 
   private void write(EncodedStreamRequest request) {
@@ -116,18 +119,18 @@ final class ShardStream
     }
   }
 
-  /** Ends the stream at once, as if it had broken. */
-  void abort(String why) {
+  /** Cancels the stream and reports it as lost. */
+  void abort(String reason) {
     ClientCallStreamObserver<EncodedStreamRequest> open = call;
     if (!ended && open != null) {
-      open.cancel(why, null);
+      open.cancel(reason, null);
     }
-    end(Status.CANCELLED.withDescription(why).asRuntimeException());
+    end(Status.CANCELLED.withDescription(reason).asRuntimeException());
   }
 
-  /** Tells the shard that nothing more will come, and listens no more. */
+  /** Half-closes the stream and ignores further responses. */
   void finish() {
-    leave();
+    flushCoalesced();
     ClientCallStreamObserver<EncodedStreamRequest> open = call;
     if (!ended && open != null) {
       open.onCompleted();
@@ -153,10 +156,10 @@ final class ShardStream
     loop.execute(
         () -> {
           if (!ended) {
-            takesTogether |= response.getTakesTogether();
+            canCoalesce |= response.getTakesTogether();
             inFlight -= 1 + response.getTogetherCount();
-            listener.answered(this, response);
-            response.getTogetherList().forEach(each -> listener.answered(this, each));
+            listener.onResponse(this, response);
+            response.getTogetherList().forEach(each -> listener.onResponse(this, each));
             if (isIdle()) {
               listener.drained(this);
             }

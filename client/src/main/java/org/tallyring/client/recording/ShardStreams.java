@@ -19,7 +19,10 @@ final class ShardStreams implements ShardStream.Listener {
 
   private static final Logger logger = LoggerFactory.getLogger(ShardStreams.class);
 
-  /** gRPC's default of 32 KiB is two batches: the network would wait for the loop after each. */
+  /**
+   * gRPC's default of 32 KiB holds only two batches, so the network would keep waiting for the
+   * loop.
+   */
   private static final int READY_BELOW_BYTES = 256 << 10;
 
   private final ShardChannels channels;
@@ -29,11 +32,11 @@ final class ShardStreams implements ShardStream.Listener {
   private final Set<String> warned = new HashSet<>();
   private final Set<ShardStream> connected = new HashSet<>();
 
-  /** How many that are. Read by other threads. */
+  /** The size of {@code connected}, for other threads. */
   private volatile int connections;
 
   /**
-   * @param lanes told of everything that happens on the streams
+   * @param lanes receives the events of all streams
    */
   ShardStreams(ShardChannels channels, EventLoop loop, ShardStream.Listener lanes) {
     this.channels = channels;
@@ -42,7 +45,8 @@ final class ShardStreams implements ShardStream.Listener {
   }
 
   /**
-   * The stream to a shard, opened if there is none. If that fails, the stream is lost soon after.
+   * Returns the stream to a shard, opening it if necessary. A failure to open is reported
+   * asynchronously as a lost stream.
    */
   ShardStream to(String address) {
     ShardStream open = streams.get(address);
@@ -66,12 +70,12 @@ final class ShardStreams implements ShardStream.Listener {
     return stream;
   }
 
-  /** How many streams are connected. May be called from any thread. */
+  /** The number of connected streams. May be called from any thread. */
   int connections() {
     return connections;
   }
 
-  /** Ends all streams in good order. */
+  /** Closes all streams gracefully. */
   void close() {
     streams.values().forEach(ShardStream::finish);
     streams.clear();
@@ -80,9 +84,9 @@ final class ShardStreams implements ShardStream.Listener {
   }
 
   @Override
-  public void answered(ShardStream stream, RecordStreamResponse response) {
+  public void onResponse(ShardStream stream, RecordStreamResponse response) {
     warned.remove(stream.address());
-    lanes.answered(stream, response);
+    lanes.onResponse(stream, response);
   }
 
   @Override
@@ -92,7 +96,7 @@ final class ShardStreams implements ShardStream.Listener {
 
   @Override
   public void ready(ShardStream stream) {
-    // The first time says that the connection is there.
+    // The first ready event means that the stream is connected.
     if (connected.add(stream)) {
       connections = connected.size();
     }

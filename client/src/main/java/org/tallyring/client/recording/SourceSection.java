@@ -8,10 +8,12 @@ import org.tallyring.proto.v1.MetricPosition;
 import org.tallyring.proto.v1.SourcePart;
 import org.tallyring.proto.v1.SourcePosition;
 
-/** A part of a source, and up to where each range had counted it when the cluster was queried. */
+/**
+ * A part of a source, with the position that each range had counted when the cluster was queried.
+ */
 public final class SourceSection {
 
-  /** In place of a position: nothing was counted. */
+  /** Sentinel position: nothing was counted. */
   public static final long NOTHING = -1;
 
   private final SourcePart identity;
@@ -47,7 +49,7 @@ public final class SourceSection {
   /**
    * A part as the cluster reports it.
    *
-   * @param identity what batches say about the part, without a base position
+   * @param identity identifies the part in batches; it has no base position
    */
   public SourceSection(SourcePart identity, int ranges, List<SourcePosition> positions) {
     this.identity = identity;
@@ -76,7 +78,7 @@ public final class SourceSection {
     return identity;
   }
 
-  /** Whether a row need not be sent. When rows are taken back, those are the ones not counted. */
+  /** Whether a row can be skipped: if it is counted, or during an undo, if it is not. */
   boolean isCounted(int range, String metric, long position) {
     boolean counted = range < highest.length && position <= positions(metric)[range];
     return counted != identity.getUndo();
@@ -86,12 +88,18 @@ public final class SourceSection {
     return byMetric.getOrDefault(metric, ofOtherMetrics);
   }
 
-  /** Up to where every range has counted some metric; {@link #NOTHING} if one has not begun. */
+  /**
+   * The position up to which every range has counted some metric; {@link #NOTHING} if a range has
+   * none.
+   */
   public long countedEverywhere() {
     return Arrays.stream(highest).min().orElse(NOTHING);
   }
 
-  /** Up to where every range has counted a metric; {@link #NOTHING} if one has not begun. */
+  /**
+   * The position up to which every range has counted a metric; {@link #NOTHING} if a range has
+   * none.
+   */
   public long countedEverywhere(String metric) {
     return Arrays.stream(positions(metric)).min().orElse(NOTHING);
   }

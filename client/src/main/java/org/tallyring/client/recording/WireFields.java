@@ -8,13 +8,13 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a message field by field, from arrays, or adds up how many bytes that would be. Whoever
- * has a message writes its fields twice, first to find out the size, so that it is written to its
- * place at once and nothing grows. A field with its default value is left out. Not thread-safe.
+ * Serializes a protobuf message directly from arrays. The fields are written in two passes: the
+ * first computes the size, and the second fills a buffer of exactly that size. Fields with default
+ * values are omitted. Not thread-safe.
  */
 final class WireFields {
 
-  /** Writes the fields of a message, each time the same. */
+  /** Writes the fields of a message, identically in both passes. */
   interface Message {
     void writeTo(WireFields to) throws IOException;
   }
@@ -26,7 +26,6 @@ final class WireFields {
     this.out = out;
   }
 
-  /** The bytes of a message. */
   static ByteString encode(Message message) {
     try {
       WireFields measured = new WireFields(null);
@@ -36,8 +35,8 @@ final class WireFields {
       message.writeTo(new WireFields(out));
       out.checkNoSpaceLeft();
       return UnsafeByteOperations.unsafeWrap(bytes);
-    } catch (IOException wrong) {
-      throw new IllegalStateException("a message that has another size each time", wrong);
+    } catch (IOException sizeMismatch) {
+      throw new IllegalStateException("a message that has another size each time", sizeMismatch);
     }
   }
 
@@ -47,7 +46,7 @@ final class WireFields {
     }
   }
 
-  /** An element of a repeated field, which is there even if it is empty. */
+  /** Writes an element of a repeated field, even if it is empty. */
   void element(int field, String value) throws IOException {
     if (out == null) {
       size += CodedOutputStream.computeStringSize(field, value);
@@ -56,13 +55,13 @@ final class WireFields {
     }
   }
 
-  /** The first bytes of an array. */
+  /** Writes the first {@code length} bytes of an array. */
   void bytes(int field, byte[] array, int length) throws IOException {
     if (length == 0) {
       return;
     }
     if (out == null) {
-      size += headSize(field, length) + length;
+      size += headerSize(field, length) + length;
     } else {
       out.writeByteArray(field, array, 0, length);
     }
@@ -75,7 +74,7 @@ final class WireFields {
     present(field, value);
   }
 
-  /** A number in a field that says whether it is there. */
+  /** Writes a field with explicit presence, even if it is 0. */
   void present(int field, long value) throws IOException {
     if (out == null) {
       size += CodedOutputStream.computeUInt64Size(field, value);
@@ -85,18 +84,18 @@ final class WireFields {
   }
 
   /**
-   * A column of numbers that are not negative.
+   * Writes a packed column of non-negative integers.
    *
-   * @param column the numbers, less {@code more} each; 0 for rows that it does not reach
+   * @param column the values, to which {@code addend} is added; rows beyond its length count as 0
    */
-  void uint32s(int field, int[] column, int rows, int more) throws IOException {
+  void uint32s(int field, int[] column, int rows, int addend) throws IOException {
     int bytes = 0;
     for (int row = 0; row < rows; row++) {
-      bytes += CodedOutputStream.computeUInt32SizeNoTag(at(column, row) + more);
+      bytes += CodedOutputStream.computeUInt32SizeNoTag(at(column, row) + addend);
     }
     CodedOutputStream numbers = begin(field, bytes);
     for (int row = 0; numbers != null && row < rows; row++) {
-      numbers.writeUInt32NoTag(at(column, row) + more);
+      numbers.writeUInt32NoTag(at(column, row) + addend);
     }
   }
 
@@ -105,25 +104,25 @@ final class WireFields {
   }
 
   /**
-   * A column of numbers of either sign.
+   * Writes a packed column of signed integers.
    *
-   * @param less what is subtracted from each
+   * @param base subtracted from each value
    */
-  void sint64s(int field, long[] column, int rows, long less) throws IOException {
+  void sint64s(int field, long[] column, int rows, long base) throws IOException {
     int bytes = 0;
     for (int row = 0; row < rows; row++) {
-      bytes += CodedOutputStream.computeSInt64SizeNoTag(column[row] - less);
+      bytes += CodedOutputStream.computeSInt64SizeNoTag(column[row] - base);
     }
     CodedOutputStream numbers = begin(field, bytes);
     for (int row = 0; numbers != null && row < rows; row++) {
-      numbers.writeSInt64NoTag(column[row] - less);
+      numbers.writeSInt64NoTag(column[row] - base);
     }
   }
 
-  /** Where the numbers of a column are to be written to; null while sizes are added up. */
+  /** Starts a packed field and returns the output for its values; null in the sizing pass. */
   private @Nullable CodedOutputStream begin(int field, int bytes) throws IOException {
     if (out == null) {
-      size += headSize(field, bytes) + bytes;
+      size += headerSize(field, bytes) + bytes;
       return null;
     }
     out.writeTag(field, WireFormat.WIRETYPE_LENGTH_DELIMITED);
@@ -131,7 +130,7 @@ final class WireFields {
     return out;
   }
 
-  private static int headSize(int field, int bytes) {
+  private static int headerSize(int field, int bytes) {
     return CodedOutputStream.computeTagSize(field)
         + CodedOutputStream.computeUInt32SizeNoTag(bytes);
   }

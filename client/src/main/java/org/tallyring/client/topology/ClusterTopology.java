@@ -10,100 +10,102 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
-/** A complete picture of the cluster at one moment. Immutable. */
+/** A complete snapshot of the cluster's topology. Immutable. */
 public final class ClusterTopology {
 
-  private final Topology picture;
+  private final Topology message;
   private final RangeTable rangeTable;
   private final Map<String, String> addresses;
 
-  private ClusterTopology(Topology picture, RangeTable rangeTable, Map<String, String> addresses) {
-    this.picture = picture;
+  private ClusterTopology(Topology message, RangeTable rangeTable, Map<String, String> addresses) {
+    this.message = message;
     this.rangeTable = rangeTable;
     this.addresses = addresses;
   }
 
   /**
-   * The picture in a message.
+   * Validates and wraps a topology message.
    *
-   * @throws IllegalArgumentException if it is not complete, or if its cluster places keys in a way
-   *     that this library does not know
+   * @throws IllegalArgumentException if it is incomplete, or the cluster uses a hash function that
+   *     this library does not know
    */
-  public static ClusterTopology of(Topology picture) {
-    if (!picture.getHashName().equals(KeyHash.NAME)) {
+  public static ClusterTopology of(Topology message) {
+    if (!message.getHashName().equals(KeyHash.NAME)) {
       throw new IllegalArgumentException(
-          "hash_name: " + picture.getHashName() + " (expected: " + KeyHash.NAME + ")");
+          "hash_name: " + message.getHashName() + " (expected: " + KeyHash.NAME + ")");
     }
-    RangeTable rangeTable = new RangeTable(picture.getRangeCount());
-    if (picture.getRangesCount() != rangeTable.rangeCount()) {
+    RangeTable rangeTable = new RangeTable(message.getRangeCount());
+    if (message.getRangesCount() != rangeTable.rangeCount()) {
       throw new IllegalArgumentException(
-          "ranges: " + picture.getRangesCount() + " (expected: " + rangeTable.rangeCount() + ")");
+          "ranges: " + message.getRangesCount() + " (expected: " + rangeTable.rangeCount() + ")");
     }
-    for (int i = 0; i < picture.getRangesCount(); i++) {
-      if (picture.getRanges(i).getRangeId() != i) {
+    for (int i = 0; i < message.getRangesCount(); i++) {
+      if (message.getRanges(i).getRangeId() != i) {
         throw new IllegalArgumentException(
             "ranges["
                 + i
                 + "].range_id: "
-                + picture.getRanges(i).getRangeId()
+                + message.getRanges(i).getRangeId()
                 + " (expected: "
                 + i
                 + ")");
       }
     }
     Map<String, String> addresses = new LinkedHashMap<>();
-    for (ShardMember shard : picture.getShardsList()) {
+    for (ShardMember shard : message.getShardsList()) {
       addresses.put(shard.getId(), shard.getAddress());
     }
-    return new ClusterTopology(picture, rangeTable, addresses);
+    return new ClusterTopology(message, rangeTable, addresses);
   }
 
-  /** The picture as a message. */
+  /** The underlying message. */
   public Topology picture() {
-    return picture;
+    return message;
   }
 
   /** The cluster's name. */
   public String cluster() {
-    return picture.getCluster();
+    return message.getCluster();
   }
 
-  /** How the ring is cut. */
+  /** The division of the hash ring into ranges. */
   public RangeTable rangeTable() {
     return rangeTable;
   }
 
   /** The live shards, by id. */
   public List<ShardMember> shards() {
-    return picture.getShardsList();
+    return message.getShardsList();
   }
 
   /**
-   * Who owns a range.
+   * The ownership of a range.
    *
    * @param rangeId 0 to {@code rangeTable().rangeCount() - 1}
    */
   public RangeOwnership range(int rangeId) {
-    return picture.getRanges(rangeId);
+    return message.getRanges(rangeId);
   }
 
-  /** Where a shard serves, {@code host:port}; null if it is not alive. */
+  /** A shard's address, {@code host:port}; null if it is not alive. */
   public @Nullable String addressOf(String shardId) {
     return addresses.get(shardId);
   }
 
-  /** Where to send batches for the ranges of a shard; null if it is not alive. */
+  /** The address that receives the batches for a shard's ranges; null if the shard is not alive. */
   public @Nullable String addressForBatchesOf(String shardId) {
     String own = addressOf(shardId);
-    return own != null && picture.getOneProcess() ? picture.getShards(0).getAddress() : own;
+    return own != null && message.getOneProcess() ? message.getShards(0).getAddress() : own;
   }
 
-  /** Whether every shard reads batches that name keys, and values of labels, only once. */
+  /** Whether all shards support batches with shared keys and label dictionaries. */
   public boolean readsCompactBatches() {
-    return picture.getReadsCompactBatches();
+    return message.getReadsCompactBatches();
   }
 
-  /** Whether the other picture is of the same ring, so that keys have the same places in both. */
+  /**
+   * Whether both snapshots have the same cluster and ranges, so that keys map to the same ranges.
+   */
   boolean isSameRing(ClusterTopology other) {
     return cluster().equals(other.cluster()) && rangeTable.equals(other.rangeTable);
   }

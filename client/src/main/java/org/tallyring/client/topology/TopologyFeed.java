@@ -23,17 +23,15 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 
 /**
- * Follows the topology of a cluster, from whichever server will tell.
+ * Subscribes to the cluster's topology on any available server.
  *
- * <p>Each message of the stream is a complete picture, so there is nothing to merge: the picture
- * received last is the present one, and a subscription that breaks is replaced by one to another
- * server. The candidates are the seeds and then the shards of the last picture, in turn: seeds,
- * because after a restart of the whole cluster nothing else may be true any more; shards, because
- * the seeds may be long gone from a cluster that has grown away from them.
+ * <p>Each message is a complete snapshot, so the latest one is current, and a broken subscription
+ * is replaced with one to another server. The candidates are the seeds and then the shards of the
+ * last snapshot, in round-robin order. After a restart of the whole cluster only the seeds may
+ * still be valid, while in a long-running cluster the seeds may be gone.
  *
- * <p>A server that was cut off keeps its subscribers without telling them anything new. Nothing in
- * the stream gives that away, so those who find that the picture does not hold call {@link
- * #resubscribe()}.
+ * <p>A partitioned server keeps its subscriptions open but sends no updates. The stream cannot
+ * reveal that, so callers that find the topology stale call {@link #resubscribe()}.
  *
  * <p>Thread-safe. All events are handled on the loop; listeners are called there and must not
  * block.
@@ -43,16 +41,18 @@ public final class TopologyFeed implements AutoCloseable {
   private static final Logger logger = LoggerFactory.getLogger(TopologyFeed.class);
 
   private static final Duration FIRST_DELAY = Duration.ofMillis(50);
-  private static final Duration LONGEST_DELAY = Duration.ofSeconds(1);
+  private static final Duration MAX_DELAY = Duration.ofSeconds(1);
 
-  /** How long a server may take to its first picture. */
-  private static final Duration FIRST_PICTURE_LIMIT = Duration.ofSeconds(5);
+  /** The timeout for the first snapshot of a subscription. */
+  private static final Duration FIRST_SNAPSHOT_TIMEOUT = Duration.ofSeconds(5);
 
-  /** How long the silence of all servers is nobody's concern: they may be starting, too. */
-  private static final Duration PATIENCE = Duration.ofSeconds(10);
+  /**
+   * How long all servers may be unreachable before a warning is logged. They may still be starting.
+   */
+  private static final Duration WARN_AFTER = Duration.ofSeconds(10);
 
-  /** Subscriptions younger than this are not replaced on suspicion. */
-  private static final Duration SHORTEST_SUBSCRIPTION = Duration.ofSeconds(3);
+  /** {@link #resubscribe} does not replace a subscription that is younger than this. */
+  private static final Duration MIN_SUBSCRIPTION_AGE = Duration.ofSeconds(3);
 
   private final List<String> seeds;
   private final ShardChannels channels;
@@ -63,29 +63,29 @@ public final class TopologyFeed implements AutoCloseable {
 
   private volatile @Nullable ClusterTopology current;
 
-  /** Why the last server that was asked told nothing; null if none has failed. */
+  /** The address and error of the last failed subscription; null if none has failed. */
   private volatile @Nullable String trouble;
 
   // The rest is confined to the loop.
   private int nextCandidate;
   private @Nullable Subscription subscription;
 
-  /** Tells the end of the present wait from the ends of those that were cut short. */
+  /** Numbers the waits, so that a stale timer is ignored. */
   private int waits;
 
   private boolean waiting;
   private boolean reachable = true;
 
-  /** When the last stream with a picture in it ended, or the feed was made. */
-  private long silentSince;
+  /** When the last stream that delivered a snapshot ended, or the feed was created. */
+  private long disconnectedSince;
 
   private boolean closed;
 
   /**
-   * A feed that is silent until {@link #start()}.
+   * Creates a feed, which is inactive until {@link #start()}.
    *
    * @param seeds addresses of shards or aggregators, {@code host:port}; at least one
-   * @param random spreads subscribers over the seeds and their retries over time
+   * @param random picks the first seed and adds jitter to retries
    */
   public TopologyFeed(
       List<String> seeds, ShardChannels channels, EventLoop loop, RandomGenerator random) {
@@ -95,32 +95,34 @@ public final class TopologyFeed implements AutoCloseable {
     this.seeds = List.copyOf(seeds);
     this.channels = channels;
     this.loop = loop;
-    backoff = new Backoff(FIRST_DELAY, LONGEST_DELAY, random);
+    backoff = new Backoff(FIRST_DELAY, MAX_DELAY, random);
     nextCandidate = random.nextInt(seeds.size());
-    silentSince = loop.nanoTime();
+    disconnectedSince = loop.nanoTime();
   }
 
-  /** Begins to follow; once. */
+  /** Starts the subscription. Call it once. */
   public void start() {
     loop.execute(this::subscribe);
   }
 
-  /** The picture received last; null before the first. */
+  /** The latest snapshot; null before the first. */
   public @Nullable ClusterTopology current() {
     return current;
   }
 
-  /** Why the last server that was asked told nothing; null if none has failed. */
+  /** The address and error of the last failed subscription; null if none has failed. */
   public @Nullable String trouble() {
     return trouble;
   }
 
-  /** Completes with the first picture. Completing it from outside has no effect on the feed. */
+  /**
+   * Completes with the first snapshot. Completing the returned future has no effect on the feed.
+   */
   public CompletableFuture<ClusterTopology> first() {
     return first.copy();
   }
 
-  /** Calls back with each picture from now on, and with the present one if there is one. */
+  /** Adds a listener, which receives the current snapshot, if any, and every later one. */
   public void addListener(Consumer<ClusterTopology> listener) {
     loop.execute(
         () -> {
@@ -132,26 +134,28 @@ public final class TopologyFeed implements AutoCloseable {
         });
   }
 
-  /** Calls a listener no more, after the picture that it may be hearing of. */
+  /**
+   * Removes a listener asynchronously, so it may still receive a snapshot that is already queued.
+   */
   public void removeListener(Consumer<ClusterTopology> listener) {
     loop.execute(() -> listeners.remove(listener));
   }
 
-  /** Subscribes to another server, because the present picture seems to be out of date. */
+  /** Subscribes to another server, because the current snapshot appears to be stale. */
   public void resubscribe() {
     loop.execute(
         () -> {
-          Subscription present = subscription;
-          if (present != null
-              && loop.nanoTime() - present.begunAt >= SHORTEST_SUBSCRIPTION.toNanos()) {
-            present.abandon("the topology appears to be stale");
+          Subscription active = subscription;
+          if (active != null
+              && loop.nanoTime() - active.startedAt >= MIN_SUBSCRIPTION_AGE.toNanos()) {
+            active.abandon("the topology appears to be stale");
           }
         });
   }
 
   /**
-   * Ends a wait for the next attempt: somebody knows that a server has just started. A cluster that
-   * starts would otherwise be found up to a second after it could be.
+   * Skips the current backoff, for callers that know that a server has just started. Discovery
+   * could otherwise take up to 1 s longer.
    */
   public void tryNow() {
     loop.execute(
@@ -168,9 +172,9 @@ public final class TopologyFeed implements AutoCloseable {
     loop.execute(
         () -> {
           closed = true;
-          Subscription present = subscription;
-          if (present != null) {
-            present.abandon("the client is closing");
+          Subscription active = subscription;
+          if (active != null) {
+            active.abandon("the client is closing");
           }
         });
   }
@@ -191,7 +195,7 @@ public final class TopologyFeed implements AutoCloseable {
       next.end(failure);
       return;
     }
-    loop.schedule(next::abandonIfSilent, FIRST_PICTURE_LIMIT);
+    loop.schedule(next::abandonIfNoSnapshot, FIRST_SNAPSHOT_TIMEOUT);
   }
 
   private List<String> candidates() {
@@ -203,41 +207,43 @@ public final class TopologyFeed implements AutoCloseable {
     return new ArrayList<>(addresses);
   }
 
-  private void accept(ClusterTopology picture) {
+  private void accept(ClusterTopology topology) {
     ClusterTopology known = current;
-    if (known != null && !known.isSameRing(picture)) {
+    if (known != null && !known.isSameRing(topology)) {
       throw new IllegalArgumentException(
           "cluster: "
-              + picture.cluster()
+              + topology.cluster()
               + " of "
-              + picture.rangeTable().rangeCount()
+              + topology.rangeTable().rangeCount()
               + " ranges (expected: "
               + known.cluster()
               + " of "
               + known.rangeTable().rangeCount()
               + ")");
     }
-    current = picture;
+    current = topology;
     Set<String> addresses = new LinkedHashSet<>(seeds);
-    picture.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
+    topology.shards().stream().map(ShardMember::getAddress).forEach(addresses::add);
     channels.retainOnly(addresses);
-    first.complete(picture);
-    listeners.forEach(listener -> listener.accept(picture));
+    first.complete(topology);
+    listeners.forEach(listener -> listener.accept(topology));
   }
 
-  /** One stream from one server. Its callbacks may come from any thread and go to the loop. */
+  /**
+   * One stream from one server. Its callbacks may arrive on any thread and are passed to the loop.
+   */
   private final class Subscription
       implements ClientResponseObserver<WatchTopologyRequest, WatchTopologyResponse> {
 
     private final String address;
-    private final long begunAt;
+    private final long startedAt;
     private volatile @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
-    private boolean heard;
+    private boolean receivedSnapshot;
     private boolean ended;
 
-    Subscription(String address, long begunAt) {
+    Subscription(String address, long startedAt) {
       this.address = address;
-      this.begunAt = begunAt;
+      this.startedAt = startedAt;
     }
 
     @Override
@@ -247,7 +253,7 @@ public final class TopologyFeed implements AutoCloseable {
 
     @Override
     public void onNext(WatchTopologyResponse message) {
-      loop.execute(() -> take(message));
+      loop.execute(() -> onSnapshot(message));
     }
 
     @Override
@@ -260,7 +266,7 @@ public final class TopologyFeed implements AutoCloseable {
       loop.execute(() -> end(null));
     }
 
-    private void take(WatchTopologyResponse message) {
+    private void onSnapshot(WatchTopologyResponse message) {
       if (ended) {
         return;
       }
@@ -278,21 +284,21 @@ public final class TopologyFeed implements AutoCloseable {
       if (!reachable) {
         logger.info("Topology updates have resumed, from {}.", address);
       }
-      heard = true;
+      receivedSnapshot = true;
       reachable = true;
       backoff.reset();
     }
 
-    private void abandonIfSilent() {
-      if (!ended && !heard) {
-        abandon("no topology within " + FIRST_PICTURE_LIMIT.toSeconds() + " s");
+    private void abandonIfNoSnapshot() {
+      if (!ended && !receivedSnapshot) {
+        abandon("no topology within " + FIRST_SNAPSHOT_TIMEOUT.toSeconds() + " s");
       }
     }
 
-    private void abandon(String why) {
+    private void abandon(String reason) {
       ClientCallStreamObserver<WatchTopologyRequest> open = call;
       if (open != null) {
-        open.cancel(why, null);
+        open.cancel(reason, null);
       }
       end(null);
     }
@@ -305,15 +311,15 @@ public final class TopologyFeed implements AutoCloseable {
       if (closed) {
         return;
       }
-      if (!heard) {
+      if (!receivedSnapshot) {
         trouble =
             address + ": " + (failure == null ? "no response" : ShardChannels.textOf(failure));
       }
-      if (heard) {
-        silentSince = loop.nanoTime();
+      if (receivedSnapshot) {
+        disconnectedSince = loop.nanoTime();
       } else if (reachable
           && failure != null
-          && loop.nanoTime() - silentSince >= PATIENCE.toNanos()) {
+          && loop.nanoTime() - disconnectedSince >= WARN_AFTER.toNanos()) {
         reachable = false;
         logger.warn(
             "No topology from {}: {}. Trying other servers until one responds; check that the"

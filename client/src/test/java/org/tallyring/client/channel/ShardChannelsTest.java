@@ -29,7 +29,7 @@ import org.tallyring.proto.v1.WatchTopologyResponse;
 
 final class ShardChannelsTest {
 
-  /** What a server says first: the length in three bytes, the type, no flags, stream 0. */
+  /** The server's HTTP/2 preface: a 3-byte length, the type SETTINGS, no flags, stream 0. */
   private static final byte[] EMPTY_HTTP2_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
 
   private final ShardChannels channels = new ShardChannels(InProcessChannelBuilder::forName);
@@ -40,13 +40,13 @@ final class ShardChannelsTest {
   }
 
   @Test
-  void anAddressHasOneChannel() {
+  void reusesOneChannelPerAddress() {
     assertThat(channels.channel("a:1")).isSameAs(channels.channel("a:1"));
     assertThat(channels.channel("a:1")).isNotSameAs(channels.channel("b:1"));
   }
 
   @Test
-  void channelsToAddressesThatAreGoneAreGivenUp() {
+  void retainOnlyShutsDownTheOtherChannels() {
     ManagedChannel gone = channels.channel("a:1");
     ManagedChannel kept = channels.channel("b:1");
     channels.retainOnly(List.of("b:1", "c:1"));
@@ -57,7 +57,7 @@ final class ShardChannelsTest {
   }
 
   @Test
-  void aServerThatWasAwayIsReachedByTheFirstCallAfterItsReturn() throws IOException {
+  void firstCallAfterAServerReturnsReachesIt() throws IOException {
     int port;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
@@ -68,7 +68,7 @@ final class ShardChannelsTest {
       Server server =
           Grpc.newServerBuilderForPort(port, InsecureServerCredentials.create()).build().start();
       try {
-        // It has no services, and says so.
+        // The server has no services, so UNIMPLEMENTED proves that it was reached.
         assertThat(codeOfCall(overNetwork.channel(address))).isEqualTo(Status.Code.UNIMPLEMENTED);
       } finally {
         server.shutdownNow();
@@ -88,22 +88,22 @@ final class ShardChannelsTest {
   }
 
   @Test
-  void aServerThatIsGoneWithoutAWordIsNoticed() throws Exception {
-    // gRPC asks after 10 s at the earliest.
-    try (ServerSocket mute = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        ShardChannels impatient =
+  void keepaliveDetectsAnUnresponsiveServer() throws Exception {
+    // gRPC's minimum keepalive interval is 10 s.
+    try (ServerSocket unresponsive = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+        ShardChannels fastKeepalive =
             new ShardChannels(
                 address -> Grpc.newChannelBuilder(address, InsecureChannelCredentials.create()),
                 Duration.ofSeconds(10),
                 Duration.ofMillis(100))) {
-      ManagedChannel channel = impatient.channel("127.0.0.1:" + mute.getLocalPort());
+      ManagedChannel channel = fastKeepalive.channel("127.0.0.1:" + unresponsive.getLocalPort());
       CompletableFuture<Throwable> failure = new CompletableFuture<>();
       TopologyServiceGrpc.newStub(channel)
           .watchTopology(
               WatchTopologyRequest.getDefaultInstance(),
               new StreamObserver<>() {
                 @Override
-                public void onNext(WatchTopologyResponse picture) {}
+                public void onNext(WatchTopologyResponse response) {}
 
                 @Override
                 public void onError(Throwable thrown) {
@@ -113,7 +113,7 @@ final class ShardChannelsTest {
                 @Override
                 public void onCompleted() {}
               });
-      try (Socket connection = mute.accept()) {
+      try (Socket connection = unresponsive.accept()) {
         connection.getOutputStream().write(EMPTY_HTTP2_SETTINGS);
         connection.getOutputStream().flush();
 
@@ -124,7 +124,7 @@ final class ShardChannelsTest {
   }
 
   @Test
-  void afterTheEndThereAreNone() {
+  void closeTerminatesChannelsAndRejectsNewOnes() {
     ManagedChannel channel = channels.channel("a:1");
     channels.close();
 

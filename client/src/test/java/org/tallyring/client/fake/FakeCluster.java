@@ -34,25 +34,25 @@ import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.topology.hash.KeyHash;
 
 /**
- * Some shards over in-process gRPC. The ledgers of the ranges live outside of the shards, as
- * journals do, so whatever happens to shards and streams the sequence rules hold.
+ * Fake shards over in-process gRPC. Like journals, the ranges' ledgers live outside the shards, so
+ * the sequence rules survive failures of shards and streams.
  *
- * <p>One lock guards everything, and is held while streams are written and closed, which takes the
- * transport's lock inside it. So no handler may be called with the transport's lock held, as those
- * on a direct executor are: they run on the loop.
+ * <p>One lock guards everything. It is held while streams are written and closed, which takes the
+ * transport's lock. To avoid a deadlock, handlers run on the loop, because a direct executor would
+ * call them with the transport's lock held.
  */
 public final class FakeCluster implements AutoCloseable {
 
   private final List<FakeLedger> ledgers = new ArrayList<>();
   final EventLoop loop;
 
-  /** Decides what happens to each batch. */
+  /** Chooses the fault for each batch. */
   volatile Function<RecordStreamRequest, Fault> faults = request -> Fault.NONE;
 
-  /** How long each batch takes before it is looked at. */
+  /** The delay before each batch is processed. */
   volatile Supplier<Duration> delays = () -> Duration.ZERO;
 
-  /** Whether shards that do not own a range say who does. */
+  /** Whether a NOT_OWNER rejection names the owner. */
   volatile boolean hints = true;
 
   private volatile boolean outOfTouch;
@@ -70,7 +70,7 @@ public final class FakeCluster implements AutoCloseable {
       new ArrayList<>();
   private final List<Set<StreamObserver<RecordStreamResponse>>> streams = new ArrayList<>();
 
-  /** A cluster whose shards own the ranges in turn, and are not started yet. */
+  /** Creates a stopped cluster whose ranges are assigned round-robin. */
   public FakeCluster(int rangeCount, int shards, EventLoop loop) {
     this.rangeCount = rangeCount;
     this.loop = loop;
@@ -98,14 +98,13 @@ public final class FakeCluster implements AutoCloseable {
     return this;
   }
 
-  /** Starts a shard. */
   public synchronized void start(int shard) {
     try {
       servers[shard] =
           InProcessServerBuilder.forName(address(shard))
               .executor(loop)
               .addService(new FakeCounterService(this, shard))
-              .addService(new Watches(shard))
+              .addService(new FakeTopologyService(shard))
               .build()
               .start();
     } catch (IOException failure) {
@@ -114,7 +113,7 @@ public final class FakeCluster implements AutoCloseable {
     publish();
   }
 
-  /** Starts an aggregator for as long as the cluster is open; returns its address. */
+  /** Starts an aggregator that runs until the cluster is closed, and returns its address. */
   public synchronized String startAggregator() {
     String address = prefix + ":7070";
     try {
@@ -123,7 +122,7 @@ public final class FakeCluster implements AutoCloseable {
               .executor(loop)
               .addService(new FakeTopKService(this))
               .addService(new FakeQueryService(this))
-              .addService(new Watches(0))
+              .addService(new FakeTopologyService(0))
               .build()
               .start());
     } catch (IOException failure) {
@@ -132,7 +131,7 @@ public final class FakeCluster implements AutoCloseable {
     return address;
   }
 
-  /** Stops a shard at once. It keeps its ranges until they are moved. */
+  /** Stops a shard abruptly. It keeps its ranges until they are moved. */
   public synchronized void stop(int shard) {
     Server running = servers[shard];
     if (running == null) {
@@ -145,66 +144,67 @@ public final class FakeCluster implements AutoCloseable {
     publish();
   }
 
-  /** Channels to these shards. */
+  /** Creates in-process channels to these shards. */
   public ShardChannels channels() {
     return new ShardChannels(InProcessChannelBuilder::forName);
   }
 
-  /** Where a shard serves. */
   public String address(int shard) {
     return prefix + ":" + (7071 + shard);
   }
 
-  /** Gives a range to a shard and tells the watchers. */
+  /** Moves a range to a shard and publishes the topology. */
   public synchronized void move(int range, int shard) {
     moveSilently(range, shard);
     publish();
   }
 
-  /** Gives a range to a shard and tells nobody. */
+  /** Moves a range to a shard without publishing the topology. */
   public synchronized void moveSilently(int range, int shard) {
     owners[range] = id(shard);
     epochs[range]++;
   }
 
-  /** Sets whether the owner of a range announces that it serves it; it does in any case. */
+  /** Sets whether the topology reports a range as served. Its owner serves it regardless. */
   public synchronized void serve(int range, boolean announced) {
     serving[range] = announced;
   }
 
-  /** Sets whether shards say that their picture may be old. */
+  /** Sets whether shards report that they are disconnected from ZooKeeper. */
   public void outOfTouch(boolean outOfTouch) {
     this.outOfTouch = outOfTouch;
   }
 
-  /** Sets whether shards say that all of them read compact batches. */
+  /** Sets whether the topology reports support for compact batches. */
   public void readsCompactBatches(boolean readsCompactBatches) {
     this.readsCompactBatches = readsCompactBatches;
   }
 
-  /** From the next picture on all shards are one process, and each takes batches for any range. */
+  /**
+   * Makes the shards one process, so each accepts batches for any range. Later snapshots report it.
+   */
   public void inOneProcess() {
     oneProcess = true;
   }
 
-  /** Tells the watchers of all shards the present picture. */
+  /** Sends the current topology to the watchers of all shards. */
   public synchronized void publish() {
-    WatchTopologyResponse picture =
+    WatchTopologyResponse topology =
         WatchTopologyResponse.newBuilder().setTopology(picture()).build();
-    watchers.forEach(set -> List.copyOf(set).forEach(watcher -> watcher.onNext(picture)));
+    watchers.forEach(set -> List.copyOf(set).forEach(watcher -> watcher.onNext(topology)));
   }
 
-  /** Sets what happens to each batch. */
+  /** Sets the function that chooses the fault for each batch. */
   public void faults(Function<RecordStreamRequest, Fault> faults) {
     this.faults = faults;
   }
 
-  /** Sets how long each batch takes before it is looked at. */
+  /** Sets the delay before each batch is processed. */
   public void delays(Supplier<Duration> delays) {
     this.delays = delays;
   }
 
-  /** Sets whether shards that do not own a range say who does. */
+  /** Sets whether a NOT_OWNER rejection names the owner. */
   public void hints(boolean hints) {
     this.hints = hints;
   }
@@ -218,7 +218,6 @@ public final class FakeCluster implements AutoCloseable {
             stream.onError(Status.UNAVAILABLE.withDescription("cut by the test").asException()));
   }
 
-  /** The ledger of a range. */
   public FakeLedger ledger(int range) {
     return ledgers.get(range);
   }
@@ -230,12 +229,11 @@ public final class FakeCluster implements AutoCloseable {
     return rows;
   }
 
-  /** How many record streams are open at a shard. */
+  /** The number of open record streams of a shard. */
   public synchronized int streams(int shard) {
     return streams.get(shard).size();
   }
 
-  /** How many ranges there are. */
   public int rangeCount() {
     return rangeCount;
   }
@@ -267,7 +265,7 @@ public final class FakeCluster implements AutoCloseable {
     streams.get(shard).add(stream);
   }
 
-  /** Whether the stream was still open. */
+  /** Unregisters a stream, and returns whether it was still open. */
   synchronized boolean ended(int shard, StreamObserver<RecordStreamResponse> stream) {
     return streams.get(shard).remove(stream);
   }
@@ -280,9 +278,9 @@ public final class FakeCluster implements AutoCloseable {
     return "shard-" + shard;
   }
 
-  /** The present picture. */
+  /** The current topology. */
   public synchronized Topology picture() {
-    Topology.Builder picture =
+    Topology.Builder topology =
         Topology.newBuilder()
             .setCluster("fake")
             .setRangeCount(rangeCount)
@@ -292,12 +290,12 @@ public final class FakeCluster implements AutoCloseable {
             .setReadsCompactBatches(readsCompactBatches);
     for (int shard = 0; shard < servers.length; shard++) {
       if (servers[shard] != null) {
-        picture.addShards(
+        topology.addShards(
             ShardMember.newBuilder().setId(id(shard)).setAddress(address(shard)).setWeight(1));
       }
     }
     for (int range = 0; range < rangeCount; range++) {
-      picture.addRanges(
+      topology.addRanges(
           RangeOwnership.newBuilder()
               .setRangeId(range)
               .setOwner(owners[range])
@@ -305,29 +303,29 @@ public final class FakeCluster implements AutoCloseable {
               .setEpoch(epochs[range])
               .setServing(serving[range]));
     }
-    return picture.build();
+    return topology.build();
   }
 
-  private final class Watches extends TopologyServiceGrpc.TopologyServiceImplBase {
+  private final class FakeTopologyService extends TopologyServiceGrpc.TopologyServiceImplBase {
 
     private final int shard;
 
-    Watches(int shard) {
+    FakeTopologyService(int shard) {
       this.shard = shard;
     }
 
     @Override
     public void getTopology(
-        GetTopologyRequest request, StreamObserver<GetTopologyResponse> answer) {
-      answer.onNext(GetTopologyResponse.newBuilder().setTopology(picture()).build());
-      answer.onCompleted();
+        GetTopologyRequest request, StreamObserver<GetTopologyResponse> responses) {
+      responses.onNext(GetTopologyResponse.newBuilder().setTopology(picture()).build());
+      responses.onCompleted();
     }
 
     @Override
     public void watchTopology(
-        WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> answer) {
+        WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> responses) {
       ServerCallStreamObserver<WatchTopologyResponse> watcher =
-          (ServerCallStreamObserver<WatchTopologyResponse>) answer;
+          (ServerCallStreamObserver<WatchTopologyResponse>) responses;
       watcher.setOnCancelHandler(
           () -> {
             synchronized (FakeCluster.this) {

@@ -29,9 +29,9 @@ import org.tallyring.proto.v1.SeriesPoint;
 import org.tallyring.proto.v1.SourcePosition;
 
 /**
- * What a shard of a {@link FakeCluster} serves. Keys that begin with "bad" and the metric "unknown"
- * are refused, as are batches of ranges owned elsewhere; then the sequence rules apply, and those
- * of event ids, which are never forgotten.
+ * The counter service of a {@link FakeCluster} shard. It rejects keys that start with "bad", the
+ * metric "unknown", and batches for ranges that it does not own. It then deduplicates by sequence
+ * number and by event id. Event ids never expire.
  */
 final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase {
 
@@ -45,31 +45,31 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
 
   @Override
   public StreamObserver<RecordStreamRequest> recordStream(
-      StreamObserver<RecordStreamResponse> answers) {
+      StreamObserver<RecordStreamResponse> responses) {
     ServerCallStreamObserver<RecordStreamResponse> call =
-        (ServerCallStreamObserver<RecordStreamResponse>) answers;
-    cluster.opened(shard, answers);
-    call.setOnCancelHandler(() -> cluster.ended(shard, answers));
+        (ServerCallStreamObserver<RecordStreamResponse>) responses;
+    cluster.opened(shard, responses);
+    call.setOnCancelHandler(() -> cluster.ended(shard, responses));
     return new StreamObserver<>() {
       private long earliest = cluster.loop.nanoTime();
 
       @Override
       public void onNext(RecordStreamRequest request) {
-        // Batches of a stream are looked at in order, however long each takes.
+        // The batches of a stream are processed in order, regardless of their delays.
         earliest = Math.max(earliest, cluster.loop.nanoTime() + cluster.delays.get().toNanos());
         cluster.loop.schedule(
-            () -> handle(request, answers), Duration.ofNanos(earliest - cluster.loop.nanoTime()));
+            () -> handle(request, responses), Duration.ofNanos(earliest - cluster.loop.nanoTime()));
       }
 
       @Override
       public void onError(Throwable failure) {
-        cluster.ended(shard, answers);
+        cluster.ended(shard, responses);
       }
 
       @Override
       public void onCompleted() {
-        if (cluster.ended(shard, answers)) {
-          answers.onCompleted();
+        if (cluster.ended(shard, responses)) {
+          responses.onCompleted();
         }
       }
     };
@@ -77,7 +77,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
 
   @Override
   public void getSourcePositions(
-      GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> answer) {
+      GetSourcePositionsRequest request, StreamObserver<GetSourcePositionsResponse> reply) {
     GetSourcePositionsResponse.Builder response =
         GetSourcePositionsResponse.newBuilder().setRangesIncluded(cluster.rangeCount());
     for (int range = 0; range < cluster.rangeCount(); range++) {
@@ -93,12 +93,12 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
                           .setRangeId(rangeId)
                           .setPosition(position)));
     }
-    answer.onNext(response.build());
-    answer.onCompleted();
+    reply.onNext(response.build());
+    reply.onCompleted();
   }
 
   @Override
-  public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> answer) {
+  public void getCounts(GetCountsRequest request, StreamObserver<GetCountsResponse> reply) {
     GetCountsResponse.Builder response =
         GetCountsResponse.newBuilder()
             .setLabel(
@@ -121,41 +121,41 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
                                 .filter(row -> row.key().equals(key.toStringUtf8()))
                                 .mapToLong(Row::delta)
                                 .sum())));
-    answer.onNext(response.build());
-    answer.onCompleted();
+    reply.onNext(response.build());
+    reply.onCompleted();
   }
 
-  /** A point for the start and one for the end, as if everything had happened at the start. */
+  /** Returns one point at the start, with the whole count, and an empty one at the end. */
   @Override
-  public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> answer) {
+  public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> reply) {
     long count =
         cluster.rows().stream()
             .filter(row -> row.metric().equals(request.getMetric()))
             .filter(row -> row.key().equals(request.getKey().toStringUtf8()))
             .mapToLong(Row::delta)
             .sum();
-    answer.onNext(
+    reply.onNext(
         GetSeriesResponse.newBuilder()
             .setLabel(AnswerLabel.newBuilder().setWindow(request.getStep()).setExact(true))
             .addPoints(
                 SeriesPoint.newBuilder().setStartTime(request.getStartTime()).setCount(count))
             .addPoints(SeriesPoint.newBuilder().setStartTime(request.getEndTime()))
             .build());
-    answer.onCompleted();
+    reply.onCompleted();
   }
 
-  private void handle(RecordStreamRequest request, StreamObserver<RecordStreamResponse> answers) {
+  private void handle(RecordStreamRequest request, StreamObserver<RecordStreamResponse> responses) {
     synchronized (cluster) {
-      // A shard that was cut off still looks at what it has received.
+      // A shard still processes the batches that it received before its stream broke.
       Fault fault = cluster.faults.apply(request);
       RecordStreamResponse response =
           switch (fault) {
             case NONE, CUT_AFTER, ANSWER_LOST -> process(request);
             case OVERLOADED ->
-                refused(
+                rejected(
                     request, Status.Code.RESOURCE_EXHAUSTED, ErrorReason.ERROR_REASON_OVERLOADED);
             case IN_HANDOFF ->
-                answer(request, Outcome.OUTCOME_REFUSED)
+                reply(request, Outcome.OUTCOME_REFUSED)
                     .setError(
                         Errors.toProto(
                             Errors.retryable(
@@ -179,23 +179,23 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
         }
         case ANSWER_LOST -> {}
         default -> {
-          if (cluster.isOpen(shard, answers)) {
-            answers.onNext(response);
-            noteAnswered(response);
+          if (cluster.isOpen(shard, responses)) {
+            responses.onNext(response);
+            trackFirstAck(response);
           }
         }
       }
     }
   }
 
-  private void noteAnswered(RecordStreamResponse response) {
+  private void trackFirstAck(RecordStreamResponse response) {
     boolean settled =
         response.getOutcome() == Outcome.OUTCOME_APPLIED
             || response.getOutcome() == Outcome.OUTCOME_DUPLICATE;
     if (settled && response.getSequence() == 1) {
       cluster
           .ledger(response.getRangeId())
-          .firstAnswered(response.getSessionId(), cluster.loop.nanoTime());
+          .firstAcked(response.getSessionId(), cluster.loop.nanoTime());
     }
   }
 
@@ -205,7 +205,7 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
       if (!cluster.owns(shard, batch.getRangeId())) {
         Map<String, String> metadata =
             cluster.hints ? cluster.ownerOf(batch.getRangeId()) : Map.of();
-        return answer(request, Outcome.OUTCOME_REFUSED)
+        return reply(request, Outcome.OUTCOME_REFUSED)
             .setError(
                 Errors.toProto(
                     Errors.of(
@@ -218,14 +218,15 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
       FakeLedger ledger = cluster.ledger(batch.getRangeId());
       if (ledger.check(request.getSessionId(), batch.getSequence()) == Verdict.APPLIED) {
         if (batch.getMetricsList().contains("unknown")) {
-          return refused(request, Status.Code.NOT_FOUND, ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
+          return rejected(
+              request, Status.Code.NOT_FOUND, ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
         }
         RecordStreamResponse invalid = invalidRows(request);
         if (invalid.getInvalidRowsCount() > 0) {
           return invalid;
         }
         if (!ledger.conflicts(batch).isEmpty()) {
-          return refused(
+          return rejected(
                   request, Status.Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT)
               .toBuilder()
               .addAllInvalidRows(ledger.conflicts(batch))
@@ -235,32 +236,32 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
       List<Integer> duplicateRows = ledger.duplicateRows(batch);
       return switch (ledger.apply(request.getSessionId(), batch)) {
         case APPLIED ->
-            answer(request, Outcome.OUTCOME_APPLIED).addAllDuplicateRows(duplicateRows).build();
-        case DUPLICATE -> answer(request, Outcome.OUTCOME_DUPLICATE).build();
+            reply(request, Outcome.OUTCOME_APPLIED).addAllDuplicateRows(duplicateRows).build();
+        case DUPLICATE -> reply(request, Outcome.OUTCOME_DUPLICATE).build();
         case GAP ->
-            refused(
+            rejected(
                 request, Status.Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SEQUENCE_GAP);
         case EXPIRED ->
-            refused(
+            rejected(
                 request, Status.Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_SESSION_EXPIRED);
       };
     }
   }
 
   private static RecordStreamResponse invalidRows(RecordStreamRequest request) {
-    RecordStreamResponse.Builder answer = answer(request, Outcome.OUTCOME_REFUSED);
+    RecordStreamResponse.Builder reply = reply(request, Outcome.OUTCOME_REFUSED);
     BadRequest.Builder violations = BadRequest.newBuilder();
     List<Row> rows = FakeLedger.rows(request.getBatch());
     for (int i = 0; i < rows.size(); i++) {
       if (rows.get(i).key().startsWith("bad")) {
-        answer.addInvalidRows(i);
+        reply.addInvalidRows(i);
         violations.addFieldViolations(
             BadRequest.FieldViolation.newBuilder()
                 .setField("rows[" + i + "].key")
                 .setDescription("key: " + rows.get(i).key() + " (expected: a good one)"));
       }
     }
-    return answer
+    return reply
         .setError(
             Errors.toProto(
                     Errors.of(
@@ -273,21 +274,21 @@ final class FakeCounterService extends CounterServiceGrpc.CounterServiceImplBase
   }
 
   private static RecordStreamResponse inDoubt(RecordStreamRequest request) {
-    return answer(request, Outcome.OUTCOME_IN_DOUBT)
+    return reply(request, Outcome.OUTCOME_IN_DOUBT)
         .setError(
             Errors.toProto(
                 Errors.of(Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT, "in doubt")))
         .build();
   }
 
-  private static RecordStreamResponse refused(
+  private static RecordStreamResponse rejected(
       RecordStreamRequest request, Status.Code code, ErrorReason reason) {
-    return answer(request, Outcome.OUTCOME_REFUSED)
+    return reply(request, Outcome.OUTCOME_REFUSED)
         .setError(Errors.toProto(Errors.of(code, reason, "refused by the test")))
         .build();
   }
 
-  private static RecordStreamResponse.Builder answer(RecordStreamRequest request, Outcome outcome) {
+  private static RecordStreamResponse.Builder reply(RecordStreamRequest request, Outcome outcome) {
     return RecordStreamResponse.newBuilder()
         .setSessionId(request.getSessionId())
         .setRangeId(request.getBatch().getRangeId())

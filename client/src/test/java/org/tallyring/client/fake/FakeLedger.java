@@ -12,12 +12,12 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.SourcePart;
 
 /**
- * The state of one range: the last number of each session, the last position of each part of a
- * source, and the rows in the order applied.
+ * The state of one range: the last sequence number of each session, the last position of each
+ * source part, and the applied rows in order.
  */
 public final class FakeLedger {
 
-  /** What a ledger says to a numbered batch. */
+  /** The result of the sequence check. */
   enum Verdict {
     APPLIED,
     DUPLICATE,
@@ -29,7 +29,7 @@ public final class FakeLedger {
   public record Row(String metric, String key, long delta, @Nullable Long time) {}
 
   private final Map<ByteString, Long> sessions = new HashMap<>();
-  private final Map<ByteString, Long> firstAnsweredAt = new HashMap<>();
+  private final Map<ByteString, Long> firstAckedAt = new HashMap<>();
   private final List<Row> rows = new ArrayList<>();
   private final Map<Event, Row> events = new HashMap<>();
 
@@ -39,7 +39,7 @@ public final class FakeLedger {
 
   private record Part(String source, String part) {}
 
-  /** What {@link #apply} would say. */
+  /** The verdict of {@link #apply}, without applying anything. */
   Verdict check(ByteString session, long sequence) {
     Long last = sessions.get(session);
     if (last == null) {
@@ -56,10 +56,10 @@ public final class FakeLedger {
     Verdict verdict = check(session, batch.getSequence());
     if (verdict == Verdict.APPLIED) {
       sessions.put(session, batch.getSequence());
-      List<Row> given = rows(batch);
-      List<@Nullable Event> ids = events(batch, given);
+      List<Row> decoded = rows(batch);
+      List<@Nullable Event> ids = events(batch, decoded);
       List<Integer> counted = rowsOfKnownPositions(batch);
-      for (int i = 0; i < given.size(); i++) {
+      for (int i = 0; i < decoded.size(); i++) {
         Event event = ids.get(i);
         if (counted.contains(i)) {
           continue;
@@ -67,23 +67,26 @@ public final class FakeLedger {
         if (batch.getSourcePartsCount() > 0) {
           positions.put(part(batch, i), position(batch, i));
         }
-        if (event == null || events.put(event, given.get(i)) == null) {
+        if (event == null || events.put(event, decoded.get(i)) == null) {
           int repeats = batch.getRepeatsCount() == 0 ? 1 : batch.getRepeats(i);
-          rows.addAll(Collections.nCopies(repeats, given.get(i)));
+          rows.addAll(Collections.nCopies(repeats, decoded.get(i)));
         }
       }
     }
     return verdict;
   }
 
-  /** The rows whose event ids are known or come earlier in the batch. */
+  /**
+   * The rows that are duplicates by source position, or by an event id that is known or occurs
+   * earlier in the batch.
+   */
   List<Integer> duplicateRows(RecordBatch batch) {
     return batch.getSourcePartsCount() > 0
         ? rowsOfKnownPositions(batch)
         : rowsOfKnownEvents(batch, false);
   }
 
-  /** The rows at or below the position that their part has come to. */
+  /** The rows at or below the last applied position of their part. */
   private List<Integer> rowsOfKnownPositions(RecordBatch batch) {
     List<Integer> found = new ArrayList<>();
     for (int i = 0; i < batch.getPositionOffsetsCount(); i++) {
@@ -108,7 +111,7 @@ public final class FakeLedger {
     return sourcePart(batch, row).getBasePosition() + batch.getPositionOffsets(row);
   }
 
-  /** For each part of a source the position that it has come to. */
+  /** The last applied position of each part of a source. */
   Map<String, Long> positions(String source) {
     Map<String, Long> found = new HashMap<>();
     positions.forEach(
@@ -120,20 +123,20 @@ public final class FakeLedger {
     return found;
   }
 
-  /** Those of them that say something else. */
+  /** The rows that reuse an event id with different content. */
   List<Integer> conflicts(RecordBatch batch) {
     return rowsOfKnownEvents(batch, true);
   }
 
   private List<Integer> rowsOfKnownEvents(RecordBatch batch, boolean onlyConflicts) {
     Map<Event, Row> known = new HashMap<>(events);
-    List<Row> given = rows(batch);
-    List<@Nullable Event> ids = events(batch, given);
+    List<Row> decoded = rows(batch);
+    List<@Nullable Event> ids = events(batch, decoded);
     List<Integer> found = new ArrayList<>();
-    for (int i = 0; i < given.size(); i++) {
+    for (int i = 0; i < decoded.size(); i++) {
       Event event = ids.get(i);
-      Row first = event == null ? null : known.putIfAbsent(event, given.get(i));
-      if (first != null && !(onlyConflicts && first.equals(given.get(i)))) {
+      Row first = event == null ? null : known.putIfAbsent(event, decoded.get(i));
+      if (first != null && !(onlyConflicts && first.equals(decoded.get(i)))) {
         found.add(i);
       }
     }
@@ -155,43 +158,42 @@ public final class FakeLedger {
     return events;
   }
 
-  /** Forgets all sessions. */
+  /** Expires all sessions. */
   public void forgetAllSessions() {
     sessions.clear();
   }
 
-  /** The answer to the first batch of a session has reached its client. */
-  void firstAnswered(ByteString session, long nanoTime) {
-    firstAnsweredAt.putIfAbsent(session, nanoTime);
+  /** Notes when the first batch of a session was acknowledged to its client. */
+  void firstAcked(ByteString session, long nanoTime) {
+    firstAckedAt.putIfAbsent(session, nanoTime);
   }
 
   /**
-   * Forgets sessions, as a range does with those that were idle for an hour. Those stay whose first
-   * batch may still come again: the range would take it for the first of a new session, and it is
-   * the hour that rules this out for a real one. It may come again until its answer has arrived,
-   * and for as long after that as an attempt may be on its way.
+   * Expires sessions, as a range does after 1 idle hour. A session is kept while its first batch
+   * may still be retried, because that would look like a new session; in a real range, the hour
+   * rules this out. A retry may arrive until {@code maxDelay} after the acknowledgement.
    */
-  public void forgetSessions(long nanoTime, Duration longestWay) {
+  public void forgetSessions(long nanoTime, Duration maxDelay) {
     sessions
         .keySet()
         .removeIf(
             session -> {
-              Long answered = firstAnsweredAt.get(session);
-              return answered != null && nanoTime - answered > longestWay.toNanos();
+              Long ackedAt = firstAckedAt.get(session);
+              return ackedAt != null && nanoTime - ackedAt > maxDelay.toNanos();
             });
   }
 
-  /** What was applied, in order. */
+  /** The applied rows, in order. */
   public List<Row> rows() {
     return List.copyOf(rows);
   }
 
-  /** How many sessions it remembers. */
+  /** The number of live sessions. */
   public int sessions() {
     return sessions.size();
   }
 
-  /** The rows of a batch, whatever they repeat. */
+  /** Decodes the rows of a batch, ignoring their repeat counts. */
   static List<Row> rows(RecordBatch batch) {
     List<Row> rows = new ArrayList<>();
     int offset = 0;

@@ -13,7 +13,7 @@ import org.tallyring.proto.v1.RankedKey;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.Window;
 
-/** Ranks all rows of a {@link FakeCluster}, as if every window were that of all time. */
+/** Ranks all rows of a {@link FakeCluster}, treating every window as all time. */
 final class FakeTopKService extends TopKServiceGrpc.TopKServiceImplBase {
 
   private final FakeCluster cluster;
@@ -23,7 +23,7 @@ final class FakeTopKService extends TopKServiceGrpc.TopKServiceImplBase {
   }
 
   @Override
-  public void getTopK(GetTopKRequest request, StreamObserver<GetTopKResponse> answer) {
+  public void getTopK(GetTopKRequest request, StreamObserver<GetTopKResponse> responses) {
     Map<String, Long> counts = new TreeMap<>();
     cluster.rows().stream()
         .filter(row -> row.metric().equals(request.getMetric()))
@@ -56,7 +56,7 @@ final class FakeTopKService extends TopKServiceGrpc.TopKServiceImplBase {
           .forEach(item -> item.getComparedBuilder().setRank(2).setCount(1_000_000));
       response.getComparedBuilder().setTotalCount(3_000_000);
     }
-    answer.onNext(response.build());
-    answer.onCompleted();
+    responses.onNext(response.build());
+    responses.onCompleted();
   }
 }

@@ -1,23 +1,23 @@
 package org.tallyring.client.fake;
 
-/** What happens to one batch on its way to a range of a {@link FakeCluster}. */
+/** A fault that a {@link FakeCluster} injects for one batch. */
 public enum Fault {
-  /** Nothing. */
+  /** No fault. */
   NONE,
-  /** Refused, and to be sent again after a while. */
+  /** Rejected with OVERLOADED, which is retryable. */
   OVERLOADED,
-  /** Refused, because the range is being moved. */
+  /** Rejected because the range is being handed off. */
   IN_HANDOFF,
-  /** Answered as in doubt, and applied. */
+  /** Applied, but reported as in doubt. */
   IN_DOUBT_APPLIED,
-  /** Answered as in doubt, and not applied. */
+  /** Not applied, and reported as in doubt. */
   IN_DOUBT_LOST,
-  /** The stream breaks before the batch is looked at. */
+  /** The stream breaks before the batch is processed. */
   CUT_BEFORE,
   /** The stream breaks after the batch was applied. */
   CUT_AFTER,
-  /** The stream breaks now, and the batch is applied a while later all the same. */
+  /** The stream breaks now, and the batch is still applied later. */
   CUT_AND_LATE,
-  /** The batch is applied, the answer never comes. */
+  /** The batch is applied, but its response is lost. */
   ANSWER_LOST
 }

@@ -1,6 +1,4 @@
-/**
- * A cluster in memory that keeps the promises of a real one and breaks everything else on demand.
- */
+/** An in-memory cluster with the guarantees of a real one, and with fault injection. */
 @NullMarked
 package org.tallyring.client.fake;
 

@@ -13,7 +13,7 @@ final class BackoffTest {
       new Backoff(Duration.ofMillis(10), Duration.ofMillis(65), new Random(3));
 
   @Test
-  void waitsDoubleUpToTheLongestAndAreDrawnFromTheUpperHalf() {
+  void delaysDoubleUpToTheMaximumWithJitter() {
     for (int limit : new int[] {10, 20, 40, 65, 65, 65}) {
       assertThat(backoff.next())
           .isBetween(Duration.ofMillis(limit).dividedBy(2), Duration.ofMillis(limit));
@@ -21,7 +21,7 @@ final class BackoffTest {
   }
 
   @Test
-  void aSuccessBeginsAgain() {
+  void resetRestartsFromTheFirstDelay() {
     backoff.next();
     backoff.next();
     backoff.reset();
@@ -30,7 +30,7 @@ final class BackoffTest {
   }
 
   @Test
-  void boundsThatMakeNoSenseAreRefused() {
+  void rejectsInvalidBounds() {
     assertThatThrownBy(() -> new Backoff(Duration.ofMillis(10), Duration.ofMillis(9), new Random()))
         .isInstanceOf(IllegalArgumentException.class);
     assertThatThrownBy(() -> new Backoff(Duration.ZERO, Duration.ofMillis(9), new Random()))

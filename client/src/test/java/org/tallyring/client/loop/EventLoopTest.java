@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Timeout;
 final class EventLoopTest {
 
   @Test
-  void tasksRunInTheirOrderOnOneDaemonThread() {
+  void runsTasksInOrderOnOneDaemonThread() {
     try (EventLoop loop = NetworkLoop.start("a-name")) {
       List<Integer> seen = new ArrayList<>();
       CompletableFuture<Thread> done = new CompletableFuture<>();
@@ -44,7 +44,7 @@ final class EventLoopTest {
 
   @Test
   @Timeout(30)
-  void afterTheEndTasksAreDroppedAndTheThreadEnds() throws InterruptedException {
+  void closeDropsTasksAndStopsTheThread() throws InterruptedException {
     EventLoop loop = NetworkLoop.start("a-name");
     CompletableFuture<Thread> thread = new CompletableFuture<>();
     CompletableFuture<String> never = new CompletableFuture<>();

@@ -5,8 +5,8 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An {@link EventLoop} whose clock is turned by hand: tasks run when the test says so, in its
- * thread.
+ * An {@link EventLoop} with a manual clock. Tasks run on the test's thread when it advances the
+ * clock.
  */
 public final class ManualLoop implements EventLoop {
 
@@ -45,12 +45,12 @@ public final class ManualLoop implements EventLoop {
     tasks.clear();
   }
 
-  /** Runs what is due. */
+  /** Runs the tasks that are due. */
   public void run() {
     advance(Duration.ZERO);
   }
 
-  /** Turns the clock, running each task at its time. */
+  /** Advances the clock, running each task at its scheduled time. */
   public void advance(Duration duration) {
     long end = nanoTime() + duration.toNanos();
     for (Runnable next = next(end); next != null; next = next(end)) {

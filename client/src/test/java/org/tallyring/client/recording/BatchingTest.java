@@ -17,7 +17,10 @@ import org.tallyring.client.fake.Fault;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
-/** When batches are sent, on a manual clock. Shard 0 owns the even ranges, shard 1 the odd ones. */
+/**
+ * Tests when batches are sent, on a manual clock. Shard 0 owns the even ranges, shard 1 the odd
+ * ones.
+ */
 final class BatchingTest {
 
   private static final int RANGES = 4;
@@ -42,7 +45,7 @@ final class BatchingTest {
   }
 
   @Test
-  void anAwaitedIncrementIsSentWithoutTimePassing() {
+  void sendsAnAwaitedIncrementImmediately() {
     long before = harness.loop.nanoTime();
     for (int call = 0; call < 10; call++) {
       CompletableFuture<RecordResult> result = harness.record("key-" + call, 1);
@@ -123,7 +126,7 @@ final class BatchingTest {
   }
 
   @Test
-  void anAwaitedIncrementTakesTheLingeringRowsOfItsRangeAlong() {
+  void sendsLingeringRowsWithAnAwaitedIncrementOfTheirRange() {
     recordWithoutResult(key(0, 0));
     recordWithoutResult(key(2, 0));
     harness.record(key(0, 1), 1);
@@ -133,7 +136,7 @@ final class BatchingTest {
   }
 
   @Test
-  void aFullBatchIsSentWithoutTimePassing() {
+  void sendsAFullBatchImmediately() {
     for (int row = 0; row < RecordingSettings.BATCH_ROWS; row++) {
       byte[] key = key(0, 0).getBytes(StandardCharsets.UTF_8);
       harness.recorder.record("clicks", key, Recorder.NO_USER, row + 1, Recorder.UNTIMED, null);

@@ -19,7 +19,7 @@ final class ByteBudgetTest {
   private final ByteBudget budget = new ByteBudget(100, 1000, clock::get);
 
   @Test
-  void aCallerWaitsForRoomAndGetsIt() {
+  void acquireBlocksUntilBytesAreReleased() {
     budget.acquire(80);
     CompletableFuture<Void> waiter = waiter(30);
 
@@ -31,7 +31,7 @@ final class ByteBudgetTest {
   }
 
   @Test
-  void aWaitEndsWithTheCallersPatienceAndLeavesNothingBehind() {
+  void acquireTimesOutWithoutLeakingBytes() {
     budget.acquire(80);
     CompletableFuture<Void> waiter = waiter(30);
 
@@ -55,7 +55,7 @@ final class ByteBudgetTest {
   }
 
   @Test
-  void closingEndsAllWaits() {
+  void closeFailsBlockedCallers() {
     budget.acquire(100);
     CompletableFuture<Void> waiter = waiter(1);
 
@@ -65,7 +65,7 @@ final class ByteBudgetTest {
   }
 
   @Test
-  void anInterruptedCallerIsToldAndStaysInterrupted() throws InterruptedException {
+  void interruptFailsTheCallerAndPreservesTheFlag() throws InterruptedException {
     budget.acquire(100);
     List<Object> seen = new ArrayList<>();
     Thread caller =
@@ -73,8 +73,8 @@ final class ByteBudgetTest {
             () -> {
               try {
                 budget.acquire(1);
-              } catch (TallyringException refused) {
-                seen.add(refused.reason());
+              } catch (TallyringException failure) {
+                seen.add(failure.reason());
                 seen.add(Thread.currentThread().isInterrupted());
               }
             });
@@ -88,9 +88,9 @@ final class ByteBudgetTest {
   }
 
   @Test
-  void manyCallersNeverHoldMoreThanTheLimit() {
+  void concurrentCallersNeverExceedTheLimit() {
     AtomicLong held = new AtomicLong();
-    AtomicLong most = new AtomicLong();
+    AtomicLong peak = new AtomicLong();
     List<CompletableFuture<Void>> callers = new ArrayList<>();
     for (int caller = 0; caller < 4; caller++) {
       callers.add(
@@ -98,7 +98,7 @@ final class ByteBudgetTest {
               () -> {
                 for (int i = 0; i < 5_000; i++) {
                   budget.acquire(40);
-                  most.accumulateAndGet(held.addAndGet(40), Math::max);
+                  peak.accumulateAndGet(held.addAndGet(40), Math::max);
                   held.addAndGet(-40);
                   budget.release(40);
                 }
@@ -107,7 +107,7 @@ final class ByteBudgetTest {
     }
     callers.forEach(CompletableFuture::join);
 
-    assertThat(most.get()).isLessThanOrEqualTo(100);
+    assertThat(peak.get()).isLessThanOrEqualTo(100);
     assertThat(budget.used()).isZero();
   }
 

@@ -23,7 +23,7 @@ final class ColumnsTest {
   private static final String[] METRICS = {"clicks", "views", "purchases"};
 
   @Test
-  void rowsThatAreAllAlikeLeaveTheirColumnsEmpty() {
+  void omitsColumnsWithOnlyDefaultValues() {
     Columns columns = new Columns(false);
     append(columns, Increment.of("clicks", "a"));
     append(columns, Increment.of("clicks", "bcd"));
@@ -44,7 +44,7 @@ final class ColumnsTest {
   }
 
   @Test
-  void theFirstEventIdMakesAColumnInWhichRowsWithoutOneAreEmpty() {
+  void encodesAMissingEventIdAsLengthZero() {
     Columns columns = new Columns(false);
     append(columns, Increment.of("clicks", "a"));
     append(columns, Increment.builder("clicks", "a").eventId(new byte[] {1, 0}).build());
@@ -58,7 +58,7 @@ final class ColumnsTest {
   }
 
   @Test
-  void theFirstTimeIsTheBaseOfAll() {
+  void encodesTimesAsOffsetsFromTheFirstRow() {
     Columns columns = new Columns(true);
     append(columns, Increment.builder("clicks", "a").eventTimeMillis(1000).build());
     append(columns, Increment.builder("clicks", "a").eventTimeMillis(990).build());
@@ -70,21 +70,21 @@ final class ColumnsTest {
   }
 
   @Property
-  void noRowChangesOnItsWayThroughTheColumns(
+  void rowsRoundTripUnchanged(
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 300) int rows,
       @ForAll boolean timed,
-      @ForAll boolean identified) {
+      @ForAll boolean withEventIds) {
     Random random = new Random(seed);
     List<Increment> increments = new ArrayList<>();
     Columns columns = new Columns(timed);
     BitSet dropped = new BitSet();
     for (int i = 0; i < rows; i++) {
-      increments.add(randomIncrement(random, timed, identified));
+      increments.add(randomIncrement(random, timed, withEventIds));
       append(columns, increments.get(i));
       dropped.set(i, random.nextInt(4) == 0);
     }
-    assertThat(columns.examples()).isEqualTo(increments);
+    assertThat(columns.toIncrements()).isEqualTo(increments);
     assertThat(message(columns, "shop", 200, 1L << 40)).isEqualTo(expected(increments, timed));
 
     List<Increment> kept = new ArrayList<>();
@@ -94,12 +94,12 @@ final class ColumnsTest {
       }
     }
     Columns rest = columns.without(dropped);
-    assertThat(rest.examples()).isEqualTo(kept);
+    assertThat(rest.toIncrements()).isEqualTo(kept);
     assertThat(rest.rows()).isEqualTo(kept.size());
   }
 
   @Test
-  void incrementsAlikeAreOneRow() {
+  void mergesIdenticalIncrementsIntoOneRow() {
     Columns columns = new Columns(false);
     append(columns, Increment.of("clicks", "a"));
     append(columns, Increment.builder("clicks", "b").delta(-2).build());
@@ -128,7 +128,7 @@ final class ColumnsTest {
   }
 
   @Test
-  void labelsBelongToRows() {
+  void storesLabelsPerRow() {
     Columns columns = new Columns(false);
     append(columns, Increment.of("clicks", "a"));
     Increment german = Increment.builder("clicks", "b").label("country", "DE").build();
@@ -141,7 +141,7 @@ final class ColumnsTest {
         .extracting(LabelSet::getLabelsMap)
         .containsExactly(Map.of("country", "DE"), Map.of("country", "FR"));
     assertThat(message.getLabelSetIndexesList()).containsExactly(0, 1, 2, 1);
-    assertThat(columns.examples().get(1)).isEqualTo(german);
+    assertThat(columns.toIncrements().get(1)).isEqualTo(german);
     Labels labels = Labels.NONE.with("country", "DE");
     assertThat(columns.hasLabels(3, labels)).isTrue();
     assertThat(columns.hasLabels(2, labels)).isFalse();
@@ -155,13 +155,13 @@ final class ColumnsTest {
   }
 
   @Test
-  void shardsThatCanReadItGetEachKeyAndEachValueOnce() {
+  void compactEncodingWritesEachKeyAndLabelValueOnce() {
     Columns columns = new Columns(false);
     append(columns, Increment.builder("clicks", "long-key").label("country", "DE").build());
     append(columns, Increment.of("clicks", "b"));
-    columns.appendAgain(0, "clicks", 1, Columns.UNTIMED, null);
+    columns.appendWithSharedKey(0, "clicks", 1, Columns.UNTIMED, null);
     columns.setLabels(Labels.NONE.with("device", "phone").with("country", "DE"));
-    columns.appendAgain(1, "clicks", 1, Columns.UNTIMED, null);
+    columns.appendWithSharedKey(1, "clicks", 1, Columns.UNTIMED, null);
     columns.setLabels(Labels.NONE.with("country", "FR"));
 
     RecordBatch compact = message(columns, true);
@@ -174,18 +174,18 @@ final class ColumnsTest {
     assertThat(compact.getLabelSetIndexesList()).containsExactly(1, 0, 2, 3);
     assertThat(compact.getLabelSetsList()).isEmpty();
 
-    RecordBatch whole = message(columns, false);
-    assertThat(whole.getKeys().toStringUtf8()).isEqualTo("long-keyblong-keyb");
-    assertThat(whole.getKeyLengthsList()).containsExactly(8, 1, 8, 1);
-    assertThat(whole.getKeyRowsList()).isEmpty();
-    assertThat(whole.getLabelSetsList())
+    RecordBatch plain = message(columns, false);
+    assertThat(plain.getKeys().toStringUtf8()).isEqualTo("long-keyblong-keyb");
+    assertThat(plain.getKeyLengthsList()).containsExactly(8, 1, 8, 1);
+    assertThat(plain.getKeyRowsList()).isEmpty();
+    assertThat(plain.getLabelSetsList())
         .extracting(LabelSet::getLabelsMap)
         .containsExactly(
             Map.of("country", "DE"),
             Map.of("country", "DE", "device", "phone"),
             Map.of("country", "FR"));
-    assertThat(whole.getLabelNamesList()).isEmpty();
-    assertThat(columns.examples().get(2))
+    assertThat(plain.getLabelNamesList()).isEmpty();
+    assertThat(columns.toIncrements().get(2))
         .isEqualTo(
             Increment.builder("clicks", "long-key")
                 .label("country", "DE")
@@ -200,11 +200,11 @@ final class ColumnsTest {
   }
 
   @Test
-  void withTooManyNamesOfLabelsABatchIsWhole() {
+  void fallsBackToPlainEncodingWithTooManyLabelNames() {
     Columns columns = new Columns(false);
     append(columns, Increment.of("clicks", "a"));
     for (String name : List.of("a", "b", "c", "d", "e")) {
-      columns.appendAgain(0, "clicks", 1, Columns.UNTIMED, null);
+      columns.appendWithSharedKey(0, "clicks", 1, Columns.UNTIMED, null);
       columns.setLabels(Labels.NONE.with(name, "x"));
     }
     assertThat(message(columns, true)).isEqualTo(message(columns, false));
@@ -219,7 +219,7 @@ final class ColumnsTest {
     return message(columns, namespace, rangeId, sequence, false);
   }
 
-  /** Read by protobuf's own parser. */
+  /** Encodes the columns and parses them with the generated protobuf parser. */
   private static RecordBatch message(
       Columns columns, String namespace, int rangeId, long sequence, boolean compact) {
     try {
@@ -229,7 +229,7 @@ final class ColumnsTest {
     }
   }
 
-  /** What the columns are to be read as. */
+  /** The expected message, built with the generated protobuf builder. */
   private static RecordBatch expected(List<Increment> rows, boolean timed) {
     RecordBatch.Builder batch =
         RecordBatch.newBuilder().setNamespace("shop").setRangeId(200).setSequence(1L << 40);
@@ -274,7 +274,7 @@ final class ColumnsTest {
     return batch.build();
   }
 
-  private static Increment randomIncrement(Random random, boolean timed, boolean identified) {
+  private static Increment randomIncrement(Random random, boolean timed, boolean withEventIds) {
     Increment.Builder increment =
         Increment.builder(
             METRICS[random.nextInt(random.nextBoolean() ? 1 : METRICS.length)],
@@ -288,7 +288,7 @@ final class ColumnsTest {
     if (random.nextInt(3) == 0) {
       increment.user("user-" + random.nextInt(1000));
     }
-    if (identified && random.nextInt(3) > 0) {
+    if (withEventIds && random.nextInt(3) > 0) {
       byte[] id = new byte[1 + random.nextInt(16)];
       random.nextBytes(id);
       increment.eventId(id);

@@ -19,60 +19,59 @@ import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Random faults against the promise: each increment counts exactly once, and those of a key in
- * order.
+ * Checks under random faults that each increment counts exactly once, and in order per key.
  *
- * <p>Every increment has a delta of its own, so the ledgers tell which were applied, how often and
- * in which order. Some have an event id, and some of these are recorded twice. A run follows from
- * its seed alone; a failing one is repeated with {@code -Dtallyring.seed=N}.
+ * <p>Every awaited increment has a unique delta, so the ledgers show which were applied, how often
+ * and in which order. Some have an event id, and some of those are recorded twice. A run is
+ * determined by its seed; reproduce a failure with {@code -Dtallyring.seed=N}.
  */
 final class ExactlyOnceTest {
 
   private static final int RUNS = 200;
   private static final int INCREMENTS = 400;
 
-  /** The delta of those whose result nobody asks for. */
-  private static final long UNASKED = -1;
+  /** The delta that marks fire-and-forget increments. */
+  private static final long FIRE_AND_FORGET_DELTA = -1;
 
-  private static final Duration LONGEST_DELAY = Duration.ofMillis(20);
+  private static final Duration MAX_DELAY = Duration.ofMillis(20);
   private static final Fault[] FAULTS = Fault.values();
 
   @Test
-  void everyIncrementCountsOnceAndInOrderWhateverBreaks() {
+  void everyIncrementCountsOnceAndInOrderUnderFaults() {
     runAll(false);
   }
 
   @Test
-  void evenWhenSessionsAreForgottenNothingCountsTwiceAndNothingIsLostInSilence() {
+  void sessionExpiryCausesNoDoubleCountOrSilentLoss() {
     runAll(true);
   }
 
-  private static void runAll(boolean forgetful) {
+  private static void runAll(boolean expireSessions) {
     Long chosen = Long.getLong("tallyring.seed");
     long first = chosen == null ? new Random().nextLong() : chosen;
     int runs = chosen == null ? RUNS : 1;
-    System.out.printf("ExactlyOnceTest: forgetful=%s, seeds from %d%n", forgetful, first);
+    System.out.printf("ExactlyOnceTest: forgetful=%s, seeds from %d%n", expireSessions, first);
     for (long seed = first; seed < first + runs; seed++) {
-      new Run(seed, forgetful).check();
+      new Run(seed, expireSessions).check();
     }
   }
 
-  /** One random history. */
+  /** One randomized run. */
   private static final class Run {
 
     private final long seed;
-    private final boolean forgetful;
+    private final boolean expireSessions;
     private final Random random;
     private final Map<Long, CompletableFuture<RecordResult>> results = new HashMap<>();
-    private final Map<Long, CompletableFuture<RecordResult>> repeats = new HashMap<>();
+    private final Map<Long, CompletableFuture<RecordResult>> retries = new HashMap<>();
     private final Map<Long, String> keys = new HashMap<>();
 
-    /** How many increments alike of a key were recorded without asking for the result. */
-    private final Map<String, Integer> unasked = new HashMap<>();
+    /** The number of identical fire-and-forget increments per key. */
+    private final Map<String, Integer> fireAndForget = new HashMap<>();
 
-    Run(long seed, boolean forgetful) {
+    Run(long seed, boolean expireSessions) {
       this.seed = seed;
-      this.forgetful = forgetful;
+      this.expireSessions = expireSessions;
       random = new Random(seed);
     }
 
@@ -80,31 +79,30 @@ final class ExactlyOnceTest {
       try (RecorderHarness harness =
           new RecorderHarness(4, 3, Duration.ofHours(1), 64 << 20, seed)) {
         int faultPercent = random.nextInt(40);
-        harness.cluster.delays(
-            () -> Duration.ofMillis(random.nextInt((int) LONGEST_DELAY.toMillis())));
+        harness.cluster.delays(() -> Duration.ofMillis(random.nextInt((int) MAX_DELAY.toMillis())));
         harness.cluster.hints(random.nextBoolean());
         harness.cluster.faults(
             request -> random.nextInt(100) < faultPercent ? fault() : Fault.NONE);
         for (long id = 1; id <= INCREMENTS; id++) {
           record(harness, id);
-          recordUnasked(harness);
+          recordFireAndForget(harness);
           if (random.nextInt(8) == 0) {
             harness.advance(Duration.ofMillis(random.nextInt(60)));
           }
-          disturb(harness);
+          injectClusterFaults(harness);
         }
         harness.cluster.faults(request -> Fault.NONE);
         harness.cluster.publish();
         harness.advance(Duration.ofMinutes(5));
         verify(harness.cluster.rows());
-        verifyUnasked(harness);
+        verifyFireAndForget(harness);
       }
     }
 
     private Fault fault() {
       Fault fault = FAULTS[random.nextInt(FAULTS.length)];
-      // Nothing comes an hour late, which is how long sessions are remembered at least.
-      return forgetful && fault == Fault.CUT_AND_LATE ? Fault.CUT_BEFORE : fault;
+      // Real sessions are retained for at least 1 hour, and no batch arrives that late.
+      return expireSessions && fault == Fault.CUT_AND_LATE ? Fault.CUT_BEFORE : fault;
     }
 
     private void record(RecorderHarness harness, long id) {
@@ -116,29 +114,29 @@ final class ExactlyOnceTest {
       String eventId = random.nextInt(4) == 0 ? "event-" + id : null;
       results.put(id, harness.record(metric, key, id, time, eventId));
       if (eventId != null && random.nextInt(3) == 0) {
-        // The caller records it once more, as if nothing had been recorded.
-        repeats.put(id, harness.record(metric, key, id, time, eventId));
+        // The caller retries, as if the first call had failed.
+        retries.put(id, harness.record(metric, key, id, time, eventId));
       }
     }
 
-    private void recordUnasked(RecorderHarness harness) {
+    private void recordFireAndForget(RecorderHarness harness) {
       for (int i = random.nextInt(6); i > 0; i--) {
         String key = (random.nextInt(50) == 0 ? "bad-" : "hot-") + random.nextInt(5);
-        unasked.merge(key, 1, Integer::sum);
+        fireAndForget.merge(key, 1, Integer::sum);
         harness.recorder.record(
             "clicks",
             key.getBytes(StandardCharsets.UTF_8),
             Recorder.NO_USER,
-            UNASKED,
+            FIRE_AND_FORGET_DELTA,
             Recorder.UNTIMED,
             null);
       }
     }
 
-    private void verifyUnasked(RecorderHarness harness) {
+    private void verifyFireAndForget(RecorderHarness harness) {
       Map<String, Integer> applied = new HashMap<>();
       for (FakeLedger.Row row : harness.cluster.rows()) {
-        if (row.delta() == UNASKED) {
+        if (row.delta() == FIRE_AND_FORGET_DELTA) {
           applied.merge(row.key(), 1, Integer::sum);
         }
       }
@@ -148,17 +146,17 @@ final class ExactlyOnceTest {
         (failure.cause().isInDoubt() ? inDoubt : failed)
             .merge(failure.increment().key(), 1, Integer::sum);
       }
-      unasked.forEach(
+      fireAndForget.forEach(
           (key, recorded) -> {
-            int most = recorded - failed.getOrDefault(key, 0);
+            int max = recorded - failed.getOrDefault(key, 0);
             assertThat(applied.getOrDefault(key, 0))
                 .as("seed %d, increments alike of %s", seed, key)
-                .isBetween(most - inDoubt.getOrDefault(key, 0), most);
+                .isBetween(max - inDoubt.getOrDefault(key, 0), max);
           });
-      assertThat(forgetful || inDoubt.isEmpty()).as("seed %d: in doubt", seed).isTrue();
+      assertThat(expireSessions || inDoubt.isEmpty()).as("seed %d: in doubt", seed).isTrue();
     }
 
-    private void disturb(RecorderHarness harness) {
+    private void injectClusterFaults(RecorderHarness harness) {
       if (random.nextInt(60) == 0) {
         int range = random.nextInt(harness.cluster.rangeCount());
         if (random.nextBoolean()) {
@@ -170,11 +168,11 @@ final class ExactlyOnceTest {
       if (random.nextInt(80) == 0) {
         harness.cluster.cut(random.nextInt(3));
       }
-      if (forgetful && random.nextInt(100) == 0) {
+      if (expireSessions && random.nextInt(100) == 0) {
         harness
             .cluster
             .ledger(random.nextInt(harness.cluster.rangeCount()))
-            .forgetSessions(harness.loop.nanoTime(), LONGEST_DELAY);
+            .forgetSessions(harness.loop.nanoTime(), MAX_DELAY);
       }
     }
 
@@ -182,7 +180,7 @@ final class ExactlyOnceTest {
       Map<Long, Integer> applied = new HashMap<>();
       Map<String, List<Long>> byKey = new HashMap<>();
       for (FakeLedger.Row row : rows) {
-        if (row.delta() == UNASKED) {
+        if (row.delta() == FIRE_AND_FORGET_DELTA) {
           continue;
         }
         applied.merge(row.delta(), 1, Integer::sum);
@@ -193,23 +191,23 @@ final class ExactlyOnceTest {
     }
 
     private void verify(long id, CompletableFuture<RecordResult> result, int times) {
-      String what = "seed " + seed + ", increment " + id + " of " + keys.get(id);
-      assertThat(result).as(what).isDone();
-      CompletableFuture<RecordResult> repeat = repeats.getOrDefault(id, result);
-      assertThat(repeat).as(what).isDone();
-      if (!result.isCompletedExceptionally() || !repeat.isCompletedExceptionally()) {
-        assertThat(times).as(what).isEqualTo(1);
+      String description = "seed " + seed + ", increment " + id + " of " + keys.get(id);
+      assertThat(result).as(description).isDone();
+      CompletableFuture<RecordResult> retry = retries.getOrDefault(id, result);
+      assertThat(retry).as(description).isDone();
+      if (!result.isCompletedExceptionally() || !retry.isCompletedExceptionally()) {
+        assertThat(times).as(description).isEqualTo(1);
         return;
       }
       TallyringException failure = RecorderHarness.failureOf(result);
       if (failure.isInDoubt()) {
-        assertThat(forgetful).as(what + ": in doubt").isTrue();
-        assertThat(times).as(what).isLessThanOrEqualTo(1);
+        assertThat(expireSessions).as(description + ": in doubt").isTrue();
+        assertThat(times).as(description).isLessThanOrEqualTo(1);
       } else {
-        assertThat(times).as(what).isZero();
-        // A metric that does not exist takes its whole batch with it.
+        assertThat(times).as(description).isZero();
+        // An unknown metric fails its whole batch.
         if (failure.reason() != ErrorReason.ERROR_REASON_METRIC_NOT_FOUND) {
-          assertThat(keys.get(id)).as(what + ": " + failure.getMessage()).startsWith("bad");
+          assertThat(keys.get(id)).as(description + ": " + failure.getMessage()).startsWith("bad");
         }
       }
     }

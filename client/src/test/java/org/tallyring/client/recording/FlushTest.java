@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.client.RecordResult;
 
 /**
- * What a flush waits for, where callbacks run only when the test lets them: the thread that runs
- * them may be as slow as it likes.
+ * Tests that a flush waits for callbacks. The test runs them manually, to simulate a slow callback
+ * thread.
  */
 final class FlushTest {
 
@@ -27,7 +27,7 @@ final class FlushTest {
     harness.close();
   }
 
-  private void recordRefused() {
+  private void recordRejected() {
     harness.recorder.record(
         "unknown",
         "a".getBytes(StandardCharsets.UTF_8),
@@ -41,7 +41,7 @@ final class FlushTest {
     return CompletableFuture.runAsync(harness.recorder::flush, task -> new Thread(task).start());
   }
 
-  /** Runs the loop until a flush has gone as far as it can without a callback. */
+  /** Runs the loop until this many callbacks are queued, or the flush is done. */
   private void runUntilCallbacks(int number, CompletableFuture<Void> flush) {
     await()
         .until(
@@ -56,10 +56,10 @@ final class FlushTest {
   }
 
   @Test
-  void aFlushAfterARefusalReturnsOnlyWhenTheListenerHasHeardOfIt() {
-    recordRefused();
+  void flushAfterARejectionWaitsForTheFailureListener() {
+    recordRejected();
     harness.advance(Duration.ofMillis(50));
-    // The batch has ended: nothing but the listener is left to wait for.
+    // The batch has failed, so only the listener is still pending.
     assertThat(harness.recorder.totals().failed()).isEqualTo(1);
     assertThat(callbacks).hasSize(1);
 
@@ -75,8 +75,8 @@ final class FlushTest {
   }
 
   @Test
-  void aFlushBeforeTheAnswerReturnsOnlyWhenTheListenerHasHeardOfIt() {
-    recordRefused();
+  void flushBeforeARejectionWaitsForTheFailureListener() {
+    recordRejected();
 
     CompletableFuture<Void> flush = flush();
     runUntilCallbacks(1, flush);

@@ -1,9 +1,9 @@
 package org.tallyring.client.recording;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.tallyring.client.recording.Intake.Taken.ADDED;
-import static org.tallyring.client.recording.Intake.Taken.FIRST;
-import static org.tallyring.client.recording.Intake.Taken.REPEATED;
+import static org.tallyring.client.recording.Intake.AppendResult.ADDED;
+import static org.tallyring.client.recording.Intake.AppendResult.FIRST;
+import static org.tallyring.client.recording.Intake.AppendResult.REPEATED;
 
 import java.util.List;
 import java.util.stream.LongStream;
@@ -15,7 +15,7 @@ class IntakeMergingTest {
   void mergesEqualIncrementsButNoDecrements() {
     Intake intake = new Intake(() -> 0, batch -> {});
 
-    List<Intake.Taken> taken =
+    List<Intake.AppendResult> results =
         LongStream.of(1, 1, -1, -1)
             .mapToObj(
                 delta ->
@@ -33,6 +33,6 @@ class IntakeMergingTest {
                         null))
             .toList();
 
-    assertThat(taken).containsExactly(FIRST, REPEATED, ADDED, ADDED);
+    assertThat(results).containsExactly(FIRST, REPEATED, ADDED, ADDED);
   }
 }

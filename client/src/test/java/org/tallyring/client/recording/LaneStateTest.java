@@ -17,7 +17,7 @@ final class LaneStateTest {
           LaneState.CLOSED, Set.of());
 
   @Test
-  void everyPairOfStatesIsEitherALegalMoveOrRefused() {
+  void allowsOnlyLegalTransitions() {
     for (LaneState from : LaneState.values()) {
       for (LaneState to : LaneState.values()) {
         if (LEGAL.getOrDefault(from, Set.of()).contains(to)) {

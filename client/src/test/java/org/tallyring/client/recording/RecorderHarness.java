@@ -17,7 +17,7 @@ import org.tallyring.client.fake.FakeCluster;
 import org.tallyring.client.loop.ManualLoop;
 import org.tallyring.client.topology.TopologyFeed;
 
-/** A recorder and a fake cluster on one clock that the test turns: every run repeats exactly. */
+/** A recorder and a fake cluster on one manual clock, so that every run is deterministic. */
 final class RecorderHarness implements AutoCloseable {
 
   final ManualLoop loop = new ManualLoop();
@@ -34,7 +34,7 @@ final class RecorderHarness implements AutoCloseable {
     this(ranges, shards, deadline, maxBytes, seed, Runnable::run);
   }
 
-  /** Callbacks run where the test says. */
+  /** Runs callbacks on the given executor. */
   RecorderHarness(
       int ranges, int shards, Duration deadline, long maxBytes, long seed, Executor callbacks) {
     cluster = new FakeCluster(ranges, shards, loop).start();
@@ -47,7 +47,7 @@ final class RecorderHarness implements AutoCloseable {
     loop.run();
   }
 
-  /** A recorder beside the first one, as another process would have it. */
+  /** Creates an additional recorder, which stands for another process. */
   Recorder anotherRecorder(long seed) {
     return new Recorder(settings, feed, channels, loop, callbacks, new Random(seed));
   }
@@ -76,7 +76,6 @@ final class RecorderHarness implements AutoCloseable {
         Labels.NONE);
   }
 
-  /** Turns the clock. */
   void advance(Duration duration) {
     loop.advance(duration);
   }
@@ -85,8 +84,8 @@ final class RecorderHarness implements AutoCloseable {
     try {
       future.join();
     } catch (CompletionException failure) {
-      if (failure.getCause() instanceof TallyringException told) {
-        return told;
+      if (failure.getCause() instanceof TallyringException cause) {
+        return cause;
       }
       throw failure;
     }

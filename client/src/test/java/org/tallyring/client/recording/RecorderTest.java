@@ -20,7 +20,7 @@ import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** One range on two shards, on a clock that the test turns. */
+/** Tests the recorder with one range and two shards, on a manual clock. */
 final class RecorderTest {
 
   private static final Duration DEADLINE = Duration.ofSeconds(20);
@@ -50,13 +50,13 @@ final class RecorderTest {
   }
 
   @Test
-  void incrementsAlikeTravelAsOneRowAndAllCount() {
+  void mergesIdenticalIncrementsAndCountsThemAll() {
     byte[] key = "hot".getBytes(StandardCharsets.UTF_8);
     for (int i = 0; i < 5_000; i++) {
       harness.recorder.record("clicks", key, Recorder.NO_USER, 2, Recorder.UNTIMED, null);
     }
     assertThat(harness.recorder.bytesInFlight()).isLessThan(100);
-    CompletableFuture<RecordResult> asked = harness.record("hot", 2);
+    CompletableFuture<RecordResult> awaited = harness.record("hot", 2);
     harness.recorder.record("clicks", key, Recorder.NO_USER, 2, 4000, null);
     harness.recorder.record("clicks", key, Recorder.NO_USER, 2, 4000, new byte[] {1});
     harness.recorder.record("clicks", key, new byte[] {'u'}, 2, 4000, null);
@@ -64,7 +64,7 @@ final class RecorderTest {
 
     assertThat(harness.cluster.rows()).hasSize(5_004).allMatch(row -> row.delta() == 2);
     assertThat(harness.recorder.totals()).isEqualTo(new RecordTotals(5_004, 0, 0, 0));
-    assertThat(asked).isCompletedWithValue(RecordResult.APPLIED);
+    assertThat(awaited).isCompletedWithValue(RecordResult.APPLIED);
     assertThat(harness.recorder.bytesInFlight()).isZero();
   }
 
@@ -128,13 +128,14 @@ final class RecorderTest {
 
     assertThat(harness.recorder.totals().applied())
         .isEqualTo(3L * RecordingSettings.BATCHES_IN_FLIGHT);
-    // One in each of those that could be sent, one that waited for them, and all others together.
+    // One row in each batch that could be sent and in the first queued one; the other rows share
+    // batches.
     assertThat(sent.subList(0, RecordingSettings.BATCHES_IN_FLIGHT + 1)).containsOnly(1);
     assertThat(sent.size()).isLessThan(2 * RecordingSettings.BATCHES_IN_FLIGHT);
   }
 
   @Test
-  void whenThereIsNoRoomRecordingWaitsAndIsRefusedAtTheDeadline() {
+  void aFullBufferBlocksRecordingUntilTheDeadline() {
     harness.cluster.faults(request -> Fault.ANSWER_LOST);
     AtomicInteger recorded = new AtomicInteger();
     CompletableFuture<Void> caller =
@@ -159,15 +160,15 @@ final class RecorderTest {
               return caller.isDone();
             });
 
-    // What is in doubt keeps its room, so there was none.
+    // Batches in doubt keep their budget, so the buffer stayed full.
     assertThat(recorded.get()).isEqualTo((int) (MAX_BYTES / 512));
-    TallyringException refused = failureOf(caller);
-    assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
-    assertThat(refused.isInDoubt()).isFalse();
+    TallyringException rejected = failureOf(caller);
+    assertThat(rejected.reason()).isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+    assertThat(rejected.isInDoubt()).isFalse();
   }
 
   @Test
-  void whatWasNeverSentFailsDefinitelyAtTheDeadline() {
+  void anUnsentBatchFailsDefinitelyAtTheDeadline() {
     harness.cluster.stop(0);
     harness.cluster.stop(1);
     harness.loop.run();
@@ -184,7 +185,7 @@ final class RecorderTest {
   }
 
   @Test
-  void whatWasSentIsInDoubtAtTheDeadlineAndItsNumberIsStillSettled() {
+  void aSentBatchIsInDoubtAtTheDeadlineAndIsStillRetried() {
     harness.cluster.faults(request -> Fault.ANSWER_LOST);
     CompletableFuture<RecordResult> first = harness.record("a", 1);
     harness.advance(DEADLINE.plus(DEADLINE.dividedBy(10)));
@@ -205,7 +206,7 @@ final class RecorderTest {
   }
 
   @Test
-  void aRefusedRowFailsAloneAndItsBatchKeepsItsNumber() {
+  void aRejectedRowFailsAloneAndTheSessionContinues() {
     CompletableFuture<RecordResult> good = harness.record("a", 1);
     CompletableFuture<RecordResult> bad = harness.record("bad", 2);
     CompletableFuture<RecordResult> better = harness.record("b", 3);
@@ -235,11 +236,11 @@ final class RecorderTest {
 
   @Test
   void anEventIdCountsOnceWithinABatchAndAcrossBatches() {
-    CompletableFuture<RecordResult> first = identified("a", 1, "x");
-    CompletableFuture<RecordResult> again = identified("a", 1, "x");
+    CompletableFuture<RecordResult> first = recordWithEventId("a", 1, "x");
+    CompletableFuture<RecordResult> again = recordWithEventId("a", 1, "x");
     CompletableFuture<RecordResult> other = harness.record("a", 2);
     harness.advance(Duration.ofMillis(50));
-    CompletableFuture<RecordResult> later = identified("a", 1, "x");
+    CompletableFuture<RecordResult> later = recordWithEventId("a", 1, "x");
     harness.advance(Duration.ofMillis(50));
 
     assertThat(first).isCompletedWithValue(RecordResult.APPLIED);
@@ -252,18 +253,18 @@ final class RecorderTest {
   }
 
   @Test
-  void aContradictedEventIdIsRefusedAloneAndTheOtherRowsKeepTheirIds() {
-    identified("a", 1, "x");
-    identified("b", 5, "y");
+  void anEventIdConflictFailsOnlyItsOwnRow() {
+    recordWithEventId("a", 1, "x");
+    recordWithEventId("b", 5, "y");
     harness.advance(Duration.ofMillis(50));
-    CompletableFuture<RecordResult> contradicted = identified("a", 2, "x");
-    CompletableFuture<RecordResult> repeated = identified("b", 5, "y");
-    CompletableFuture<RecordResult> fresh = identified("b", 6, "z");
+    CompletableFuture<RecordResult> conflicting = recordWithEventId("a", 2, "x");
+    CompletableFuture<RecordResult> repeated = recordWithEventId("b", 5, "y");
+    CompletableFuture<RecordResult> fresh = recordWithEventId("b", 6, "z");
     harness.advance(Duration.ofMillis(50));
 
-    assertThat(failureOf(contradicted).reason())
+    assertThat(failureOf(conflicting).reason())
         .isEqualTo(ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT);
-    assertThat(failureOf(contradicted).isInDoubt()).isFalse();
+    assertThat(failureOf(conflicting).isInDoubt()).isFalse();
     assertThat(repeated).isCompletedWithValue(RecordResult.DUPLICATE);
     assertThat(fresh).isCompletedWithValue(RecordResult.APPLIED);
     assertThat(harness.cluster.rows())
@@ -271,24 +272,25 @@ final class RecorderTest {
         .containsExactly(1L, 5L, 6L);
   }
 
-  private CompletableFuture<RecordResult> identified(String key, long delta, String eventId) {
+  private CompletableFuture<RecordResult> recordWithEventId(
+      String key, long delta, String eventId) {
     return harness.record("clicks", key, delta, Recorder.UNTIMED, eventId);
   }
 
   @Test
-  void aBatchThatIsRefusedForGoodLeavesNoHole() {
-    CompletableFuture<RecordResult> refused = harness.record("unknown", "a", 1, Recorder.UNTIMED);
+  void aPermanentlyRejectedBatchLeavesNoSequenceGap() {
+    CompletableFuture<RecordResult> rejected = harness.record("unknown", "a", 1, Recorder.UNTIMED);
     harness.recorder.sendNow();
     CompletableFuture<RecordResult> next = harness.record("a", 2);
     harness.advance(Duration.ofMillis(50));
 
-    assertThat(failureOf(refused).reason()).isEqualTo(ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
+    assertThat(failureOf(rejected).reason()).isEqualTo(ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
     assertThat(next).isCompletedWithValue(RecordResult.APPLIED);
     assertThat(harness.cluster.ledger(0).sessions()).isEqualTo(1);
   }
 
   @Test
-  void anIdleSessionThatWasForgottenIsReplacedUnnoticed() {
+  void replacesAnExpiredIdleSessionTransparently() {
     harness.record("a", 1);
     harness.advance(Duration.ofMillis(50));
     harness.cluster.ledger(0).forgetAllSessions();
@@ -301,7 +303,7 @@ final class RecorderTest {
   }
 
   @Test
-  void aBatchWhoseAnswerWasLostIsInDoubtWhenItsSessionIsForgotten() {
+  void aBatchWithALostResponseIsInDoubtIfItsSessionExpires() {
     harness.record("a", 1);
     harness.advance(Duration.ofMillis(50));
     harness.cluster.faults(request -> Fault.CUT_AFTER);
@@ -320,12 +322,12 @@ final class RecorderTest {
   }
 
   @Test
-  void aFirstBatchInDoubtIsNotSentAgainWhenItsSessionMayBeForgotten() {
+  void doesNotRetryAFirstBatchInDoubtIfItsSessionMayHaveExpired() {
     harness.cluster.faults(request -> Fault.ANSWER_LOST);
     CompletableFuture<RecordResult> lost = harness.record("a", 1);
     harness.advance(Duration.ofSeconds(11));
     harness.cluster.stop(0);
-    harness.advance(RecordingSettings.SESSION_TRUST.plusMinutes(31));
+    harness.advance(RecordingSettings.MAX_SESSION_DOUBT.plusMinutes(31));
     harness.cluster.ledger(0).forgetAllSessions();
     harness.cluster.faults(request -> Fault.NONE);
     harness.cluster.start(0);
@@ -338,23 +340,23 @@ final class RecorderTest {
   }
 
   @Test
-  void onlyTheRetryOfAnAttemptInDoubtAsksForAFinalRejection() {
+  void onlyTheRetryOfAnAttemptInDoubtRequestsAFinalRejection() {
     List<Fault> faults = List.of(Fault.OVERLOADED, Fault.CUT_BEFORE, Fault.NONE);
-    List<Boolean> asked = new ArrayList<>();
+    List<Boolean> finalRejectionFlags = new ArrayList<>();
     harness.cluster.faults(
         request -> {
-          asked.add(request.getBatch().getRejectionIsFinal());
-          return faults.get(asked.size() - 1);
+          finalRejectionFlags.add(request.getBatch().getRejectionIsFinal());
+          return faults.get(finalRejectionFlags.size() - 1);
         });
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofSeconds(5));
 
     assertThat(result).isCompletedWithValue(RecordResult.APPLIED);
-    assertThat(asked).containsExactly(false, false, true);
+    assertThat(finalRejectionFlags).containsExactly(false, false, true);
   }
 
   @Test
-  void aLostAnswerIsAskedForAgainAndCountsOnce() {
+  void retriesAfterALostResponseAndCountsOnce() {
     harness.cluster.faults(request -> Fault.CUT_AFTER);
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofMillis(3));
@@ -366,12 +368,12 @@ final class RecorderTest {
     assertThat(harness.recorder.totals()).isEqualTo(new RecordTotals(1, 0, 0, 0));
   }
 
-  /** Whether the event id had counted before, only the lost answer said. */
+  /** Only the lost response said whether the event id was already counted. */
   @Test
-  void anEventIdWhoseAnswerWasLostIsADuplicateAndTheOthersOfItsBatchAreNot() {
+  void reportsOnlyRowsWithEventIdsAsDuplicatesAfterALostResponse() {
     harness.cluster.faults(request -> Fault.CUT_AFTER);
     CompletableFuture<RecordResult> plain = harness.record("a", 1);
-    CompletableFuture<RecordResult> event = identified("a", 2, "x");
+    CompletableFuture<RecordResult> event = recordWithEventId("a", 2, "x");
     harness.advance(Duration.ofMillis(3));
     harness.cluster.faults(request -> Fault.NONE);
     harness.advance(Duration.ofSeconds(1));
@@ -383,7 +385,7 @@ final class RecorderTest {
   }
 
   @Test
-  void aShardThatNamesTheOwnerIsBelievedAtOnce() {
+  void followsAnOwnerHintImmediately() {
     harness.cluster.moveSilently(0, 1);
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofMillis(3));
@@ -392,7 +394,7 @@ final class RecorderTest {
   }
 
   @Test
-  void withoutAHintANewPictureEndsTheWait() {
+  void withoutAHintATopologyUpdateEndsTheBackoff() {
     harness.cluster.hints(false);
     harness.cluster.moveSilently(0, 1);
     CompletableFuture<RecordResult> result = harness.record("a", 1);
@@ -406,7 +408,7 @@ final class RecorderTest {
   }
 
   @Test
-  void aFormerOwnerThatNeverAnswersDoesNotHoldUpTheNextOne() {
+  void anUnresponsiveFormerOwnerDoesNotDelayFailover() {
     harness.cluster.faults(request -> Fault.ANSWER_LOST);
     CompletableFuture<RecordResult> result = harness.record("a", 1);
     harness.advance(Duration.ofMillis(3));
@@ -420,7 +422,7 @@ final class RecorderTest {
   }
 
   @Test
-  void aRangeThatTakesNothingIsAskedWithTheFirstBatchAloneAndMoreAndMoreSeldom() {
+  void probesAnUnavailableRangeWithOneBatchAndBackoff() {
     List<Long> sequences = new ArrayList<>();
     List<Long> times = new ArrayList<>();
     harness.cluster.faults(
@@ -437,7 +439,7 @@ final class RecorderTest {
     harness.loop.run();
     int first = sequences.size();
 
-    harness.advance(RecordingSettings.SUSPICION.minusMillis(500));
+    harness.advance(RecordingSettings.STALE_TOPOLOGY_AFTER.minusMillis(500));
     int last = sequences.size() - 1;
     long firstWait = times.get(first) - times.get(first - 1);
     assertThat(sequences.subList(first, last + 1)).containsOnly(1L);
@@ -454,7 +456,7 @@ final class RecorderTest {
   }
 
   @Test
-  void noMoreBatchesAreOnTheirWayThanAllowed() {
+  void limitsTheBatchesInFlight() {
     AtomicInteger arrived = new AtomicInteger();
     harness.cluster.faults(
         request -> {
@@ -471,7 +473,7 @@ final class RecorderTest {
   }
 
   @Test
-  void afterTheEndNothingIsTaken() {
+  void closeFlushesAndRejectsNewIncrements() {
     CompletableFuture<RecordResult> last = harness.record("a", 1);
     CompletableFuture<Void> closing =
         CompletableFuture.runAsync(harness.recorder::close, task -> new Thread(task).start());

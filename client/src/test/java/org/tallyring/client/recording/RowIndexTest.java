@@ -10,11 +10,11 @@ import net.jqwik.api.constraints.IntRange;
 import net.jqwik.api.constraints.Size;
 import org.junit.jupiter.api.Test;
 
-/** What is found is what was added since the table was last emptied, whatever its size. */
+/** Tests that the table finds exactly the rows added since it was last cleared, at any capacity. */
 final class RowIndexTest {
 
   @Property
-  void rowsAreFoundByTheirHashesUntilTheyAreForgotten(
+  void findsRowsByHashUntilCleared(
       @ForAll @Size(min = 1, max = 6) int[] batches,
       @ForAll @IntRange(min = 1, max = 40) int spread) {
     RowIndex index = new RowIndex();
@@ -22,7 +22,7 @@ final class RowIndexTest {
       int rows = Math.floorMod(seed, RecordingSettings.BATCH_ROWS);
       Map<Integer, Long> hashes = new HashMap<>();
       for (int row = 0; row < rows; row++) {
-        // Few different low bits, so that many rows want the same place.
+        // Few distinct low bits, so that many rows collide.
         long hash = (long) (row % spread) | (long) row << 24 | (long) seed << 40;
         index.add(hash, row);
         hashes.put(row, hash);
@@ -37,20 +37,20 @@ final class RowIndexTest {
   }
 
   @Test
-  void itIsAsLargeAsItsBatchesNeedLately() {
+  void growsAndShrinksWithRecentBatches() {
     RowIndex index = new RowIndex();
-    int first = index.places();
+    int first = index.capacity();
     for (int row = 0; row < RecordingSettings.BATCH_ROWS; row++) {
       index.add(row * 0x9E37_79B9_7F4A_7C15L, row);
     }
     index.clear();
-    int largest = index.places();
+    int largest = index.capacity();
     assertThat(largest).isGreaterThanOrEqualTo(2 * RecordingSettings.BATCH_ROWS);
     for (int batch = 0; batch < 10; batch++) {
       index.add(batch, 0);
       index.clear();
     }
 
-    assertThat(index.places()).isEqualTo(first);
+    assertThat(index.capacity()).isEqualTo(first);
   }
 }

@@ -16,7 +16,7 @@ import org.tallyring.client.fake.FakeLedger;
 import org.tallyring.client.fake.Fault;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** What is read from a log counts once, whatever breaks and whoever reads it beside others. */
+/** Tests that increments from a log count exactly once, despite faults and concurrent readers. */
 final class SourcesTest {
 
   private static final int RANGES = 4;
@@ -34,7 +34,7 @@ final class SourcesTest {
     return section(nothing);
   }
 
-  /** Each increment has its position as its delta, so the ledgers tell which were applied. */
+  /** Each increment's delta is its position plus 1, so the ledgers show which were applied. */
   private static void read(Recorder recorder, SourceSection section, int position) {
     recorder.recordFrom(
         section,
@@ -57,7 +57,7 @@ final class SourcesTest {
   }
 
   @Test
-  void aLogCountsOnceWhateverBreaksAndHoweverManyReadIt() {
+  void aLogCountsOnceDespiteFaultsAndConcurrentReaders() {
     long first = new Random().nextLong();
     System.out.printf("SourcesTest: seeds from %d%n", first);
     for (long seed = first; seed < first + RUNS; seed++) {
@@ -71,8 +71,7 @@ final class SourcesTest {
                 random.nextInt(100) < faultPercent
                     ? FAULTS[random.nextInt(FAULTS.length)]
                     : Fault.NONE);
-        // Readers that are given up go on sending what they have read, as a process does that
-        // nobody believes to be alive.
+        // Abandoned readers keep sending what they have read, like zombie processes.
         List<Recorder> readers = new ArrayList<>(List.of(harness.recorder));
         int next = 0;
         int furthest = 0;
@@ -104,7 +103,7 @@ final class SourcesTest {
   }
 
   @Test
-  void whatARangeHasIsNotSentAgain() {
+  void skipsPositionsThatAreAlreadyCounted() {
     try (RecorderHarness harness = new RecorderHarness(RANGES, 1)) {
       SourceSection half = section(9, 9, 9, 9);
       for (int position = 0; position < 20; position++) {
@@ -117,7 +116,7 @@ final class SourcesTest {
   }
 
   @Test
-  void nothingOvertakesWhatCouldNotBeSent() {
+  void stopsAfterAnIncrementMissesItsDeadline() {
     Duration deadline = Duration.ofSeconds(10);
     try (RecorderHarness harness = new RecorderHarness(1, 1, deadline, 1 << 20, 7)) {
       harness.cluster.faults(request -> Fault.OVERLOADED);
@@ -139,7 +138,7 @@ final class SourcesTest {
   }
 
   @Test
-  void anIncrementThatIsRefusedIsLeftOut() {
+  void skipsARejectedIncrement() {
     try (RecorderHarness harness = new RecorderHarness(1, 1)) {
       read(harness.recorder, unread(), 0);
       harness.recorder.recordFrom(

@@ -26,18 +26,18 @@ final class ClusterTopologyTest {
   }
 
   @Test
-  void aPictureOfAnotherHashIsRefused() {
-    assertRefused(cluster.picture().toBuilder().setHashName("murmur3").build(), "hash_name");
+  void rejectsAnUnknownHashFunction() {
+    assertRejected(cluster.picture().toBuilder().setHashName("murmur3").build(), "hash_name");
   }
 
   @Test
-  void aPictureThatLacksARangeIsRefused() {
-    assertRefused(cluster.picture().toBuilder().removeRanges(2).build(), "ranges");
+  void rejectsAMissingRange() {
+    assertRejected(cluster.picture().toBuilder().removeRanges(2).build(), "ranges");
   }
 
   @Test
-  void aPictureWithRangesOutOfPlaceIsRefused() {
-    assertRefused(
+  void rejectsRangesOutOfOrder() {
+    assertRejected(
         cluster.picture().toBuilder()
             .setRanges(1, RangeOwnership.newBuilder().setRangeId(3))
             .build(),
@@ -45,12 +45,12 @@ final class ClusterTopologyTest {
   }
 
   @Test
-  void aPictureWithAnImpossibleCountIsRefused() {
-    assertRefused(Topology.newBuilder().setHashName("xxh3-64").setRangeCount(3).build(), "3");
+  void rejectsAnInvalidRangeCount() {
+    assertRejected(Topology.newBuilder().setHashName("xxh3-64").setRangeCount(3).build(), "3");
   }
 
-  private static void assertRefused(Topology picture, String message) {
-    assertThatThrownBy(() -> ClusterTopology.of(picture))
+  private static void assertRejected(Topology topology, String message) {
+    assertThatThrownBy(() -> ClusterTopology.of(topology))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining(message);
   }

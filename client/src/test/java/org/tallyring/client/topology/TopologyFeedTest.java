@@ -20,11 +20,11 @@ final class TopologyFeedTest {
   private final ShardChannels channels = cluster.channels();
   private final TopologyFeed feed =
       new TopologyFeed(List.of(cluster.address(0)), channels, loop, new Random(1));
-  private final List<ClusterTopology> pictures = new ArrayList<>();
+  private final List<ClusterTopology> snapshots = new ArrayList<>();
 
   @BeforeEach
-  void follow() {
-    feed.addListener(pictures::add);
+  void startFeed() {
+    feed.addListener(snapshots::add);
     feed.start();
     loop.run();
   }
@@ -38,19 +38,19 @@ final class TopologyFeedTest {
   }
 
   @Test
-  void thePictureReceivedLastIsThePresentOne() {
+  void currentIsTheLatestSnapshot() {
     assertThat(feed.first()).isCompleted();
     cluster.move(2, 1);
     loop.run();
 
-    assertThat(pictures).hasSize(2);
-    assertThat(feed.current()).isSameAs(pictures.get(1));
-    assertThat(pictures.get(1).range(2).getOwner()).isEqualTo("shard-1");
-    assertThat(pictures.get(1).range(2).getEpoch()).isEqualTo(2);
+    assertThat(snapshots).hasSize(2);
+    assertThat(feed.current()).isSameAs(snapshots.get(1));
+    assertThat(snapshots.get(1).range(2).getOwner()).isEqualTo("shard-1");
+    assertThat(snapshots.get(1).range(2).getEpoch()).isEqualTo(2);
   }
 
   @Test
-  void aLateListenerHearsThePresentPicture() {
+  void aLateListenerReceivesTheCurrentSnapshot() {
     List<ClusterTopology> late = new ArrayList<>();
     feed.addListener(late::add);
     loop.run();
@@ -59,58 +59,58 @@ final class TopologyFeedTest {
   }
 
   @Test
-  void whenItsServerGoesTheFeedTurnsToAnother() {
+  void failsOverToAnotherServer() {
     cluster.stop(0);
     loop.advance(Duration.ofSeconds(10));
     cluster.move(0, 1);
     loop.run();
 
     assertThat(feed.current()).isNotNull();
-    assertThat(pictures.get(pictures.size() - 1).range(0).getOwner()).isEqualTo("shard-1");
+    assertThat(snapshots.get(snapshots.size() - 1).range(0).getOwner()).isEqualTo("shard-1");
   }
 
   @Test
-  void aServerThatIsSaidToHaveStartedIsAskedAtOnce() {
+  void tryNowSkipsTheBackoff() {
     cluster.stop(0);
     cluster.stop(1);
     cluster.stop(2);
     loop.advance(Duration.ofSeconds(30));
-    int before = pictures.size();
+    int before = snapshots.size();
     cluster.start(0);
     cluster.start(1);
     cluster.start(2);
     loop.run();
-    assertThat(pictures).as("while it waits").hasSize(before);
+    assertThat(snapshots).as("while it waits").hasSize(before);
 
     feed.tryNow();
     loop.run();
-    assertThat(pictures).hasSize(before + 1);
+    assertThat(snapshots).hasSize(before + 1);
 
-    // The wait that was cut short ends, and begins nothing.
+    // The timer of the skipped backoff fires, but does not subscribe again.
     loop.advance(Duration.ofSeconds(2));
-    assertThat(pictures).hasSize(before + 1);
+    assertThat(snapshots).hasSize(before + 1);
   }
 
   @Test
-  void onSuspicionTheFeedTurnsToAnotherButNotTooOften() {
-    int before = pictures.size();
+  void resubscribeIsRateLimited() {
+    int before = snapshots.size();
     feed.resubscribe();
     loop.advance(Duration.ofSeconds(2));
-    assertThat(pictures).hasSize(before);
+    assertThat(snapshots).hasSize(before);
 
     loop.advance(Duration.ofSeconds(2));
     feed.resubscribe();
     loop.advance(Duration.ofSeconds(1));
-    assertThat(pictures).hasSize(before + 1);
+    assertThat(snapshots).hasSize(before + 1);
   }
 
   @Test
-  void afterTheEndNothingIsHeard() {
+  void deliversNothingAfterClose() {
     feed.close();
     loop.run();
     cluster.move(2, 1);
     loop.advance(Duration.ofSeconds(10));
 
-    assertThat(pictures).hasSize(1);
+    assertThat(snapshots).hasSize(1);
   }
 }

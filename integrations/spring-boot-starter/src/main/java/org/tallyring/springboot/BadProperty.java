@@ -3,7 +3,7 @@ package org.tallyring.springboot;
 import org.springframework.boot.context.properties.bind.DataObjectPropertyName;
 import org.tallyring.client.TallyringException;
 
-/** A property with which there is no client. */
+/** An invalid configuration property that prevents the client from being created. */
 final class BadProperty extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
@@ -12,7 +12,7 @@ final class BadProperty extends RuntimeException {
     super(message, cause);
   }
 
-  /** What the client's builder says of its own setting, said of the property. */
+  /** Rewrites an error of the client's builder so that it names the Spring property. */
   static BadProperty of(TallyringException refused) {
     String message = String.valueOf(refused.getMessage());
     int colon = message.indexOf(':');

@@ -3,7 +3,7 @@ package org.tallyring.springboot;
 import org.springframework.boot.diagnostics.AbstractFailureAnalyzer;
 import org.springframework.boot.diagnostics.FailureAnalysis;
 
-/** Has Spring Boot print what is wrong in place of a stack trace when the application starts. */
+/** Makes Spring Boot report an invalid property at startup, instead of a stack trace. */
 final class BadPropertyAnalyzer extends AbstractFailureAnalyzer<BadProperty> {
 
   @Override

@@ -3,20 +3,19 @@ package org.tallyring.springboot;
 import java.util.Map;
 import org.tallyring.client.ClusterHealth;
 
-/** What both generations of Spring Boot are told of the cluster's health. */
+/** Maps the cluster's health to the status and details of the Spring Boot 3 and 4 indicators. */
 final class HealthDetails {
 
   private HealthDetails() {}
 
   /**
-   * Whether the application is fit to take requests. It is while only a part of the cluster has to
-   * wait: what it records is kept meanwhile, and another instance would fare no better.
+   * Whether the application should accept requests. A degraded cluster counts as up, because the
+   * client buffers increments and another instance would do no better.
    */
   static boolean isUp(ClusterHealth health) {
     return health.state() != ClusterHealth.State.DOWN;
   }
 
-  /** The details for people. */
   static Map<String, Object> of(ClusterHealth health) {
     return Map.of(
         "state", health.state(),

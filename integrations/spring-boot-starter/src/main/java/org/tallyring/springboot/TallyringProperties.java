@@ -42,10 +42,10 @@ record TallyringProperties(
     @Nullable Path tokenFile) {
 
   /**
-   * A client with these properties.
+   * Builds a client from these properties.
    *
-   * @param onFailure told of failed increments; null to log them
-   * @throws BadProperty if there is none
+   * @param onFailure receives failed increments; null to log them
+   * @throws BadProperty if a property is invalid
    */
   TallyringClient toClient(@Nullable Consumer<RecordFailure> onFailure) {
     try {

@@ -34,7 +34,7 @@ import org.springframework.core.io.support.SpringFactoriesLoader.FailureHandler;
 import org.springframework.core.type.AnnotationMetadata;
 import org.tallyring.client.TallyringClient;
 
-/** An application of Spring Boot 3 whose cluster is not up: a socket listens and keeps silent. */
+/** Tests a Spring Boot 3 application without a cluster: a socket listens but never responds. */
 final class StarterTest {
 
   @Configuration(proxyBeanMethods = false)
@@ -42,8 +42,8 @@ final class StarterTest {
   static class Application {}
 
   /**
-   * Imports as Spring Boot does: after the application's own beans, and by name, since the classes
-   * mention others that may be missing.
+   * Imports the auto-configurations as Spring Boot does: after the application's beans, and by
+   * name, because they refer to classes that may be missing.
    */
   static final class WhatTheJarLists implements DeferredImportSelector {
     @Override
@@ -74,7 +74,7 @@ final class StarterTest {
   }
 
   @Test
-  void theClientHasThePropertiesAndIsClosedWithTheApplication() {
+  void configuresTheClientAndClosesItWithTheApplication() {
     List<TallyringClient> used = new ArrayList<>();
     application
         .withPropertyValues("tallyring.deadline=150ms", "tallyring.namespace=shop")
@@ -112,7 +112,7 @@ final class StarterTest {
         "ca=/none          | tallyring.ca: /none (expected: a readable file)",
         "token-file=/none  | tallyring.token: in /none (expected: a readable file)"
       })
-  void aBadPropertyIsRefusedAtTheStart(String property, String message) {
+  void rejectsAnInvalidPropertyAtStartup(String property, String message) {
     application
         .withPropertyValues("tallyring." + property)
         .run(
@@ -122,10 +122,10 @@ final class StarterTest {
             });
   }
 
-  /** What Spring Boot finds by itself to explain why the application did not start. */
+  /** The starter's failure analyzer, discovered as Spring Boot would discover it. */
   private static FailureAnalyzer ourAnalyzer() {
     return SpringFactoriesLoader.forDefaultResourceLocation()
-        // Some of Spring Boot's own need more than there is here.
+        // Some of Spring Boot's own analyzers cannot be instantiated here.
         .load(FailureAnalyzer.class, FailureHandler.handleMessage((message, failure) -> {}))
         .stream()
         .filter(BadPropertyAnalyzer.class::isInstance)
@@ -134,7 +134,7 @@ final class StarterTest {
   }
 
   @Test
-  void withoutAnAnswerTheHealthIsDownAndSaysWhy() {
+  void healthIsDownWithAReasonIfNoServerResponds() {
     application.run(
         context -> {
           Health health =
@@ -150,14 +150,14 @@ final class StarterTest {
   }
 
   @Test
-  void theHealthCanBeSwitchedOff() {
+  void healthIndicatorCanBeDisabled() {
     application
         .withPropertyValues("management.health.tallyring.enabled=false")
         .run(context -> assertThat(context).doesNotHaveBean(HealthIndicator.class));
   }
 
   @Test
-  void theMetersAreThoseOfTheClient() {
+  void bindsTheClientsMeters() {
     MeterRegistry registry = new SimpleMeterRegistry();
     application
         .withPropertyValues("tallyring.namespace=shop")
@@ -176,7 +176,7 @@ final class StarterTest {
   }
 
   @Test
-  void withoutActuatorAndMicrometerThereIsOnlyTheClient() {
+  void registersOnlyTheClientWithoutActuatorAndMicrometer() {
     application
         .withClassLoader(
             new FilteredClassLoader("io.micrometer", "org.springframework.boot.actuate"))

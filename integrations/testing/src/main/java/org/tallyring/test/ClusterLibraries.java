@@ -9,37 +9,38 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The cluster with its libraries, which lie as one jar in the jar of this class. It is unpacked and
- * loaded once for the whole JVM.
+ * Loads the cluster and its dependencies from a jar that is nested in this library's jar. It is
+ * extracted and loaded once per JVM.
  */
 final class ClusterLibraries {
 
   private static final String JAR = "cluster.jar";
 
-  private static final class OfThisJvm {
+  private static final class Holder {
     static final ClassLoader INSTANCE = loader();
   }
 
   private ClusterLibraries() {}
 
-  /** Their class loader, which knows no class of the tests but those of Java itself. */
+  /** The cluster's class loader. It shares only the JDK's classes with the tests. */
   static ClassLoader loaderOfThisJvm() {
-    return OfThisJvm.INSTANCE;
+    return Holder.INSTANCE;
   }
 
   private static ClassLoader loader() {
     URLClassLoader loader =
         new URLClassLoader(
-            "tallyring-cluster", new URL[] {unpacked()}, ClassLoader.getPlatformClassLoader());
-    // Test runs have assertions on. Those of the libraries are not about the tests, and take time.
+            "tallyring-cluster", new URL[] {extractJar()}, ClassLoader.getPlatformClassLoader());
+    // Tests run with assertions enabled. Those of the cluster's libraries would only slow them
+    // down.
     loader.setDefaultAssertionStatus(false);
-    // Not with a cluster, some of whose threads end later.
+    // Closed at exit and not with a cluster, because some threads outlive their cluster.
     Workspace.ofThisJvm().closeAtExit(loader);
     return loader;
   }
 
-  private static URL unpacked() {
-    Path jar = Workspace.ofThisJvm().newFolder("lib").resolve(JAR);
+  private static URL extractJar() {
+    Path jar = Workspace.ofThisJvm().newDirectory("lib").resolve(JAR);
     try (InputStream content = ClusterLibraries.class.getResourceAsStream(JAR)) {
       if (content == null) {
         throw new LinkageError("the tallyring-test jar is incomplete; download it again");

@@ -2,7 +2,7 @@ package org.tallyring.test;
 
 import org.jspecify.annotations.Nullable;
 
-/** The cluster that all test classes of this JVM share, started when the first one asks. */
+/** The cluster that all test classes of this JVM share, started on first use. */
 final class SharedCluster {
 
   private static @Nullable TestCluster running;
@@ -10,8 +10,8 @@ final class SharedCluster {
   private SharedCluster() {}
 
   /**
-   * The cluster. JUnit can be run several times in a JVM, as build tools do for each class when
-   * they test in parallel, so it is not JUnit's end that ends it but the JVM's.
+   * Returns the cluster. It runs until the JVM exits, because build tools that test in parallel
+   * launch JUnit once per class in the same JVM.
    */
   static synchronized TestCluster get() {
     if (running == null) {

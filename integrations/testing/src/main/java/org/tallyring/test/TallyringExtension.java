@@ -12,12 +12,17 @@ import org.junit.jupiter.api.extension.ParameterResolver;
 import org.junit.platform.commons.support.AnnotationSupport;
 import org.tallyring.client.TallyringClient;
 
-/** What {@link Tallyring} does. JUnit closes what is in its store with the test or class. */
+/**
+ * Implements {@link Tallyring}. JUnit closes the resources in its store when the test or class
+ * ends.
+ */
 final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
 
-  private static final Namespace OURS = Namespace.create(TallyringExtension.class);
+  private static final Namespace STORE_NAMESPACE = Namespace.create(TallyringExtension.class);
 
-  /** Before any test, or the first one would seem slow, and would fail by its time limit. */
+  /**
+   * Starts the cluster early, so that its startup does not count against the first test's timeout.
+   */
   @Override
   public void beforeAll(ExtensionContext context) {
     cluster(context);
@@ -48,7 +53,7 @@ final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
     }
     TestNamespace namespace =
         context
-            .getStore(OURS)
+            .getStore(STORE_NAMESPACE)
             .getOrComputeIfAbsent(
                 TestNamespace.class,
                 key -> TestNamespace.create(cluster(context), List.of(settings(context).metrics())),
@@ -60,13 +65,13 @@ final class TallyringExtension implements BeforeAllCallback, ParameterResolver {
     if (settings(context).shared()) {
       return SharedCluster.get();
     }
-    Store store = context.getStore(OURS);
+    Store store = context.getStore(STORE_NAMESPACE);
     return store.getOrComputeIfAbsent(
         TestCluster.class, key -> TestCluster.start(), TestCluster.class);
   }
 
   private static Tallyring settings(ExtensionContext context) {
-    // A nested class has what the class around it has.
+    // A nested class uses the annotation of its enclosing class.
     for (Class<?> type = context.getRequiredTestClass();
         type != null;
         type = type.getEnclosingClass()) {

@@ -10,13 +10,11 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.extension.ExtensionContext.Store.CloseableResource;
 
-/** A cluster, whose data goes away with it. */
-@SuppressWarnings("deprecation") // JUnit before 5.13 closes nothing else.
+/** An in-memory cluster. Its data survives restarts and is discarded with this object. */
+@SuppressWarnings("deprecation") // JUnit before 5.13 closes only a CloseableResource.
 final class TestCluster implements TallyringCluster, CloseableResource, AutoCloseable {
 
-  /**
-   * Below the ports that Linux gives to outgoing connections, any of which could take one of ours.
-   */
+  /** Below Linux's ephemeral ports, so that an outgoing connection cannot take ours. */
   private static final int LOWEST_PORT = 20_000;
 
   private static final int HIGHEST_PORT = 31_000;
@@ -30,7 +28,7 @@ final class TestCluster implements TallyringCluster, CloseableResource, AutoClos
     this.starter = starter;
   }
 
-  /** Starts one; returns when it can be recorded to and read from. */
+  /** Starts a cluster, and returns when it accepts writes and serves reads. */
   static TestCluster start() {
     TestCluster cluster = new TestCluster(freePort(), newStarter());
     cluster.startAgain();
@@ -44,7 +42,7 @@ final class TestCluster implements TallyringCluster, CloseableResource, AutoClos
     }
     Thread thread = Thread.currentThread();
     ClassLoader before = thread.getContextClassLoader();
-    // Libraries look for their parts there.
+    // Libraries load their services through the context class loader.
     thread.setContextClassLoader(starter.getClass().getClassLoader());
     try {
       running = starter.apply(port);
@@ -70,7 +68,7 @@ final class TestCluster implements TallyringCluster, CloseableResource, AutoClos
     Random random = new Random();
     for (int attempt = 0; attempt < 200; attempt++) {
       int port = LOWEST_PORT + random.nextInt(HIGHEST_PORT - LOWEST_PORT);
-      // The aggregator's and the shard's.
+      // One port for the aggregator and one for the shard.
       if (isFree(port) && isFree(port + 1)) {
         return port;
       }
@@ -90,20 +88,20 @@ final class TestCluster implements TallyringCluster, CloseableResource, AutoClos
     }
   }
 
-  /** Where the aggregator answers. */
+  /** The aggregator's address. */
   String address() {
     return "127.0.0.1:" + port;
   }
 
   @Override
   public synchronized void stop() {
-    AutoCloseable ending = running;
+    AutoCloseable stopping = running;
     running = null;
-    if (ending == null) {
+    if (stopping == null) {
       return;
     }
     try {
-      ending.close();
+      stopping.close();
     } catch (Exception e) {
       throw new IllegalStateException("cannot stop the cluster on port " + port, e);
     }

@@ -6,12 +6,12 @@ import org.junit.jupiter.api.extension.ExtensionContext.Store.CloseableResource;
 import org.tallyring.client.TallyringClient;
 
 /**
- * What tests have for themselves: a namespace, and a client for it.
+ * A test's own namespace and a client for it.
  *
- * @param server where it is
- * @param client records and reads there
+ * @param server the cluster's address and the namespace's name
+ * @param client a client for the namespace
  */
-@SuppressWarnings("deprecation") // JUnit before 5.13 closes nothing else.
+@SuppressWarnings("deprecation") // JUnit before 5.13 closes only a CloseableResource.
 record TestNamespace(TallyringServer server, TallyringClient client)
     implements CloseableResource, AutoCloseable {
 
@@ -24,9 +24,9 @@ record TestNamespace(TallyringServer server, TallyringClient client)
         TallyringClient.builder().servers(server.address()).namespace(server.namespace()).build();
     try {
       client.namespaces().create(server.namespace(), metrics);
-    } catch (RuntimeException refused) {
+    } catch (RuntimeException failure) {
       client.close();
-      throw refused;
+      throw failure;
     }
     return new TestNamespace(server, client);
   }

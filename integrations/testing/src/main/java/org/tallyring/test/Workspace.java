@@ -11,58 +11,63 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import org.jspecify.annotations.Nullable;
 
-/** A temporary folder that goes away when the JVM ends, after what uses it was closed. */
+/**
+ * A temporary directory that is deleted at JVM exit, after the resources that use it are closed.
+ */
 final class Workspace {
 
-  private static final class OfThisJvm {
+  private static final class Holder {
     static final Workspace INSTANCE = new Workspace();
   }
 
-  private final Path folder;
-  private final Deque<AutoCloseable> users = new ArrayDeque<>();
+  private final Path directory;
+  private final Deque<AutoCloseable> resources = new ArrayDeque<>();
 
   private Workspace() {
     try {
-      folder = Files.createTempDirectory("tallyring-test-");
+      directory = Files.createTempDirectory("tallyring-test-");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    Runtime.getRuntime().addShutdownHook(new Thread(this::end, "tallyring-test-end"));
+    Runtime.getRuntime().addShutdownHook(new Thread(this::cleanUp, "tallyring-test-end"));
   }
 
   static Workspace ofThisJvm() {
-    return OfThisJvm.INSTANCE;
+    return Holder.INSTANCE;
   }
 
-  /** A new folder in it. */
-  Path newFolder(String name) {
+  /** Creates a subdirectory. */
+  Path newDirectory(String name) {
     try {
-      return Files.createTempDirectory(folder, name + "-");
+      return Files.createTempDirectory(directory, name + "-");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Closes this before the folder goes, the last one first. */
-  synchronized void closeAtExit(AutoCloseable user) {
-    users.push(user);
+  /**
+   * Registers a resource to close before the directory is deleted, in reverse order of
+   * registration.
+   */
+  synchronized void closeAtExit(AutoCloseable resource) {
+    resources.push(resource);
   }
 
-  private synchronized void end() {
+  private synchronized void cleanUp() {
     try {
-      while (!users.isEmpty()) {
-        users.pop().close();
+      while (!resources.isEmpty()) {
+        resources.pop().close();
       }
-      delete(folder);
+      delete(directory);
     } catch (Exception e) {
-      System.err.println("cannot delete " + folder + ": " + e);
+      System.err.println("cannot delete " + directory + ": " + e);
     }
   }
 
-  /** Deletes a folder with all that is in it. */
-  static void delete(Path folder) throws IOException {
+  /** Deletes a directory recursively. */
+  static void delete(Path directory) throws IOException {
     Files.walkFileTree(
-        folder,
+        directory,
         new SimpleFileVisitor<>() {
           @Override
           public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
@@ -72,12 +77,12 @@ final class Workspace {
           }
 
           @Override
-          public FileVisitResult postVisitDirectory(Path left, @Nullable IOException failure)
+          public FileVisitResult postVisitDirectory(Path visited, @Nullable IOException failure)
               throws IOException {
             if (failure != null) {
               throw failure;
             }
-            Files.delete(left);
+            Files.delete(visited);
             return FileVisitResult.CONTINUE;
           }
         });

@@ -23,7 +23,7 @@ import org.tallyring.client.Trending;
 import org.tallyring.client.WindowSelection;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** What the client asks aggregators, answered by one. */
+/** Tests the client's reads against a real aggregator. */
 @Tallyring(metrics = {"clicks", "views"})
 final class ClientReadsIT {
 
@@ -39,7 +39,7 @@ final class ClientReadsIT {
   }
 
   @Test
-  void aScoreRanksWhatMeetsTheConditions(TallyringClient client) {
+  void ranksFilteredKeysByScore(TallyringClient client) {
     TopKQuery query =
         TopKQuery.of("clicks", ALL)
             .k(2)
@@ -58,7 +58,7 @@ final class ClientReadsIT {
   }
 
   @Test
-  void aProgramCreatesTheMetricsItNeedsWheneverItStarts(
+  void createMetricIsIdempotentAndRejectsOtherLabels(
       TallyringServer server, TallyringClient client) {
     for (int start = 0; start < 2; start++) {
       client.namespaces().createMetric(server.namespace(), "visits", "country");
@@ -72,12 +72,12 @@ final class ClientReadsIT {
             () -> client.namespaces().createMetric(server.namespace(), "visits", "device"))
         .isInstanceOfSatisfying(
             TallyringException.class,
-            refused ->
-                assertThat(refused.reason()).isEqualTo(ErrorReason.ERROR_REASON_NAMESPACE_EXISTS));
+            failure ->
+                assertThat(failure.reason()).isEqualTo(ErrorReason.ERROR_REASON_NAMESPACE_EXISTS));
   }
 
   @Test
-  void aRankHasItsNeighbours(TallyringClient client) {
+  void rankIncludesNeighbors(TallyringClient client) {
     KeyRank rank = client.rankings().rank("clicks", "lamp", ALL, 1);
 
     assertThat(rank.rank()).isEqualTo(2);
@@ -100,7 +100,7 @@ final class ClientReadsIT {
   }
 
   @Test
-  void whatIsNewIsTrending(TallyringClient client) {
+  void newKeysAreTrending(TallyringClient client) {
     await()
         .untilAsserted(
             () ->
@@ -110,23 +110,23 @@ final class ClientReadsIT {
   }
 
   @Test
-  void aWatchTellsWhatChanges(TallyringClient client) {
-    List<TopK> told = new CopyOnWriteArrayList<>();
-    try (TopKWatch watch = client.rankings().watch(TopKQuery.of("views", ALL), told::add)) {
-      await().until(() -> !told.isEmpty());
+  void watchDeliversChanges(TallyringClient client) {
+    List<TopK> updates = new CopyOnWriteArrayList<>();
+    try (TopKWatch watch = client.rankings().watch(TopKQuery.of("views", ALL), updates::add)) {
+      await().until(() -> !updates.isEmpty());
       client.record("views", "clock");
 
       await()
           .untilAsserted(
               () ->
-                  assertThat(told.get(told.size() - 1).items())
+                  assertThat(updates.get(updates.size() - 1).items())
                       .contains(new TopK.Item(2, "clock", 1)));
       assertThat(watch.ended()).isNotDone();
     }
   }
 
   @Test
-  void aWatchOfNothingEndsWithTheReason(TallyringClient client) {
+  void watchOfAnUnknownMetricFailsWithTheReason(TallyringClient client) {
     try (TopKWatch watch = client.rankings().watch(TopKQuery.of("returns", ALL), ranking -> {})) {
       assertThatThrownBy(() -> watch.ended().join())
           .cause()
@@ -139,7 +139,7 @@ final class ClientReadsIT {
   }
 
   @Test
-  void countsComeLater(TallyringClient client) {
+  void readsCountsAsynchronously(TallyringClient client) {
     assertThat(client.async().count("clicks", List.of("desk", "nothing"), ALL).join().byKey())
         .isEqualTo(Map.of("desk", 30L, "nothing", 0L));
   }

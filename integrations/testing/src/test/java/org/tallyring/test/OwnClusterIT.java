@@ -25,13 +25,13 @@ import org.tallyring.client.WindowSelection;
 
 final class OwnClusterIT {
 
-  /** What JUnit runs inside the test. */
+  /** A fixture that the test runs through the JUnit engine. */
   @Tallyring(shared = false)
   static final class Inner {
     static @Nullable TallyringServer server;
 
     @Test
-    void counts(TallyringServer given, TallyringClient client) {
+    void recordsAndCounts(TallyringServer given, TallyringClient client) {
       server = given;
       client.record("clicks", "oak-desk");
       client.flush();
@@ -39,7 +39,7 @@ final class OwnClusterIT {
     }
 
     @Test
-    void isAwayForAWhile(TallyringClient client, TallyringCluster cluster) {
+    void buffersIncrementsDuringAnOutage(TallyringClient client, TallyringCluster cluster) {
       client.record("clicks", "oak-desk");
       client.flush();
       cluster.stop();
@@ -52,7 +52,7 @@ final class OwnClusterIT {
     }
 
     @Test
-    void knowsWhatItHadBefore(TallyringClient client, TallyringCluster cluster) {
+    void keepsCountsAndEventIdsAcrossRestarts(TallyringClient client, TallyringCluster cluster) {
       Increment click =
           Increment.builder("clicks", "oak-desk").eventId(UUID.randomUUID()).delta(3).build();
       assertThat(client.recordAsync(click).join()).isEqualTo(RecordResult.APPLIED);
@@ -66,17 +66,17 @@ final class OwnClusterIT {
     }
   }
 
-  /** What nobody may do to the cluster of others. */
+  /** A fixture that tries to stop the shared cluster, which is not allowed. */
   @Tallyring
   static final class Sharing {
     @Test
-    void stops(TallyringCluster cluster) {
+    void stopsTheSharedCluster(TallyringCluster cluster) {
       cluster.stop();
     }
   }
 
   @Test
-  void aSharedClusterIsNotGivenAway() {
+  void rejectsAClusterParameterForASharedCluster() {
     EngineTestKit.engine("junit-jupiter")
         .selectors(selectClass(Sharing.class))
         .execute()
@@ -90,7 +90,7 @@ final class OwnClusterIT {
   }
 
   @Test
-  void aClusterOfItsOwnEndsWithTheClass() {
+  void aDedicatedClusterStopsAfterItsClass() {
     TestCluster shared = SharedCluster.get();
 
     EngineTestKit.engine("junit-jupiter")

@@ -17,10 +17,10 @@ import org.tallyring.client.TallyringClient;
 @Tallyring(metrics = {"clicks", "views"})
 final class TallyringIT {
 
-  private final TallyringServer ofTheInstance;
+  private final TallyringServer constructorServer;
 
   TallyringIT(TallyringServer server) {
-    ofTheInstance = server;
+    constructorServer = server;
   }
 
   @RepeatedTest(2)
@@ -34,18 +34,18 @@ final class TallyringIT {
   }
 
   @Test
-  void aProgramMakesItsOwnClient(TallyringServer server, TallyringClient client) {
+  void codeUnderTestCanCreateItsOwnClient(TallyringServer server, TallyringClient client) {
     try (TallyringClient program =
         TallyringClient.builder().servers(server.address()).namespace(server.namespace()).build()) {
       program.record("clicks", "oak-desk");
     }
 
     assertThat(client.count("clicks", "oak-desk")).isEqualTo(1);
-    assertThat(server).isEqualTo(ofTheInstance);
+    assertThat(server).isEqualTo(constructorServer);
   }
 
   @Test
-  void restIsAnsweredAtTheSameAddress(TallyringServer server, TallyringClient client)
+  void servesRestAtTheSameAddress(TallyringServer server, TallyringClient client)
       throws IOException, InterruptedException {
     client.record("clicks", "oak-desk");
     client.flush();
@@ -64,7 +64,7 @@ final class TallyringIT {
   }
 
   @Nested
-  final class WithCountsForAll {
+  final class WithClassLevelNamespace {
 
     @BeforeAll
     static void count(TallyringClient client) {
@@ -73,7 +73,7 @@ final class TallyringIT {
     }
 
     @RepeatedTest(2)
-    void allTestsSeeThem(TallyringClient client) {
+    void allTestsSeeTheCountsFromBeforeAll(TallyringClient client) {
       assertThat(client.count("clicks", "oak-desk")).isEqualTo(1);
     }
   }

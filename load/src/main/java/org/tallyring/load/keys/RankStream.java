@@ -3,8 +3,8 @@ package org.tallyring.load.keys;
 import java.util.Random;
 
 /**
- * Ranks chosen beforehand, so that choosing costs the one who sends them a read of an array. The
- * same for the same arguments. Immutable, thread-safe.
+ * A precomputed sequence of key ranks, so that choosing a key costs the sender one array read.
+ * Deterministic for the same arguments. Immutable and thread-safe.
  */
 public final class RankStream {
 
@@ -13,10 +13,10 @@ public final class RankStream {
   private final int[] ranks = new int[LENGTH];
 
   /**
-   * Four million ranks.
+   * Draws about 4 million ranks.
    *
-   * @param keys how many there are to choose from
-   * @param skew Zipf's exponent; 0 chooses all alike
+   * @param keys the number of distinct keys
+   * @param skew the Zipf exponent; 0 is uniform
    */
   public RankStream(int keys, double skew, long seed) {
     ZipfKeys zipf = new ZipfKeys(keys, skew);
@@ -26,12 +26,12 @@ public final class RankStream {
     }
   }
 
-  /** The rank at a place; the stream begins again at its end. */
-  public int at(long place) {
-    return ranks[(int) place & (LENGTH - 1)];
+  /** The rank at a position. The sequence wraps around at its end. */
+  public int at(long position) {
+    return ranks[(int) position & (LENGTH - 1)];
   }
 
-  /** Where the {@code number}-th of {@code of} equal parts begins. */
+  /** The start position of part {@code number} out of {@code of} equal parts. */
   public static long partStart(int number, int of) {
     return (long) LENGTH * number / of;
   }

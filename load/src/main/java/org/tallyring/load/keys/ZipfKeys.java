@@ -5,8 +5,8 @@ import java.util.HexFormat;
 import java.util.Random;
 
 /**
- * Keys of 16 hexadecimal digits, of which the one of rank r is chosen with a probability
- * proportional to {@code 1 / (r + 1)^skew}. Immutable.
+ * A Zipf distribution over keys of 16 hexadecimal digits. The key of rank r is chosen with a
+ * probability proportional to {@code 1 / (r + 1)^skew}. Immutable.
  */
 public final class ZipfKeys {
 
@@ -19,9 +19,9 @@ public final class ZipfKeys {
   private final double[] cumulative;
 
   /**
-   * The law over so many keys.
+   * Creates the distribution over this many keys.
    *
-   * @param skew the exponent; 0 chooses all alike
+   * @param skew the exponent; 0 is uniform
    */
   public ZipfKeys(int keys, double skew) {
     cumulative = new double[keys];
@@ -32,7 +32,7 @@ public final class ZipfKeys {
     }
   }
 
-  /** Chooses a rank, from 0 for the key chosen most often. */
+  /** Draws a rank; 0 is the most frequent key. */
   public int choose(Random random) {
     int last = cumulative.length - 1;
     int found = Arrays.binarySearch(cumulative, random.nextDouble() * cumulative[last]);
@@ -44,7 +44,7 @@ public final class ZipfKeys {
     return HexFormat.of().toHexDigits(rank * FACTOR);
   }
 
-  /** The rank of a key that {@link #key} made. */
+  /** The inverse of {@link #key}. */
   public static int rankOf(String key) {
     return (int) (HexFormat.fromHexDigitsToLong(key) * INVERSE);
   }

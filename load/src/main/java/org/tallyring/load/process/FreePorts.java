@@ -6,10 +6,10 @@ import java.net.InetSocketAddress;
 import java.net.ServerSocket;
 import java.util.Random;
 
-/** Finds ports of the loopback address that nobody listens on. */
+/** Finds free ports on the loopback address. */
 public final class FreePorts {
 
-  /** Below the ports that systems give to outgoing connections, any of which could take one. */
+  /** Below the ephemeral ports, so that an outgoing connection cannot take a chosen port. */
   private static final int LOWEST = 20_000;
 
   private static final int HIGHEST = 31_000;
@@ -18,9 +18,9 @@ public final class FreePorts {
   private FreePorts() {}
 
   /**
-   * A port.
+   * Returns a free port.
    *
-   * @param following how many ports after it have to be free too
+   * @param following the number of ports after it that must be free too
    */
   public static int find(int following) {
     Random random = new Random();

@@ -12,18 +12,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A server in a process of its own, in an empty directory, both of which are gone when this is
- * closed or this process ends in good order. Thread-safe.
+ * A server process in a temporary directory. Both are removed when this is closed or the JVM exits
+ * normally. Thread-safe.
  */
 public final class ServerProcess implements AutoCloseable {
 
-  private static final Duration LOOK_AGAIN = Duration.ofMillis(50);
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+  private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
   private static final int SHOWN_LINES = 10;
 
   private final Process process;
   private final Path directory;
-  private final Thread atExit = new Thread(this::end, "end-server");
+  private final Thread atExit = new Thread(this::stopAndDelete, "end-server");
 
   private ServerProcess(Process process, Path directory) {
     this.process = process;
@@ -31,9 +31,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * Makes an empty directory for a server.
+   * Creates an empty directory for a server.
    *
-   * @param parent where; null for where temporary files are
+   * @param parent the parent directory; null for the system's temporary directory
    */
   public static Path directory(@Nullable Path parent) throws IOException {
     if (parent == null) {
@@ -46,14 +46,14 @@ public final class ServerProcess implements AutoCloseable {
   /**
    * Starts a server and waits until it is ready.
    *
-   * @param directory what {@link #directory} made; it runs there
-   * @param ready what its standard output has when it is ready
-   * @param limit after how long to give up
-   * @throws IOException if it cannot be started, ends early, or is not ready in time; the message
-   *     has the last lines it wrote
+   * @param directory its working directory, from {@link #directory}
+   * @param ready the string in its output that signals readiness
+   * @param timeout how long to wait for that
+   * @throws IOException if it cannot be started, exits early, or is not ready in time; the message
+   *     includes its last lines of output
    */
   public static ServerProcess start(
-      List<String> command, Path directory, String ready, Duration limit)
+      List<String> command, Path directory, String ready, Duration timeout)
       throws IOException, InterruptedException {
     Path output = directory.resolve("output");
     ProcessBuilder builder =
@@ -70,7 +70,7 @@ public final class ServerProcess implements AutoCloseable {
     }
     Runtime.getRuntime().addShutdownHook(server.atExit);
     try {
-      server.awaitReady(output, ready, limit);
+      server.awaitReady(output, ready, timeout);
     } catch (IOException | InterruptedException failure) {
       server.close();
       throw failure;
@@ -78,16 +78,16 @@ public final class ServerProcess implements AutoCloseable {
     return server;
   }
 
-  private void awaitReady(Path output, String ready, Duration limit)
+  private void awaitReady(Path output, String ready, Duration timeout)
       throws IOException, InterruptedException {
-    long giveUpAt = System.nanoTime() + limit.toNanos();
+    long deadlineAt = System.nanoTime() + timeout.toNanos();
     while (!Files.readString(output).contains(ready)) {
-      if (process.waitFor(LOOK_AGAIN.toMillis(), TimeUnit.MILLISECONDS)
-          || System.nanoTime() - giveUpAt > 0) {
+      if (process.waitFor(POLL_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
+          || System.nanoTime() - deadlineAt > 0) {
         List<String> lines = Files.readAllLines(output);
         throw new IOException(
             "server: "
-                + (process.isAlive() ? "not ready within " + limit : "exited during startup")
+                + (process.isAlive() ? "not ready within " + timeout : "exited during startup")
                 + "; it wrote: "
                 + String.join(
                     " | ", lines.subList(Math.max(0, lines.size() - SHOWN_LINES), lines.size())));
@@ -95,7 +95,7 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** The CPU time that the process has used, in nanoseconds, as the system accounts for it. */
+  /** The process's CPU time in nanoseconds, according to the operating system. */
   public double cpuNanos() {
     return process
         .info()
@@ -105,9 +105,9 @@ public final class ServerProcess implements AutoCloseable {
   }
 
   /**
-   * The memory that the process has, in bytes, as Linux tells it.
+   * The process's resident memory (RSS) in bytes.
    *
-   * @throws IOException if it has ended, or this is another system
+   * @throws IOException if the process has exited, or the system is not Linux
    */
   public double residentBytes() throws IOException {
     Path status = Path.of("/proc", Long.toString(process.pid()), "status");
@@ -120,22 +120,22 @@ public final class ServerProcess implements AutoCloseable {
     }
   }
 
-  /** Stops it, kills it if that takes too long, and deletes the directory. */
+  /** Stops the process, kills it after a timeout, and deletes the directory. */
   @Override
   public void close() {
-    end();
+    stopAndDelete();
     try {
       Runtime.getRuntime().removeShutdownHook(atExit);
     } catch (IllegalStateException exiting) {
-      // The hook runs already, and does the same.
+      // The shutdown hook is already running and does the same.
     }
   }
 
-  private synchronized void end() {
+  private synchronized void stopAndDelete() {
     process.destroy();
     boolean interrupted = Thread.interrupted();
     try {
-      if (!process.waitFor(STOP_LIMIT.toSeconds(), TimeUnit.SECONDS)) {
+      if (!process.waitFor(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
         process.destroyForcibly().waitFor();
       }
     } catch (InterruptedException e) {

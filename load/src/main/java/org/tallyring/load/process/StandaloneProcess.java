@@ -12,16 +12,16 @@ import org.tallyring.load.MetricsPages;
 import org.tallyring.load.ServerFigures;
 import org.tallyring.proto.credential.Credentials;
 
-/** A fresh {@code tally standalone}. */
+/** A {@code tally standalone} process with an empty data directory. */
 public final class StandaloneProcess implements AutoCloseable {
 
-  /** From the aggregator's port to ZooKeeper's. */
+  /** The offset from the aggregator's port to ZooKeeper's. */
   private static final int LAST_PORT_OFFSET = 20;
 
-  private static final Duration START_LIMIT = Duration.ofMinutes(2);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(2);
 
-  /** As {@code tally} starts a standalone, which has the reason. */
-  private static final List<String> FRUGAL_COMPILER =
+  /** The JIT options of a standalone server; the {@code tally} script explains them. */
+  private static final List<String> JIT_OPTIONS =
       List.of("-XX:InlineSmallCode=1000", "-XX:MaxInlineLevel=9");
 
   private final ServerProcess process;
@@ -35,15 +35,15 @@ public final class StandaloneProcess implements AutoCloseable {
   }
 
   /**
-   * How to start one.
+   * The settings of the process.
    *
-   * @param jar the program, with the libraries that its manifest names beside it
-   * @param heap its largest heap, as {@code -Xmx} takes it
-   * @param javaOptions further options of its virtual machine
-   * @param shards how many shards
-   * @param ranges into how many ranges its keys are cut
-   * @param secure whether it encrypts connections and asks for tokens
-   * @param parent where to make its directory; null for where temporary files are
+   * @param jar the program's jar, with the libraries from its manifest next to it
+   * @param heap the maximum heap, in the syntax of {@code -Xmx}
+   * @param javaOptions additional JVM options
+   * @param shards the number of shards
+   * @param ranges the number of ranges
+   * @param secure whether it uses TLS and requires tokens
+   * @param parent the parent of its directory; null for the system's temporary directory
    */
   public record Settings(
       Path jar,
@@ -54,7 +54,7 @@ public final class StandaloneProcess implements AutoCloseable {
       boolean secure,
       @Nullable Path parent) {
 
-    /** Keeps a copy of the list. */
+    /** Copies the list and validates the heap size. */
     public Settings {
       javaOptions = List.copyOf(javaOptions);
       if (!heap.matches("[1-9][0-9]*[kmgKMG]?")) {
@@ -64,7 +64,7 @@ public final class StandaloneProcess implements AutoCloseable {
   }
 
   /**
-   * Starts one and waits until it is ready.
+   * Starts the process and waits until it is ready.
    *
    * @throws IOException if it does not start
    */
@@ -79,7 +79,7 @@ public final class StandaloneProcess implements AutoCloseable {
     command.add("-XX:+ExitOnOutOfMemoryError");
     command.addAll(HugePages.javaOptions());
 
-    command.addAll(FRUGAL_COMPILER);
+    command.addAll(JIT_OPTIONS);
     command.addAll(settings.javaOptions());
     command.addAll(List.of("-jar", settings.jar().toString(), "standalone"));
     command.addAll(List.of("--data", data.toString()));
@@ -90,38 +90,39 @@ public final class StandaloneProcess implements AutoCloseable {
       command.add("--secure");
     }
     return new StandaloneProcess(
-        ServerProcess.start(command, directory, "tallyring is ready: ", START_LIMIT),
+        ServerProcess.start(command, directory, "tallyring is ready: ", START_TIMEOUT),
         "127.0.0.1:" + port,
         data);
   }
 
-  /** Its aggregator, {@code host:port}. */
+  /** The aggregator's address, {@code host:port}. */
   public String address() {
     return address;
   }
 
-  /** The process itself. */
+  /** The underlying process. */
   public ServerProcess process() {
     return process;
   }
 
-  /** Where it keeps everything, what callers of a secure one have to show among it. */
+  /** The data directory. In secure mode it also holds the credentials for clients. */
   public Path data() {
     return data;
   }
 
   /**
-   * The process's CPU time by the system's account, and what its page for Prometheus shows.
+   * Supplies the CPU time from the operating system, and the other figures from the Prometheus
+   * endpoint.
    *
-   * @param credentials as whom the page is asked for
+   * @param credentials the credentials for that endpoint
    */
   public Supplier<ServerFigures> accounts(Credentials credentials) {
     String scheme = credentials.isEncrypted() ? "https://" : "http://";
     MetricsPages metrics =
         new MetricsPages(List.of(URI.create(scheme + address + "/metrics")), credentials);
     return () -> {
-      ServerFigures told = metrics.get();
-      return new ServerFigures(process.cpuNanos(), told.receivedBytes(), told.journalBytes());
+      ServerFigures scraped = metrics.get();
+      return new ServerFigures(process.cpuNanos(), scraped.receivedBytes(), scraped.journalBytes());
     };
   }
 

@@ -14,7 +14,7 @@ final class RankStreamTest {
 
   @Test
   void aKeyIsChosenInInverseProportionToItsRank() {
-    long[] chosen = counted(new RankStream(1_000, 1.0, 7), 1_000);
+    long[] chosen = histogram(new RankStream(1_000, 1.0, 7), 1_000);
 
     for (int rank : new int[] {1, 2, 9, 99}) {
       assertThat((double) chosen[0] / chosen[rank])
@@ -25,26 +25,28 @@ final class RankStreamTest {
   }
 
   @Test
-  void withoutSkewAllKeysAreChosenAlike() {
-    for (long count : counted(new RankStream(100, 0, 7), 100)) {
+  void zeroSkewIsUniform() {
+    for (long count : histogram(new RankStream(100, 0, 7), 100)) {
       assertThat((double) count).isCloseTo(LENGTH / 100.0, within(0.05 * LENGTH / 100));
     }
   }
 
   @Test
-  void theStreamIsTheSameForTheSameSeedAndBeginsAgainAtItsEnd() {
+  void isDeterministicAndWrapsAround() {
     RankStream one = new RankStream(50, 1.2, 3);
     RankStream same = new RankStream(50, 1.2, 3);
 
-    for (long place = 0; place < 1_000; place++) {
-      assertThat(one.at(place)).isEqualTo(same.at(place)).isEqualTo(one.at(place + LENGTH));
+    for (long position = 0; position < 1_000; position++) {
+      assertThat(one.at(position))
+          .isEqualTo(same.at(position))
+          .isEqualTo(one.at(position + LENGTH));
     }
     assertThat(RankStream.partStart(0, 3)).isZero();
     assertThat(RankStream.partStart(2, 4)).isEqualTo(LENGTH / 2);
   }
 
   @Test
-  void keysHave16BytesAndTellTheirRank() {
+  void keysHave16BytesAndEncodeTheirRank() {
     Set<String> keys = new HashSet<>();
     for (int rank = 0; rank < 10_000; rank++) {
       String key = ZipfKeys.key(rank);
@@ -56,10 +58,10 @@ final class RankStreamTest {
     assertThat(ZipfKeys.rankOf(ZipfKeys.key(19_999_999))).isEqualTo(19_999_999);
   }
 
-  private static long[] counted(RankStream stream, int keys) {
+  private static long[] histogram(RankStream stream, int keys) {
     long[] counts = new long[keys];
-    for (long place = 0; place < LENGTH; place++) {
-      counts[stream.at(place)]++;
+    for (long position = 0; position < LENGTH; position++) {
+      counts[stream.at(position)]++;
     }
     return counts;
   }

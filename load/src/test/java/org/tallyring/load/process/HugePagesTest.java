@@ -8,13 +8,12 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Huge pages are asked for only where the system gives them. */
 final class HugePagesTest {
 
   @TempDir private Path directory;
 
   @Test
-  void theyAreAskedForUnlessTheSystemNeverGivesThem() throws IOException {
+  void enablesHugePagesOnlyWhereTheyAreAvailable() throws IOException {
     Path modes = directory.resolve("enabled");
     assertThat(HugePages.javaOptions(modes)).as("not Linux").isEmpty();
 

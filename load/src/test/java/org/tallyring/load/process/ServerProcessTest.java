@@ -12,10 +12,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Whatever becomes of a server, nothing of it is left. */
+/** Tests that the process and its directory are cleaned up in every case. */
 final class ServerProcessTest {
 
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   @TempDir Path parent;
 
@@ -28,7 +28,7 @@ final class ServerProcessTest {
   }
 
   private ServerProcess start(String... command) throws IOException, InterruptedException {
-    return ServerProcess.start(List.of(command), directory, "is ready", LIMIT);
+    return ServerProcess.start(List.of(command), directory, "is ready", TIMEOUT);
   }
 
   @Test
@@ -43,7 +43,7 @@ final class ServerProcessTest {
   }
 
   @Test
-  void whatAServerThatEndsAtOnceWroteIsTold() {
+  void reportsTheOutputOfAServerThatExitsEarly() {
     assertThatThrownBy(() -> start("sh", "-c", "echo the port is taken >&2; exit 1"))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("exited during startup")
@@ -52,7 +52,7 @@ final class ServerProcessTest {
   }
 
   @Test
-  void aServerThatIsNotReadyInTimeIsEnded() {
+  void stopsAServerThatIsNotReadyInTime() {
     assertThatThrownBy(
             () ->
                 ServerProcess.start(
@@ -62,7 +62,7 @@ final class ServerProcessTest {
   }
 
   @Test
-  void aProgramThatIsNotThereIsAFailure() {
+  void failsIfTheProgramDoesNotExist() {
     assertThatThrownBy(() -> start("/no/such/program")).isInstanceOf(IOException.class);
     assertThat(Files.exists(directory)).isFalse();
   }

@@ -10,9 +10,9 @@ import ch.qos.logback.core.spi.ContextAwareBase;
 import org.slf4j.Logger;
 
 /**
- * The log of the cluster, not of the tests: only what fails. On a busy machine its parts warn of
- * each other while they start. Logback finds this class as a service; to read a file would make it
- * load some four hundred classes more.
+ * Configures the cluster's log, which is separate from the tests' log. It shows only errors,
+ * because components log warnings while they start on a busy machine. Logback loads this class as a
+ * service, because parsing a configuration file would load about 400 more classes.
  */
 public final class ClusterLog extends ContextAwareBase implements Configurator {
 

@@ -17,18 +17,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The port that all callers of a cluster come to. It hands each connection on by its first bytes:
- * those of gRPC to one server, all others to the one for REST and pages, which is started for the
- * first of them. Most tests never need it, and its classes are more than all others together.
+ * The cluster's public port. It proxies each connection by its first bytes: gRPC to one server, and
+ * everything else to the server for REST and the web UI. That server starts on first use, because
+ * most tests do not need it and it loads more classes than everything else together.
  */
 final class ClusterPort implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ClusterPort.class);
 
-  /**
-   * How a client begins that speaks HTTP/2 from the first byte, as those of gRPC do (RFC 9113,
-   * 3.4).
-   */
+  /** The start of the HTTP/2 connection preface, which gRPC clients send first (RFC 9113, 3.4). */
   private static final byte[] HTTP_2 = "PRI".getBytes(US_ASCII);
 
   private final ServerSocket listener;
@@ -50,9 +47,9 @@ final class ClusterPort implements AutoCloseable {
   }
 
   /**
-   * Listens.
+   * Starts listening.
    *
-   * @param restPort asked at each connection that is not of gRPC
+   * @param restPort called for each connection that is not gRPC
    */
   static ClusterPort open(int port, int grpcPort, IntSupplier restPort) throws IOException {
     ServerSocket listener = new ServerSocket();
@@ -96,11 +93,11 @@ final class ClusterPort implements AutoCloseable {
     }
   }
 
-  /** Hands on what one side says until it has said all, which the other one then hears. */
+  /** Copies one direction until the end of the stream, and then half-closes the receiver. */
   private static void copy(Socket from, Socket to) {
     try {
-      InputStream said = from.getInputStream();
-      said.transferTo(to.getOutputStream());
+      InputStream input = from.getInputStream();
+      input.transferTo(to.getOutputStream());
       to.shutdownOutput();
     } catch (IOException broken) {
       close(from);
@@ -116,7 +113,7 @@ final class ClusterPort implements AutoCloseable {
     }
   }
 
-  /** Listens no more, and ends all connections. */
+  /** Stops listening and closes all connections. */
   @Override
   public void close() {
     try {

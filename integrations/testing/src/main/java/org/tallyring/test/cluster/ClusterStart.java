@@ -9,15 +9,14 @@ import org.tallyring.shardserver.journal.inmemory.InMemoryArchive;
 import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 
 /**
- * Starts a cluster on a port, again and again: what one has counted and knows of its producers, the
- * next one finds. What goes in and comes out are types of Java, the only ones that the tests' class
- * loader and this one have in common.
+ * Starts and restarts a cluster on a port. Counts and producer sessions survive restarts. The
+ * interface uses only JDK types, because the tests' class loader shares no others with this one.
  */
 public final class ClusterStart implements IntFunction<AutoCloseable> {
 
   private final InMemoryCluster coordination = new InMemoryCluster();
   private final InMemoryJournals journals =
-      new InMemoryJournals(coordination.ranges(), acknowledging());
+      new InMemoryJournals(coordination.ranges(), newAckExecutor());
   private final InMemoryArchive snapshots = new InMemoryArchive();
 
   @Override
@@ -25,8 +24,8 @@ public final class ClusterStart implements IntFunction<AutoCloseable> {
     return MemoryCluster.start(port, coordination, journals, snapshots);
   }
 
-  /** One thread, since acknowledgements have an order; it ends by itself when it has none. */
-  private static ThreadPoolExecutor acknowledging() {
+  /** A single thread keeps acknowledgements in order. It exits when idle. */
+  private static ThreadPoolExecutor newAckExecutor() {
     ThreadPoolExecutor thread =
         new ThreadPoolExecutor(
             1,

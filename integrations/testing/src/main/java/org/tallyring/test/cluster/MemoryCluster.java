@@ -37,28 +37,28 @@ import org.tallyring.shardserver.server.ShardServerSettings;
 import org.tallyring.standalone.ProcessMetrics;
 
 /**
- * A shard and an aggregator as in any cluster. Only what they rest on is memory: ZooKeeper and a
- * bookie would take longer to start than both of them.
+ * A real shard and aggregator on in-memory coordination and journals. ZooKeeper and a bookie would
+ * take longer to start than both servers.
  */
 final class MemoryCluster implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(MemoryCluster.class);
 
-  /** Not whatever Java calls loopback, which may be the one of IPv6. */
+  /** Explicitly IPv4, because Java's loopback address may be IPv6. */
   static final String HOST = "127.0.0.1";
 
-  /** Each costs a few milliseconds at the start, and tests have few keys. */
+  /** Each range adds a few milliseconds to startup, and tests have few keys. */
   private static final int RANGES = 4;
 
-  /** How often clients may ask whether the server is there. */
-  private static final int ASKED_AT_MOST_EVERY_SECONDS = 1;
+  /** The shortest permitted interval between keepalive pings. */
+  private static final int MIN_PING_INTERVAL_SECONDS = 1;
 
-  private static final int READY_WITHIN_SECONDS = 120;
+  private static final int READY_TIMEOUT_SECONDS = 120;
 
   private final int port;
   private final PrometheusMeterRegistry metrics = ProcessMetrics.registry();
 
-  /** What has been started, the last one first; stopped in this order. */
+  /** The started components, newest first, which is the order in which they are stopped. */
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
 
   private @Nullable AggregatorServer rest;
@@ -68,7 +68,7 @@ final class MemoryCluster implements AutoCloseable {
     this.port = port;
   }
 
-  /** Starts one; returns when it can be recorded to and read from. */
+  /** Starts a cluster, and returns when it accepts writes and serves reads. */
   static MemoryCluster start(
       int port, InMemoryCluster cluster, RangeJournals journals, SnapshotArchive snapshots) {
     MemoryCluster started = new MemoryCluster(port);
@@ -95,7 +95,7 @@ final class MemoryCluster implements AutoCloseable {
     parts.push(aggregator);
     Server grpc = overGrpc(aggregator).start();
     parts.push(grpc::shutdownNow);
-    aggregator.complete().copy().orTimeout(READY_WITHIN_SECONDS, TimeUnit.SECONDS).join();
+    aggregator.complete().copy().orTimeout(READY_TIMEOUT_SECONDS, TimeUnit.SECONDS).join();
     parts.push(this::stopRest);
     parts.push(ClusterPort.open(port, grpc.getPort(), this::restPort));
   }
@@ -106,26 +106,26 @@ final class MemoryCluster implements AutoCloseable {
     return server
         .addService(new HealthStatusManager().getHealthService())
         .addService(ProtoReflectionServiceV1.newInstance())
-        // The last one comes first, and sees what the others refuse.
+        // The last interceptor runs first, so it sees the others' rejections.
         .intercept(new AuthInterceptor(ServerSecurity.NONE.gate()))
         .intercept(new ErrorInterceptor())
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
-        .permitKeepAliveTime(ASKED_AT_MOST_EVERY_SECONDS, TimeUnit.SECONDS)
+        .permitKeepAliveTime(MIN_PING_INTERVAL_SECONDS, TimeUnit.SECONDS)
         .permitKeepAliveWithoutCalls(true)
         .directExecutor()
         .build();
   }
 
-  /** Where REST is answered, from the first question on. */
+  /** The port of the REST server, which is started on first use. */
   private int restPort() {
-    AggregatorServer answering = rest();
+    AggregatorServer restServer = rest();
     try {
-      answering.complete().get();
+      restServer.complete().get();
     } catch (InterruptedException | ExecutionException e) {
       throw new IllegalStateException(
           "port " + port + " was closed before the cluster responded", e);
     }
-    return answering.port();
+    return restServer.port();
   }
 
   private synchronized AggregatorServer rest() {

@@ -6,51 +6,51 @@ import java.util.Arrays;
 import java.util.List;
 import org.tallyring.proto.v1.RecordBatch;
 
-/** The places of a batch's rows, in growing arrays. Not thread-safe. */
-final class Places {
+/** The source positions of a batch's rows, in growable arrays. Not thread-safe. */
+final class SourceColumn {
 
-  private static final int FIRST_ROWS = 64;
+  private static final int INITIAL_ROWS = 64;
 
-  /** The parts in the order of their first rows; a batch has few. */
+  /** The parts in order of first appearance. A batch has few. */
   private final List<SourceSection> parts = new ArrayList<>(1);
 
-  /** For each part the position of its first row, and of its last one. */
+  /** The positions of each part's first and last rows. */
   private long[] first = new long[1];
 
   private long[] last = new long[1];
-  private int[] indexes = new int[FIRST_ROWS];
+  private int[] indexes = new int[INITIAL_ROWS];
 
-  /** For each row its position, less that of the first row of its part. */
-  private long[] offsets = new long[FIRST_ROWS];
+  /** Each row's position, relative to the first row of its part. */
+  private long[] offsets = new long[INITIAL_ROWS];
 
-  /** Whether a place lies behind all others of its part. */
-  boolean goOnWith(Place place) {
-    int part = parts.indexOf(place.part());
-    return part < 0 || place.position() > last[part];
+  /** Whether a location is after all others of its part. */
+  boolean canAppend(SourceLocation location) {
+    int part = parts.indexOf(location.part());
+    return part < 0 || location.position() > last[part];
   }
 
-  void set(int row, Place place) {
-    int part = parts.indexOf(place.part());
+  void set(int row, SourceLocation location) {
+    int part = parts.indexOf(location.part());
     if (part < 0) {
       part = parts.size();
-      parts.add(place.part());
+      parts.add(location.part());
       if (part == first.length) {
         first = Arrays.copyOf(first, 2 * part);
         last = Arrays.copyOf(last, 2 * part);
       }
-      first[part] = place.position();
+      first[part] = location.position();
     }
-    last[part] = place.position();
+    last[part] = location.position();
     if (row == indexes.length) {
       indexes = Arrays.copyOf(indexes, 2 * row);
       offsets = Arrays.copyOf(offsets, 2 * row);
     }
     indexes[row] = part;
-    offsets[row] = place.position() - first[part];
+    offsets[row] = location.position() - first[part];
   }
 
-  Place get(int row) {
-    return new Place(parts.get(indexes[row]), first[indexes[row]] + offsets[row]);
+  SourceLocation get(int row) {
+    return new SourceLocation(parts.get(indexes[row]), first[indexes[row]] + offsets[row]);
   }
 
   void writeTo(WireFields batch, int rows) throws IOException {

@@ -17,18 +17,18 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
 /**
- * What an answer other than "applied" means for the lane. Immutable.
+ * A response that does not acknowledge a batch, classified by how the lane must react. Immutable.
  *
- * @param kind what to do about it
- * @param reason the reason given
- * @param message the message given
- * @param delay how long to wait, if the answer says so
- * @param hint who owns the range, if the answer says so
- * @param invalidRows the rows at fault; empty unless the kind is {@link Kind#ROWS}
- * @param rowReasons the reasons of those rows that have another one than {@code reason}
- * @param rowMessages what is wrong with those rows, as far as the answer says so
+ * @param kind the required reaction
+ * @param reason the response's error reason
+ * @param message the response's error message
+ * @param delay the retry delay; null if the response has none
+ * @param hint the range's owner; null if the response names none
+ * @param invalidRows the rejected rows; empty unless the kind is {@link Kind#ROWS}
+ * @param rowReasons the reasons of the rows that differ from {@code reason}
+ * @param rowMessages the error messages of the rows that have their own
  */
-record Refusal(
+record Rejection(
     Kind kind,
     ErrorReason reason,
     String message,
@@ -38,25 +38,25 @@ record Refusal(
     Map<Integer, ErrorReason> rowReasons,
     Map<Integer, String> rowMessages) {
 
-  /** Keeps a shard that asks for no delay at all from being asked without end. */
-  private static final Duration SHORTEST_DELAY = Duration.ofMillis(5);
+  /** Prevents a busy loop if a shard returns a retry delay of 0. */
+  private static final Duration MIN_DELAY = Duration.ofMillis(5);
 
-  /** What to do about a refusal. */
+  /** How the lane reacts to a rejection. */
   enum Kind {
-    /** Send the same to the owner. */
-    ELSEWHERE,
-    /** Send the same again after a while. */
-    LATER,
-    /** The range does not know the session as the lane does. */
+    /** Resend the batch to the owner. */
+    REDIRECT,
+    /** Resend the batch after a delay. */
+    RETRY,
+    /** The range reports a sequence gap or an expired session. */
     SEQUENCE,
-    /** Send it again without the rows at fault. */
+    /** Resend the batch without the invalid rows. */
     ROWS,
-    /** Nothing will ever make it valid. */
-    WHOLE
+    /** Fail the whole batch permanently. */
+    PERMANENT
   }
 
-  /** Reads an answer whose outcome is neither "applied" nor "duplicate". */
-  static Refusal of(RecordStreamResponse response, int rows) {
+  /** Classifies a response whose outcome is neither "applied" nor "duplicate". */
+  static Rejection of(RecordStreamResponse response, int rows) {
     Status error = response.getError();
     if (error.getCode() == Code.OK.value()) {
       error =
@@ -68,40 +68,40 @@ record Refusal(
     ErrorReason reason = Errors.reasonOf(error);
     StatusRuntimeException failure = Errors.fromProto(error);
     BitSet invalid = new BitSet();
-    boolean refused = response.getOutcome() == RecordStreamResponse.Outcome.OUTCOME_REFUSED;
-    if (refused) {
+    boolean rejected = response.getOutcome() == RecordStreamResponse.Outcome.OUTCOME_REFUSED;
+    if (rejected) {
       response.getInvalidRowsList().stream()
           .filter(row -> row >= 0 && row < rows)
           .forEach(invalid::set);
     }
     Kind kind = invalid.isEmpty() ? kindOf(reason, error.getCode()) : Kind.ROWS;
-    if (!refused && kind != Kind.ELSEWHERE) {
-      // It may have been applied: only the same again can find out.
-      kind = Kind.LATER;
+    if (!rejected && kind != Kind.REDIRECT) {
+      // It may have been applied, so only an identical retry is safe.
+      kind = Kind.RETRY;
     }
-    return new Refusal(
+    return new Rejection(
         kind,
         reason,
         error.getMessage(),
-        Errors.retryDelayOf(failure).map(Refusal::atLeastShortest).orElse(null),
+        Errors.retryDelayOf(failure).map(Rejection::atLeastMinDelay).orElse(null),
         hint(Errors.metadataOf(failure)),
         invalid,
         rowReasons(response, reason),
         rowMessages(error));
   }
 
-  /** Whether the rows at fault may be taken later, without a change. */
-  boolean mayPass() {
+  /** Whether a later retry of the rejected rows may succeed. */
+  boolean isRetryable() {
     return reason == ErrorReason.ERROR_REASON_TOO_MANY_KEYS
         || reason == ErrorReason.ERROR_REASON_NAMESPACE_FULL;
   }
 
-  /** What the rows of the batch are told when all of it is refused. */
+  /** The failure of every row, when the whole batch is rejected. */
   TallyringException failure() {
     return TallyringException.definite(reason, message);
   }
 
-  /** What a row at fault is told. */
+  /** The failure of one invalid row. */
   TallyringException failure(int row) {
     return TallyringException.definite(
         rowReasons.getOrDefault(row, reason), rowMessages.getOrDefault(row, message));
@@ -109,7 +109,7 @@ record Refusal(
 
   private static Kind kindOf(ErrorReason reason, int code) {
     return switch (reason) {
-      case ERROR_REASON_NOT_OWNER -> Kind.ELSEWHERE;
+      case ERROR_REASON_NOT_OWNER -> Kind.REDIRECT;
       case ERROR_REASON_SEQUENCE_GAP, ERROR_REASON_SESSION_EXPIRED -> Kind.SEQUENCE;
       case ERROR_REASON_RANGE_IN_HANDOFF,
           ERROR_REASON_RANGE_UNAVAILABLE,
@@ -119,13 +119,13 @@ record Refusal(
           ERROR_REASON_NAMESPACE_BUSY,
           ERROR_REASON_NOT_READY,
           ERROR_REASON_DEADLINE ->
-          Kind.LATER;
-      default -> code == Code.UNAVAILABLE.value() ? Kind.LATER : Kind.WHOLE;
+          Kind.RETRY;
+      default -> code == Code.UNAVAILABLE.value() ? Kind.RETRY : Kind.PERMANENT;
     };
   }
 
-  private static Duration atLeastShortest(Duration delay) {
-    return delay.compareTo(SHORTEST_DELAY) < 0 ? SHORTEST_DELAY : delay;
+  private static Duration atLeastMinDelay(Duration delay) {
+    return delay.compareTo(MIN_DELAY) < 0 ? MIN_DELAY : delay;
   }
 
   private static @Nullable Route hint(Map<String, String> metadata) {
@@ -137,25 +137,25 @@ record Refusal(
     try {
       return new Route(address, Long.parseLong(epoch));
     } catch (NumberFormatException malformed) {
-      // Only a hint: the topology will tell as well.
+      // The hint is optional, because the topology names the owner too.
       return null;
     }
   }
 
   private static Map<Integer, ErrorReason> rowReasons(
-      RecordStreamResponse response, ErrorReason usual) {
+      RecordStreamResponse response, ErrorReason batchReason) {
     Map<Integer, ErrorReason> reasons = new HashMap<>();
-    int told = Math.min(response.getInvalidRowsCount(), response.getInvalidRowReasonsCount());
-    for (int i = 0; i < told; i++) {
+    int count = Math.min(response.getInvalidRowsCount(), response.getInvalidRowReasonsCount());
+    for (int i = 0; i < count; i++) {
       ErrorReason reason = response.getInvalidRowReasons(i);
-      if (reason != usual && reason != ErrorReason.UNRECOGNIZED) {
+      if (reason != batchReason && reason != ErrorReason.UNRECOGNIZED) {
         reasons.put(response.getInvalidRows(i), reason);
       }
     }
     return reasons;
   }
 
-  /** The descriptions of violations of fields like {@code rows[17].delta}. */
+  /** The per-row messages, from violations of fields such as {@code rows[17].delta}. */
   private static Map<Integer, String> rowMessages(Status error) {
     Map<Integer, String> messages = new HashMap<>();
     for (Any detail : error.getDetailsList()) {
@@ -174,7 +174,7 @@ record Refusal(
           }
         }
       } catch (InvalidProtocolBufferException | NumberFormatException malformed) {
-        // The rows are then told the message of the whole batch.
+        // The rows fall back to the batch's message.
         continue;
       }
     }

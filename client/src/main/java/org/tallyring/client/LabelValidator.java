@@ -7,26 +7,29 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.name.NameRules;
 
-/** Checks the labels of increments, those that come again and again only once. Thread-safe. */
-final class KnownLabels {
+/**
+ * Validates the labels of increments, and caches valid sets so that each is checked once.
+ * Thread-safe.
+ */
+final class LabelValidator {
 
-  /** Of labels that are different each time no more are remembered than this. */
-  private static final int MOST = 4_096;
+  /** Bounds the cache for high-cardinality labels. A full cache is cleared. */
+  private static final int MAX_CACHED = 4_096;
 
   private final Map<Labels, Labels> valid = new ConcurrentHashMap<>();
 
   /**
-   * Labels equal to those given, which some metric can have.
+   * Validates the names and values, and returns the cached equal instance.
    *
-   * @throws TallyringException if some name or value is not valid
+   * @throws TallyringException if a name or value is invalid
    */
   Labels checked(Labels labels) {
     if (labels.isEmpty()) {
       return Labels.NONE;
     }
-    Labels known = valid.get(labels);
-    if (known != null) {
-      return known;
+    Labels cached = valid.get(labels);
+    if (cached != null) {
+      return cached;
     }
     labels
         .toMap()
@@ -37,7 +40,7 @@ final class KnownLabels {
               Refusals.refuse(
                   ErrorReason.ERROR_REASON_BAD_LABEL, LabelRules.violation("label " + name, value));
             });
-    if (valid.size() >= MOST) {
+    if (valid.size() >= MAX_CACHED) {
       valid.clear();
     }
     valid.put(labels, labels);

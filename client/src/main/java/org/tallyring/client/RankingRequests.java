@@ -15,12 +15,11 @@ import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc.TopKServiceStub;
 import org.tallyring.proto.v1.WatchTopKResponse;
 
-/** Questions about the rankings of a namespace. All refuse arguments that are not valid. */
-record RankingQuestions(String namespace) {
+/** Builds the ranking requests of a namespace. Every method validates its arguments. */
+record RankingRequests(String namespace) {
 
   private static final int MAX_NEIGHBORS = 100;
 
-  /** The best keys. */
   Question<GetTopKResponse, TopK> top(TopKQuery query) {
     GetTopKRequest request = query.toRequest(namespace);
     return new Question<>(
@@ -30,7 +29,6 @@ record RankingQuestions(String namespace) {
         response -> TopK.of(request, response));
   }
 
-  /** The stream of the top keys. */
   Watch.Subscription<WatchTopKResponse, TopK> watch(TopKQuery query) {
     GetTopKRequest request = query.toRequest(namespace);
     return new Watch.Subscription<>(
@@ -39,7 +37,6 @@ record RankingQuestions(String namespace) {
             message.getUnchanged() ? Optional.empty() : Optional.of(TopK.of(request, message)));
   }
 
-  /** The place of a key. */
   Question<GetRankResponse, KeyRank> rank(
       String metric, String key, WindowSelection window, int neighbors) {
     Refusals.checkMetric(metric);
@@ -63,7 +60,6 @@ record RankingQuestions(String namespace) {
         KeyRank::of);
   }
 
-  /** A page of all keys. */
   Question<ListRankingResponse, RankingPage> page(
       String metric, WindowSelection window, int size, String pageToken) {
     Refusals.checkMetric(metric);
@@ -87,7 +83,6 @@ record RankingQuestions(String namespace) {
         RankingPage::of);
   }
 
-  /** Counts of labels. */
   Question<GetBreakdownResponse, Breakdown> breakdown(BreakdownQuery query) {
     return new Question<>(
         "breakdown",
@@ -97,7 +92,6 @@ record RankingQuestions(String namespace) {
         Breakdown::of);
   }
 
-  /** The keys that grow most. */
   Question<GetTrendingResponse, Trending> trending(String metric, int k) {
     Refusals.checkMetric(metric);
     Refusals.checkK(k);

@@ -16,10 +16,9 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.SeriesPeriod;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Questions about the counts of keys in a namespace. All refuse arguments that are not valid. */
-record CountQuestions(String namespace) {
+/** Builds the count and series requests of a namespace. Every method validates its arguments. */
+record CountRequests(String namespace) {
 
-  /** The counts of some keys. */
   Question<GetCountsResponse, Counts> counts(
       String metric, List<String> keys, WindowSelection window, boolean requireComplete) {
     Refusals.checkMetric(metric);
@@ -43,7 +42,7 @@ record CountQuestions(String namespace) {
         Counts::of);
   }
 
-  /** The counts of a key in buckets of a known length. */
+  /** A series with an explicit step. */
   Question<GetSeriesResponse, Series> series(
       String metric, String key, WindowLevel step, Instant start, Instant end) {
     try {
@@ -52,13 +51,13 @@ record CountQuestions(String namespace) {
           BucketWidth.MINUTE,
           ProtoTimes.millis(WindowSelection.timestamp(start)),
           ProtoTimes.millis(WindowSelection.timestamp(end)));
-    } catch (IllegalArgumentException refused) {
-      Refusals.refuse(ErrorReason.ERROR_REASON_BAD_WINDOW, refused.getMessage());
+    } catch (IllegalArgumentException invalid) {
+      Refusals.refuse(ErrorReason.ERROR_REASON_BAD_WINDOW, invalid.getMessage());
     }
     return series(metric, key, Windows.window(step), start, end);
   }
 
-  /** The counts of a key in the finest buckets of the metric. */
+  /** A series at the metric's base resolution. */
   Question<GetSeriesResponse, Series> series(
       String metric, String key, Instant start, Instant end) {
     return series(metric, key, Window.WINDOW_BUCKET, start, end);
