@@ -21,9 +21,8 @@ import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /**
- * Sends the threshold events of the ranges that this shard owns to the webhooks of their
- * namespaces. What a shard leaves behind, the ranges' next owners go on with. While no namespace
- * has a webhook this costs nothing.
+ * Delivers the threshold events of this shard's ranges to their namespaces' webhooks. When a range
+ * moves, its next owner resumes delivery. Does no work while no namespace has a webhook.
  */
 public final class Alerts implements AutoCloseable {
 
@@ -42,19 +41,19 @@ public final class Alerts implements AutoCloseable {
   private final Map<Integer, Served> served = new HashMap<>();
   private @Nullable ClusterView view;
   private @Nullable ByteString signingKey;
-  private boolean askingForKey;
+  private boolean loadingKey;
   private boolean checkScheduled;
 
-  /** Made when the first webhook is seen. */
+  /** Created lazily, for the first webhook. */
   private @Nullable HttpSender sender;
 
   private boolean closed;
 
   /**
-   * Sends nothing before it is told a view.
+   * Sends nothing before the first {@link #follow}.
    *
-   * @param ranges the events of the ranges held here
-   * @param executor does one thing at a time
+   * @param ranges looks up the event source of a range that is open on this shard
+   * @param executor must run tasks serially
    */
   public Alerts(
       String cluster,
@@ -73,11 +72,11 @@ public final class Alerts implements AutoCloseable {
     this.meters = new DeliveryMeters(registry, shardId);
   }
 
-  /** Follows ranges and webhooks to where a view has them. */
-  public void follow(ClusterView newer) {
+  /** Starts and stops deliveries to match the range owners and webhooks in a view. */
+  public void follow(ClusterView newView) {
     run(
         () -> {
-          view = newer;
+          view = newView;
           reconcile();
         });
   }
@@ -86,29 +85,29 @@ public final class Alerts implements AutoCloseable {
     try {
       executor.execute(step);
     } catch (RejectedExecutionException stopped) {
-      // The shard has stopped; others have its ranges.
+      // The shard has stopped; other shards take over its ranges.
     }
   }
 
   private void reconcile() {
-    ClusterView now = view;
-    if (closed || now == null) {
+    ClusterView current = view;
+    if (closed || current == null) {
       return;
     }
     boolean anyWebhook =
-        now.namespaces().values().stream().anyMatch(each -> each.getWebhooksCount() > 0);
+        current.namespaces().values().stream().anyMatch(each -> each.getWebhooksCount() > 0);
     if (anyWebhook && signingKey == null) {
-      askForKey();
+      loadSigningKey();
       return;
     }
-    List<WebhookTarget> targets = targets(now);
-    for (int rangeId = 0; rangeId < now.ranges().size(); rangeId++) {
-      RangeRecord record = now.ranges().get(rangeId);
+    List<WebhookTarget> targets = targets(current);
+    for (int rangeId = 0; rangeId < current.ranges().size(); rangeId++) {
+      RangeRecord record = current.ranges().get(rangeId);
       boolean isOurs = record.getServing() && record.getOwner().equals(shardId);
       Optional<EventSource> source =
           isOurs && !targets.isEmpty() ? ranges.apply(rangeId) : Optional.empty();
       Served before = served.get(rangeId);
-      // A range that is reopened here keeps its owner, but its old term has no more events.
+      // A range that is reopened here keeps its owner, but its old term emits no more events.
       if (before != null && !before.source.equals(source.orElse(null))) {
         before.webhooks.close();
         served.remove(rangeId);
@@ -127,22 +126,24 @@ public final class Alerts implements AutoCloseable {
     }
   }
 
-  /** No view announces a change of the backlog, and a view may come before its range is held. */
+  /**
+   * Polls, because backlog changes produce no view, and a view may arrive before its range is open.
+   */
   private void check() {
     checkScheduled = false;
     reconcile();
   }
 
-  private void askForKey() {
-    if (!askingForKey) {
-      askingForKey = true;
+  private void loadSigningKey() {
+    if (!loadingKey) {
+      loadingKey = true;
       store
           .signingKey()
           .whenComplete(
               (key, failure) ->
                   run(
                       () -> {
-                        askingForKey = false;
+                        loadingKey = false;
                         if (failure == null) {
                           signingKey = key;
                           reconcile();
@@ -153,10 +154,10 @@ public final class Alerts implements AutoCloseable {
     }
   }
 
-  private List<WebhookTarget> targets(ClusterView now) {
+  private List<WebhookTarget> targets(ClusterView current) {
     List<WebhookTarget> targets = new ArrayList<>();
     ByteString key = signingKey;
-    for (NamespaceDefinition namespace : now.namespaces().values()) {
+    for (NamespaceDefinition namespace : current.namespaces().values()) {
       for (Webhook webhook : namespace.getWebhooksList()) {
         if (key != null) {
           targets.add(
@@ -184,7 +185,6 @@ public final class Alerts implements AutoCloseable {
                 target, cluster, source, used, progress, save, executor, clock, meters));
   }
 
-  /** Sends nothing more. */
   @Override
   public void close() {
     run(

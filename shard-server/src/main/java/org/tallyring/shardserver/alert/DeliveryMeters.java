@@ -5,18 +5,18 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** What became of the messages to webhooks that a shard has sent. */
+/** Metrics for a shard's webhook deliveries. */
 final class DeliveryMeters {
 
   private final Counter delivered;
   private final Counter failed;
-  private final Counter givenUp;
+  private final Counter abandoned;
   private final AtomicLong backlog = new AtomicLong();
 
   DeliveryMeters(MeterRegistry registry, String shardId) {
     delivered = counter(registry, shardId, "delivered");
     failed = counter(registry, shardId, "failed");
-    givenUp = counter(registry, shardId, "given_up");
+    abandoned = counter(registry, shardId, "given_up");
     Gauge.builder("tallyring.webhook.backlog", backlog, AtomicLong::get)
         .description("Webhook messages awaiting delivery")
         .tags("shard", shardId)
@@ -42,7 +42,7 @@ final class DeliveryMeters {
     failed.increment();
   }
 
-  void givenUp(long messages) {
-    givenUp.increment((double) messages);
+  void abandoned(long messages) {
+    abandoned.increment((double) messages);
   }
 }

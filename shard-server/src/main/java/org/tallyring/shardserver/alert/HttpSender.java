@@ -22,14 +22,14 @@ import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.error.Errors;
 
 /**
- * Sends messages over HTTP, signed, with the headers of Standard Webhooks. Redirects are not
- * followed: whoever moves a receiver changes the webhook.
+ * Sends signed messages over HTTP with the Standard Webhooks headers. Redirects are not followed:
+ * if a receiver moves, the webhook must be updated.
  */
 final class HttpSender implements WebhookSender, AutoCloseable {
 
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(5);
-  private static final Duration ANSWER_LIMIT = Duration.ofSeconds(15);
-  private static final Duration BODY_LIMIT = Duration.ofSeconds(1);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
+  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
+  private static final Duration BODY_TIMEOUT = Duration.ofSeconds(1);
 
   private static final int GONE = 410;
 
@@ -49,7 +49,7 @@ final class HttpSender implements WebhookSender, AutoCloseable {
     this.http =
         HttpClient.newBuilder()
             .version(HttpClient.Version.HTTP_1_1)
-            .connectTimeout(CONNECT_LIMIT)
+            .connectTimeout(CONNECT_TIMEOUT)
             .followRedirects(HttpClient.Redirect.NEVER)
             .executor(threads)
             .build();
@@ -58,21 +58,21 @@ final class HttpSender implements WebhookSender, AutoCloseable {
   @Override
   public CompletableFuture<Void> send(WebhookTarget target, WebhookMessage message) {
     URI address = URI.create(target.webhook().getUrl());
-    return CompletableFuture.runAsync(() -> requireReceiver(address), threads)
+    return CompletableFuture.runAsync(() -> requireAllowedTarget(address), threads)
         .thenCompose(allowed -> exchange(request(address, target, message)))
         .handle(
             (response, failure) -> {
               if (failure != null) {
-                throw new NotTakenException(reason(Errors.unwrap(failure)));
+                throw new DeliveryException(reason(Errors.unwrap(failure)));
               }
               if (response.statusCode() == GONE) {
-                throw new NotTakenException(
+                throw new DeliveryException(
                     "status 410: delivery is suspended until the webhook is set again",
                     Duration.ZERO,
                     true);
               }
               if (response.statusCode() < 200 || response.statusCode() > 299) {
-                throw new NotTakenException(
+                throw new DeliveryException(
                     "status " + response.statusCode(), retryAfter(response), false);
               }
               return null;
@@ -80,12 +80,12 @@ final class HttpSender implements WebhookSender, AutoCloseable {
   }
 
   /**
-   * Returns the status and headers. A request's timeout ends with them, so the body gets its own.
-   * It is read only so that the connection can be reused.
+   * Returns the status and headers. The request timeout covers only those, so the body has its own.
+   * The body is read only so that the connection can be reused.
    */
   private CompletableFuture<ResponseInfo> exchange(HttpRequest request) {
     CompletableFuture<ResponseInfo> head = new CompletableFuture<>();
-    CompletableFuture<?> whole =
+    CompletableFuture<?> fullResponse =
         http.sendAsync(
             request,
             info -> {
@@ -93,7 +93,7 @@ final class HttpSender implements WebhookSender, AutoCloseable {
               return HttpResponse.BodySubscribers.discarding();
             });
     var unused =
-        whole.whenComplete(
+        fullResponse.whenComplete(
             (response, failure) -> {
               if (failure != null) {
                 head.completeExceptionally(failure);
@@ -101,12 +101,12 @@ final class HttpSender implements WebhookSender, AutoCloseable {
             });
     return head.thenCompose(
         info ->
-            whole
+            fullResponse
                 .copy()
-                .orTimeout(BODY_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+                .orTimeout(BODY_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
                 .handle(
                     (response, failure) -> {
-                      whole.cancel(true);
+                      fullResponse.cancel(true);
                       return info;
                     }));
   }
@@ -127,7 +127,7 @@ final class HttpSender implements WebhookSender, AutoCloseable {
   private HttpRequest request(URI address, WebhookTarget target, WebhookMessage message) {
     Instant now = clock.instant();
     return HttpRequest.newBuilder(address)
-        .timeout(ANSWER_LIMIT)
+        .timeout(RESPONSE_TIMEOUT)
         .header("content-type", "application/json")
         .header("user-agent", "tallyring")
         .header("webhook-id", message.id())
@@ -138,30 +138,30 @@ final class HttpSender implements WebhookSender, AutoCloseable {
   }
 
   /**
-   * Whether a receiver of alerts can have an address. At link-local ones a machine's provider tells
-   * secrets to whoever asks from that machine.
+   * Whether an address is allowed as a webhook target. Link-local addresses are blocked to prevent
+   * SSRF: cloud metadata services hand out credentials there.
    */
-  static boolean isReceivers(InetAddress address) {
+  static boolean isAllowedTarget(InetAddress address) {
     return !(address.isLinkLocalAddress()
         || address.isAnyLocalAddress()
         || address.isMulticastAddress());
   }
 
-  private static void requireReceiver(URI address) {
+  private static void requireAllowedTarget(URI address) {
     try {
       for (InetAddress each : InetAddress.getAllByName(address.getHost())) {
-        if (!isReceivers(each)) {
-          throw new NotTakenException(
+        if (!isAllowedTarget(each)) {
+          throw new DeliveryException(
               "address " + each.getHostAddress() + " is not allowed as a webhook target");
         }
       }
     } catch (IOException unknown) {
-      throw new NotTakenException("host " + address.getHost() + " cannot be resolved");
+      throw new DeliveryException("host " + address.getHost() + " cannot be resolved");
     }
   }
 
   private static String reason(Throwable failure) {
-    if (failure instanceof NotTakenException known) {
+    if (failure instanceof DeliveryException known) {
       return String.valueOf(known.getMessage());
     }
     if (failure instanceof HttpTimeoutException) {

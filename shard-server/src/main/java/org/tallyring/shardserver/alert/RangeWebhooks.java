@@ -13,32 +13,31 @@ import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
 /**
- * The dispatchers of one range that this shard owns, and how far they are as stored. Everything
- * runs on one executor that does one thing at a time.
+ * Manages the webhook dispatchers of one owned range and persists their progress. Confined to one
+ * serial executor.
  */
 final class RangeWebhooks {
 
-  /** How long news waits for more, so that a flood of alerts is not one of writes. */
+  /** Delay that coalesces progress updates, so that a burst of alerts causes few writes. */
   private static final long SAVE_MILLIS = 200;
 
   private static final long RETRY_MILLIS = 2_000;
 
-  /** Makes dispatchers for the range. */
-  interface Dispatchers {
+  interface DispatcherFactory {
 
     /**
-     * One that has not begun.
+     * Creates a dispatcher without starting it.
      *
-     * @param progress how far the webhook is
-     * @param save to be run when that has changed
+     * @param progress where delivery resumes
+     * @param save called when the progress changes
      */
-    WebhookDispatcher to(WebhookTarget target, WebhookDelivery progress, Runnable save);
+    WebhookDispatcher create(WebhookTarget target, WebhookDelivery progress, Runnable save);
   }
 
   private final int rangeId;
   private final DeliveryStore store;
   private final ScheduledExecutorService executor;
-  private final Dispatchers dispatchers;
+  private final DispatcherFactory dispatcherFactory;
   private final List<WebhookDispatcher> running = new ArrayList<>();
   private List<WebhookTarget> targets = List.of();
   private @Nullable Versioned<RangeDeliveries> stored;
@@ -50,19 +49,19 @@ final class RangeWebhooks {
       int rangeId,
       DeliveryStore store,
       ScheduledExecutorService executor,
-      Dispatchers dispatchers) {
+      DispatcherFactory dispatcherFactory) {
     this.rangeId = rangeId;
     this.store = store;
     this.executor = executor;
-    this.dispatchers = dispatchers;
+    this.dispatcherFactory = dispatcherFactory;
   }
 
-  /** How many messages wait for all webhooks. */
+  /** The number of undelivered messages across all webhooks. */
   int backlog() {
     return running.stream().mapToInt(WebhookDispatcher::backlog).sum();
   }
 
-  /** Serves these webhooks from now on. */
+  /** Replaces the webhooks to deliver to. */
   void serve(List<WebhookTarget> wanted) {
     targets = wanted;
     if (stored != null) {
@@ -97,23 +96,24 @@ final class RangeWebhooks {
     Map<String, WebhookDelivery> progress = new HashMap<>();
     known.value().getWebhooksList().forEach(each -> progress.put(nameOf(each), each));
     for (WebhookDispatcher dispatcher : List.copyOf(running)) {
-      if (targets.stream().noneMatch(target -> target.isAs(dispatcher.target()))) {
-        dispatcher.end();
+      if (targets.stream().noneMatch(target -> target.sameAs(dispatcher.target()))) {
+        dispatcher.stop();
         running.remove(dispatcher);
         progress.put(nameOf(dispatcher.progress()), dispatcher.progress());
       }
     }
     for (WebhookTarget target : targets) {
-      if (running.stream().noneMatch(dispatcher -> target.isAs(dispatcher.target()))) {
-        WebhookDelivery none =
+      if (running.stream().noneMatch(dispatcher -> target.sameAs(dispatcher.target()))) {
+        WebhookDelivery initial =
             WebhookDelivery.newBuilder()
                 .setNamespaceUid(target.originUid())
                 .setWebhook(target.webhook().getName())
                 .build();
         WebhookDispatcher dispatcher =
-            dispatchers.to(target, progress.getOrDefault(nameOf(none), none), this::saveSoon);
+            dispatcherFactory.create(
+                target, progress.getOrDefault(nameOf(initial), initial), this::saveSoon);
         running.add(dispatcher);
-        dispatcher.begin();
+        dispatcher.start();
       }
     }
   }
@@ -153,7 +153,7 @@ final class RangeWebhooks {
 
   private void saved(RangeDeliveries attempted, @Nullable Versioned<RangeDeliveries> written) {
     if (written == null) {
-      // Somebody else wrote, or nobody knows: the next attempt names what is there now.
+      // A conflict or an unknown outcome: read the current version for the next attempt.
       store
           .read(rangeId)
           .whenComplete(
@@ -172,10 +172,10 @@ final class RangeWebhooks {
     }
   }
 
-  /** Another shard has the range now. */
+  /** Stops delivery, for example because the range has moved. */
   void close() {
     closed = true;
-    running.forEach(WebhookDispatcher::end);
+    running.forEach(WebhookDispatcher::stop);
     running.clear();
   }
 }

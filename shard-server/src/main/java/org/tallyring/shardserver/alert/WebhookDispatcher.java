@@ -14,35 +14,35 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
-import org.tallyring.shardserver.alert.WebhookSender.NotTakenException;
+import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /**
- * Brings the events of one range to one webhook, one after the other: the next is sent when the one
- * before was taken or given up. What was taken is stored before long, not at once, so that the next
- * owner may send some again; they have the same id.
+ * Delivers one range's events to one webhook in order: an event is sent once the previous one was
+ * accepted or abandoned. Delivery is at least once. Progress is saved with a delay, so the next
+ * owner may resend messages, with the same ids.
  *
- * <p>Everything runs on one executor that does one thing at a time.
+ * <p>Confined to one serial executor.
  */
 final class WebhookDispatcher {
 
-  /** A message of this age is given up after its next failure. */
+  /** An older message is abandoned after its next failure. */
   static final Duration MAX_AGE = Duration.ofHours(24);
 
-  private static final long FIRST_PAUSE_MILLIS = 1_000;
-  private static final long LONGEST_PAUSE_MILLIS = 300_000;
+  private static final long INITIAL_BACKOFF_MILLIS = 1_000;
+  private static final long MAX_BACKOFF_MILLIS = 300_000;
 
-  /** How often it looks whether a range that did not serve does again. */
-  private static final long RANGE_PAUSE_MILLIS = 1_000;
+  /** Retry interval for reading from a range that is not serving. */
+  private static final long READ_RETRY_MILLIS = 1_000;
 
-  private static final Duration LONGEST_RETRY_AFTER = Duration.ofHours(1);
+  private static final Duration MAX_RETRY_AFTER = Duration.ofHours(1);
 
-  private static final int EVENTS_AT_ONCE = 64;
+  private static final int PAGE_SIZE = 64;
 
-  /** As many as a range retains. Further events wait there. */
-  private static final int MOST_WAITING = 1_024;
+  /** As many events as a range retains. Further events stay in the range. */
+  private static final int MAX_QUEUED = 1_024;
 
   private static final Set<EventKind> KINDS = EnumSet.of(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
 
@@ -56,11 +56,13 @@ final class WebhookDispatcher {
   private final Runnable save;
   private final Random random = new Random();
   private final Runnable listener = this::wake;
-  private final AtomicBoolean waking = new AtomicBoolean();
-  private final ArrayDeque<Event> waiting = new ArrayDeque<>();
+  private final AtomicBoolean wakeScheduled = new AtomicBoolean();
+  private final ArrayDeque<Event> queue = new ArrayDeque<>();
   private final WebhookDelivery.Builder progress;
 
-  /** Up to where the range was read; all before it that is not waiting is settled. */
+  /**
+   * The number of the last event read. Events up to it that are not queued need no more attempts.
+   */
   private long readUpTo;
 
   private boolean reading;
@@ -69,16 +71,16 @@ final class WebhookDispatcher {
   private boolean sending;
 
   /** Whether the range may have events that were not read yet. */
-  private boolean news;
+  private boolean mayHaveUnread;
 
   private int attempts;
-  private boolean ended;
+  private boolean stopped;
 
   /**
-   * A dispatcher that has not begun.
+   * Sends nothing before {@link #start}.
    *
-   * @param progress how far the webhook is, as stored
-   * @param save stores what {@link #progress} says, soon
+   * @param progress the stored progress
+   * @param save schedules a write of {@link #progress}
    */
   WebhookDispatcher(
       WebhookTarget target,
@@ -102,134 +104,132 @@ final class WebhookDispatcher {
     this.meters = meters;
   }
 
-  /** Whom it serves. */
   WebhookTarget target() {
     return target;
   }
 
-  /** How far the webhook is. */
   WebhookDelivery progress() {
     return progress.build();
   }
 
-  /** How many messages wait, up to {@value #MOST_WAITING}. */
+  /** The number of queued messages. Reading pauses at {@value #MAX_QUEUED}. */
   int backlog() {
-    return waiting.size();
+    return queue.size();
   }
 
-  void begin() {
+  void start() {
     source.listen(listener, 0);
     read();
   }
 
-  /** Sends nothing more; a message may be on its way. */
-  void end() {
-    ended = true;
+  /** Stops sending. One message may still be in flight. */
+  void stop() {
+    stopped = true;
     source.unlisten(listener);
   }
 
   /** Called on the range's loop. */
   private void wake() {
-    if (waking.compareAndSet(false, true)) {
+    if (wakeScheduled.compareAndSet(false, true)) {
       executor.execute(
           () -> {
-            waking.set(false);
+            wakeScheduled.set(false);
             read();
           });
     }
   }
 
   private void read() {
-    if (reading || ended || waiting.size() >= MOST_WAITING) {
-      news = true;
+    if (reading || stopped || queue.size() >= MAX_QUEUED) {
+      mayHaveUnread = true;
       return;
     }
     reading = true;
-    news = false;
+    mayHaveUnread = false;
     source
         .events(
-            new EventQuery(
-                readUpTo, EventQuery.NEWEST, target.namespace(), KINDS, 0, EVENTS_AT_ONCE))
-        .whenComplete((page, failure) -> executor.execute(() -> took(page)));
+            new EventQuery(readUpTo, EventQuery.NEWEST, target.namespace(), KINDS, 0, PAGE_SIZE))
+        .whenComplete((page, failure) -> executor.execute(() -> onPage(page)));
   }
 
-  private void took(@Nullable EventPage page) {
+  private void onPage(@Nullable EventPage page) {
     reading = false;
-    if (ended) {
+    if (stopped) {
       return;
     }
     if (page == null) {
-      executor.schedule(this::read, RANGE_PAUSE_MILLIS, TimeUnit.MILLISECONDS);
+      executor.schedule(this::read, READ_RETRY_MILLIS, TimeUnit.MILLISECONDS);
       return;
     }
     if (page.missed() > 0 && readUpTo > 0) {
       progress.setGivenUp(progress.getGivenUp() + page.missed());
-      meters.givenUp(page.missed());
+      meters.abandoned(page.missed());
       save.run();
     }
-    page.events().stream().filter(target::wants).forEach(waiting::add);
+    page.events().stream().filter(target::wants).forEach(queue::add);
     readUpTo = page.number();
     send();
-    if (page.more() || news) {
+    if (page.more() || mayHaveUnread) {
       read();
     }
   }
 
   private void send() {
-    Event event = waiting.peek();
-    if (event == null || sending || ended || isGone()) {
+    Event event = queue.peek();
+    if (event == null || sending || stopped || isGone()) {
       return;
     }
     sending = true;
     sender
         .send(target, WebhookMessage.of(cluster, target.webhook(), event))
-        .whenComplete((taken, failure) -> executor.execute(() -> settled(event, failure)));
+        .whenComplete(
+            (accepted, failure) -> executor.execute(() -> onSendComplete(event, failure)));
   }
 
-  /** Whether the receiver has answered 410, and the webhook was not set again since. */
+  /** Whether the receiver has returned 410, and the webhook has not been set again since. */
   private boolean isGone() {
     return progress.hasGoneRevision()
         && progress.getGoneRevision() == target.webhook().getRevision();
   }
 
-  private void settled(Event event, @Nullable Throwable failure) {
-    if (ended) {
+  private void onSendComplete(Event event, @Nullable Throwable failure) {
+    if (stopped) {
       return;
     }
     if (failure == null) {
       progress.setDelivered(progress.getDelivered() + 1);
       meters.delivered();
-      goOn(event);
+      advance(event);
       return;
     }
     long now = clock.millis();
     if (now - event.getJournalTimeMillis() > MAX_AGE.toMillis()) {
       progress.setGivenUp(progress.getGivenUp() + 1);
-      meters.givenUp(1);
-      goOn(event);
+      meters.abandoned(1);
+      advance(event);
       return;
     }
     meters.failed();
     Throwable cause = Errors.unwrap(failure);
-    long pause = pauseMillis();
-    if (cause instanceof NotTakenException rejection) {
-      pause =
+    long backoff = backoffMillis();
+    if (cause instanceof DeliveryException rejection) {
+      backoff =
           Math.max(
-              pause, Math.min(rejection.retryAfter().toMillis(), LONGEST_RETRY_AFTER.toMillis()));
+              backoff, Math.min(rejection.retryAfter().toMillis(), MAX_RETRY_AFTER.toMillis()));
       if (rejection.isGone()) {
         progress.setGoneRevision(target.webhook().getRevision());
         save.run();
       }
     }
-    String why = String.valueOf(cause.getMessage());
-    if (!why.equals(progress.getFailure())) {
+    String reason = String.valueOf(cause.getMessage());
+    if (!reason.equals(progress.getFailure())) {
       if (progress.getFailingSinceMillis() == 0) {
         progress.setFailingSinceMillis(now);
       }
-      progress.setFailure(why);
+      progress.setFailure(reason);
       save.run();
     }
-    executor.schedule(this::retry, pause, TimeUnit.MILLISECONDS);
+    executor.schedule(this::retry, backoff, TimeUnit.MILLISECONDS);
   }
 
   private void retry() {
@@ -237,8 +237,8 @@ final class WebhookDispatcher {
     send();
   }
 
-  private void goOn(Event event) {
-    waiting.remove();
+  private void advance(Event event) {
+    queue.remove();
     sending = false;
     attempts = 0;
     progress
@@ -248,14 +248,14 @@ final class WebhookDispatcher {
         .clearGoneRevision();
     save.run();
     send();
-    if (news) {
+    if (mayHaveUnread) {
       read();
     }
   }
 
-  /** Doubles with each attempt; half of it by chance, so that ranges do not all come at once. */
-  private long pauseMillis() {
-    long pause = Math.min(LONGEST_PAUSE_MILLIS, FIRST_PAUSE_MILLIS << Math.min(attempts++, 10));
-    return pause / 2 + random.nextLong(pause / 2 + 1);
+  /** Exponential backoff with up to 50% jitter, so that ranges do not retry in lockstep. */
+  private long backoffMillis() {
+    long backoff = Math.min(MAX_BACKOFF_MILLIS, INITIAL_BACKOFF_MILLIS << Math.min(attempts++, 10));
+    return backoff / 2 + random.nextLong(backoff / 2 + 1);
   }
 }

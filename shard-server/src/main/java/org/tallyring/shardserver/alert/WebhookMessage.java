@@ -14,16 +14,15 @@ import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookFormat;
 
 /**
- * An event as it is sent.
+ * An event serialized for delivery.
  *
- * @param id the same however often it is sent and whoever sends it
+ * @param id stable across retries and range owners, so that receivers can deduplicate
  * @param body a JSON document
  */
 record WebhookMessage(String id, byte[] body) {
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
-  /** The message about an event of a range of a cluster. */
   static WebhookMessage of(String cluster, Webhook webhook, Event event) {
     String salt =
         webhook.getIdSalt() == 0 ? "" : "-" + HexFormat.of().toHexDigits(webhook.getIdSalt());
@@ -62,7 +61,7 @@ record WebhookMessage(String id, byte[] body) {
                 : " with " + EventText.where(crossing.getWhereList()),
             event.getNamespace(),
             Decimals.of(crossing.getLimit(), event.getScale()));
-    // A key must not become a mention, a link or formatting.
+    // Escape the text, so that Slack does not render a key as a mention, a link or formatting.
     return JSON.createObjectNode()
         .put("text", text.replace("&", "&amp;").replace("<", "&lt;").replace(">", "&gt;"))
         .put("mrkdwn", false)

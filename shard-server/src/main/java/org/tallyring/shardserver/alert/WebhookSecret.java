@@ -9,8 +9,8 @@ import javax.crypto.spec.SecretKeySpec;
 import org.tallyring.proto.v1.Webhook;
 
 /**
- * What the messages of one webhook are signed with. It follows from the cluster's key and the
- * webhook's names, so every shard knows it and nobody has to store it.
+ * The secret that signs one webhook's messages. It is derived from the cluster's signing key and
+ * the webhook's identity, so every shard can compute it and it is never stored.
  */
 public final class WebhookSecret {
 
@@ -23,7 +23,6 @@ public final class WebhookSecret {
     this.key = key;
   }
 
-  /** The secret of a webhook of a namespace. */
   public static WebhookSecret of(ByteString signingKey, long namespaceUid, Webhook webhook) {
     String name =
         originUid(namespaceUid, webhook)
@@ -41,12 +40,12 @@ public final class WebhookSecret {
     return webhook.getOriginUid() == 0 ? namespaceUid : webhook.getOriginUid();
   }
 
-  /** The secret as receivers are configured with it. */
+  /** The secret in the format that receivers are configured with. */
   public String text() {
     return PREFIX + Base64.getEncoder().encodeToString(key);
   }
 
-  /** The signature of a message, as the header {@code webhook-signature} has it. */
+  /** Signs a message, in the format of the {@code webhook-signature} header. */
   String sign(String id, long epochSeconds, byte[] body) {
     byte[] head = (id + "." + epochSeconds + ".").getBytes(StandardCharsets.UTF_8);
     byte[] signed = new byte[head.length + body.length];

@@ -7,32 +7,32 @@ import java.util.concurrent.CompletableFuture;
 interface WebhookSender {
 
   /**
-   * Sends a message once.
+   * Makes one delivery attempt.
    *
-   * @return completes when the receiver has accepted it; otherwise fails with a {@link
-   *     NotTakenException}, also where the outcome is unknown
+   * @return completes when the receiver has accepted the message; otherwise fails with a {@link
+   *     DeliveryException}, even if the outcome is unknown
    */
   CompletableFuture<Void> send(WebhookTarget target, WebhookMessage message);
 
-  /** Why a message was not accepted, and what the receiver asks for. */
-  final class NotTakenException extends RuntimeException {
+  /** A failed delivery attempt, with the receiver's retry instructions. */
+  final class DeliveryException extends RuntimeException {
 
     private static final long serialVersionUID = 1;
 
     private final Duration retryAfter;
     private final boolean gone;
 
-    NotTakenException(String why) {
-      this(why, Duration.ZERO, false);
+    DeliveryException(String reason) {
+      this(reason, Duration.ZERO, false);
     }
 
-    NotTakenException(String why, Duration retryAfter, boolean gone) {
-      super(why);
+    DeliveryException(String reason, Duration retryAfter, boolean gone) {
+      super(reason);
       this.retryAfter = retryAfter;
       this.gone = gone;
     }
 
-    /** The least time to wait before the next attempt. */
+    /** The minimum delay before the next attempt. */
     Duration retryAfter() {
       return retryAfter;
     }

@@ -6,26 +6,26 @@ import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.Webhook;
 
 /**
- * A webhook of a namespace that exists.
+ * A webhook of an existing namespace.
  *
  * @param originUid see {@link WebhookSecret#originUid}
- * @param signingKey the cluster's
+ * @param signingKey the cluster's signing key
  */
 record WebhookTarget(String namespace, long originUid, Webhook webhook, ByteString signingKey) {
 
-  /** Whether it is to receive an event of its namespace. */
+  /** Whether an event of the namespace matches the webhook's start time and rules. */
   boolean wants(Event event) {
     return event.getJournalTimeMillis() >= webhook.getSinceMillis()
         && (webhook.getRulesCount() == 0
             || webhook.getRulesList().contains(event.getThresholdExceeded().getRule()));
   }
 
-  /** Whether it is unchanged, so that its dispatcher can continue. */
-  boolean isAs(WebhookTarget before) {
+  /** Whether the webhook is unchanged, so that its dispatcher can keep running. */
+  boolean sameAs(WebhookTarget before) {
     return originUid == before.originUid && webhook.equals(before.webhook);
   }
 
-  /** The header {@code webhook-signature}, which has two signatures during a secret's rotation. */
+  /** The {@code webhook-signature} header. It has two signatures during a secret rotation. */
   String signatures(WebhookMessage message, Instant now) {
     String current = sign(webhook, message, now);
     return now.toEpochMilli() < webhook.getPreviousSecretUntilMillis()

@@ -8,14 +8,14 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.Webhook;
 
-/** Sets the fields of a webhook that the server owns, when it is set or restored. */
+/** Fills in the server-managed fields of a webhook when it is set or restored. */
 public final class WebhookVersions {
 
   private static final Random RANDOM = new SecureRandom();
 
   private WebhookVersions() {}
 
-  /** The webhook that a request sets; {@code before} is null for a new one. */
+  /** Applies a request to a webhook; {@code before} is null for a new one. */
   public static Webhook set(SetWebhookRequest request, @Nullable Webhook before, long nowMillis) {
     Webhook wanted = request.getWebhook();
     Webhook.Builder next =
@@ -36,17 +36,16 @@ public final class WebhookVersions {
   }
 
   /**
-   * The webhooks of a new namespace, without anything that its creator put into the server's
-   * fields.
+   * The webhooks of a new namespace. Client-supplied values in server-managed fields are discarded.
    */
   public static List<Webhook> created(List<Webhook> wanted) {
-    return written(wanted).stream()
+    return userFields(wanted).stream()
         .map(webhook -> webhook.toBuilder().setIdSalt(salt()).build())
         .toList();
   }
 
-  /** The fields of webhooks that users set. */
-  public static List<Webhook> written(List<Webhook> webhooks) {
+  /** Clears the server-managed fields, leaving those that users set. */
+  public static List<Webhook> userFields(List<Webhook> webhooks) {
     return webhooks.stream()
         .map(
             webhook ->
@@ -64,12 +63,12 @@ public final class WebhookVersions {
   /**
    * The webhooks of a namespace whose counts a restore replaces. They keep secrets and progress.
    */
-  public static List<Webhook> restoredInPlace(NamespaceDefinition present) {
-    return present.getWebhooksList().stream()
+  public static List<Webhook> restoredInPlace(NamespaceDefinition current) {
+    return current.getWebhooksList().stream()
         .map(
             webhook ->
                 webhook.toBuilder()
-                    .setOriginUid(WebhookSecret.originUid(present.getUid(), webhook))
+                    .setOriginUid(WebhookSecret.originUid(current.getUid(), webhook))
                     .build())
         .toList();
   }

@@ -28,38 +28,36 @@ import org.tallyring.topology.planning.Move;
 import org.tallyring.topology.planning.RangeLoads;
 
 /**
- * Decides which shard should own which range. Every shard has one; the elected one acts.
+ * Assigns ranges to shards. Every shard runs a controller, but only the elected one acts.
  * Thread-safe.
  *
- * <p>It is a thin shell around {@link AssignmentPlanner}. On each change that it hears of it does
- * one round:
+ * <p>This is a thin shell around {@link AssignmentPlanner}. Each cluster change triggers one round:
  *
  * <ol>
- *   <li>Take the newest view; stop unless this process leads and its session is connected.
- *   <li>Stop if someone must be waited for (see below).
- *   <li>Plan, and take of the plan what may move now: everything that has no live owner, and so
- *       many ranges between live shards that not too many are on the move at once. Stop if that is
- *       nothing, which is what happens nearly always.
- *   <li>Compare-and-set the assignment. On success do another round, for what changed meanwhile.
- *   <li>On a conflict, or when the answer was lost, read the assignment past the cache and do
- *       another round.
+ *   <li>Take the latest view. Stop unless this process is the leader and its session is connected.
+ *   <li>Stop if the grace period requires waiting for a shard (see below).
+ *   <li>Plan, and select the moves that may start now: all ranges without a live owner, plus moves
+ *       between live shards up to the concurrency limit. Stop if there are none, which is the usual
+ *       case.
+ *   <li>Compare-and-set the assignment. On success, run another round to pick up concurrent
+ *       changes.
+ *   <li>On a conflict or a lost response, read the assignment, bypassing the cache, and run another
+ *       round.
  * </ol>
  *
- * <p>It keeps nothing in mind between rounds. What is on the move follows from the ranges' records,
- * what is to be drained is stored with the assignment, and the rest of a plan is what the next
- * round plans; so a controller that dies in the middle of something is replaced by one that goes
- * on.
+ * <p>No plan is carried between rounds. Moves in progress follow from the range records, drain
+ * requests are stored with the assignment, and the next round recomputes the remaining moves. A
+ * successor can therefore continue wherever a controller dies.
  *
- * <p>Two controllers that both believe to lead do no harm: only one compare-and-set of a version
- * succeeds, and the assignment is only a wish, which the ranges' records and journals guard.
+ * <p>Split brain is harmless. Only one compare-and-set per version succeeds, and the assignment is
+ * only the desired state: range records and journals enforce ownership.
  *
- * <p><b>Waiting.</b> Whoever is missing shortly after this process started may be starting too:
- * moving the ranges of a whole cluster to the shard that came up first, and back, would cost more
- * than the wait. So within the grace nothing is planned while an owner of the present assignment is
- * missing, or, in a new cluster, while fewer shards than expected are there. The grace begins again
- * after a lost session: whatever cut this process off may have cut off others, who are coming back
- * now. Outside the grace a shard that is gone is evicted at once and in one pass: its session has
- * timed out, which was its grace.
+ * <p><b>Grace period.</b> A shard that is missing shortly after this process started may be
+ * starting too, and moving every range to the first shard and back would cost more than waiting. So
+ * during the grace period nothing is planned while a current owner is missing or, in a new cluster,
+ * while fewer shards than expected are live. The period restarts after a lost session, because the
+ * same outage may have disconnected other shards. Outside it, a missing shard is evicted
+ * immediately and in one pass: its session timeout was its grace period.
  */
 public final class Controller implements Rebalancer, AutoCloseable {
 
@@ -67,7 +65,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
 
   private static final long RETRY_MILLIS = 500;
 
-  /** How often loads are looked at. */
+  /** Interval between load measurements. */
   private static final long MEASURE_MILLIS = 10_000;
 
   private final String shardId;
@@ -81,22 +79,21 @@ public final class Controller implements Rebalancer, AutoCloseable {
   private boolean leading;
   private boolean graceOver;
 
-  /** Tells the end of the present grace from the ends of earlier ones. */
-  private int graceNumber;
+  /** Identifies the current grace period, so that timers of earlier ones are ignored. */
+  private int graceGeneration;
 
-  /** A compare-and-set or read is under way; its end begins another round. */
+  /** A compare-and-set or read is in flight; its completion starts another round. */
   private boolean busy;
 
-  /** What the store itself said last: newer than the view for a moment after each write. */
+  /** The store's last response, which is briefly newer than the view after each write. */
   private @Nullable Versioned<AssignmentTarget> stored;
 
   /**
-   * A controller that does nothing before {@link #start}.
+   * Does nothing before {@link #start}.
    *
-   * @param shardId the shard it runs in
-   * @param loads says how heavy ranges are
-   * @param clock says when something was decided
-   * @param executor where it works and sets its timers; it never blocks there
+   * @param shardId the shard that runs this controller
+   * @param clock timestamps decisions
+   * @param executor runs rounds and timers; the controller never blocks it
    */
   public Controller(
       String shardId,
@@ -113,7 +110,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
     this.executor = executor;
   }
 
-  /** Begins the grace and stands for election. To be called once. */
+  /** Starts the grace period and joins the election. Call once. */
   public void start() {
     beginGrace();
     run(this::measure, MEASURE_MILLIS);
@@ -122,7 +119,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
     coordination.election().campaign(shardId, elected -> run(() -> onElection(elected), 0));
   }
 
-  /** Stops deciding. The candidacy ends with the coordination. */
+  /** Stops planning. The candidacy ends only when the coordination is closed. */
   @Override
   public synchronized void close() {
     closed = true;
@@ -130,12 +127,12 @@ public final class Controller implements Rebalancer, AutoCloseable {
 
   private synchronized void beginGrace() {
     graceOver = false;
-    int number = ++graceNumber;
-    run(() -> endGrace(number), settings.rejoinGrace().toMillis());
+    int generation = ++graceGeneration;
+    run(() -> endGrace(generation), settings.rejoinGrace().toMillis());
   }
 
-  private synchronized void endGrace(int number) {
-    if (number == graceNumber) {
+  private synchronized void endGrace(int generation) {
+    if (generation == graceGeneration) {
       graceOver = true;
       round();
     }
@@ -152,9 +149,10 @@ public final class Controller implements Rebalancer, AutoCloseable {
       case SUSPENDED ->
           log.debug("Disconnected from ZooKeeper; planning is paused until reconnected.");
       case LOST -> {
-        // Not over before it begins anew: a view that is taken on reconnection must find it open.
+        // Hold the grace period open until it restarts: a view that arrives on reconnection must
+        // fall within it.
         graceOver = false;
-        graceNumber++;
+        graceGeneration++;
       }
     }
   }
@@ -166,28 +164,30 @@ public final class Controller implements Rebalancer, AutoCloseable {
     round();
   }
 
-  /** Whether this is the one to decide, and it is not in the middle of a decision. */
-  private boolean decides() {
+  /**
+   * Whether this controller may plan now: it is the connected leader, is idle and need not wait.
+   */
+  private boolean canPlan() {
     return !closed
         && !busy
         && leading
         && coordination.sessionState() == SessionState.CONNECTED
-        && !mustWait(situation());
+        && !mustWait(planningInput());
   }
 
   private synchronized void round() {
-    if (!decides()) {
+    if (!canPlan()) {
       return;
     }
-    PlanningInput now = situation();
-    AssignmentPlan plan = now.plan();
-    AssignmentPlan step = plan.step(now.moving(), settings.movesAtOnce());
+    PlanningInput input = planningInput();
+    AssignmentPlan plan = input.plan();
+    AssignmentPlan step = plan.step(input.moving(), settings.movesAtOnce());
     if (!step.moves().isEmpty()) {
-      write(now, step, plan.moves().size() - step.moves().size());
+      write(input, step, plan.moves().size() - step.moves().size());
     }
   }
 
-  private PlanningInput situation() {
+  private PlanningInput planningInput() {
     ClusterView view = coordination.watch().view();
     Versioned<AssignmentTarget> known = stored;
     return PlanningInput.of(
@@ -196,24 +196,24 @@ public final class Controller implements Rebalancer, AutoCloseable {
             : view);
   }
 
-  private boolean mustWait(PlanningInput now) {
-    if (now.shards().isEmpty()) {
+  private boolean mustWait(PlanningInput input) {
+    if (input.shards().isEmpty()) {
       return true;
     }
     if (graceOver) {
       return false;
     }
-    return now.current().load().isEmpty()
-        ? now.shards().size() < settings.expectedMembers()
-        : now.lacksAnOwner();
+    return input.current().load().isEmpty()
+        ? input.shards().size() < settings.expectedMembers()
+        : input.hasMissingOwner();
   }
 
-  /** Looks at the loads again and again; at rest, heavy ranges are moved apart. */
+  /** Measures loads periodically while no range is moving, to spread heavy ranges. */
   private synchronized void measure() {
     if (closed) {
       return;
     }
-    if (decides() && isAtRest(situation())) {
+    if (canPlan() && isStable(planningInput())) {
       loads
           .measure()
           .whenComplete((measured, failure) -> run(() -> measured(measured, failure), 0));
@@ -225,28 +225,28 @@ public final class Controller implements Rebalancer, AutoCloseable {
       @Nullable Optional<RangeLoads> measured, @Nullable Throwable failure) {
     if (measured == null) {
       log.info("Cannot collect the range loads: {}", String.valueOf(failure));
-    } else if (decides()) {
-      PlanningInput now = situation();
-      AssignmentPlan plan = spread(now, measured, AssignmentPlanner.TOLERANCE_PERCENT);
+    } else if (canPlan()) {
+      PlanningInput input = planningInput();
+      AssignmentPlan plan = spread(input, measured, AssignmentPlanner.TOLERANCE_PERCENT);
       if (!plan.moves().isEmpty()) {
-        write(now, plan, 0);
+        write(input, plan, 0);
       }
     }
   }
 
-  /** Loads are of use only where nothing else moves: what moves is not measured. */
-  private static boolean isAtRest(PlanningInput now) {
-    return now.moving().isEmpty() && now.plan().moves().isEmpty();
+  /** Loads are usable only while no range is moving, because moving ranges are not measured. */
+  private static boolean isStable(PlanningInput input) {
+    return input.moving().isEmpty() && input.plan().moves().isEmpty();
   }
 
   private AssignmentPlan spread(
-      PlanningInput now, Optional<RangeLoads> measured, int tolerancePercent) {
-    return measured.isEmpty() || !isAtRest(now)
-        ? new AssignmentPlan(now.current(), List.of())
+      PlanningInput input, Optional<RangeLoads> measured, int tolerancePercent) {
+    return measured.isEmpty() || !isStable(input)
+        ? new AssignmentPlan(input.current(), List.of())
         : AssignmentPlanner.spread(
-            now.shards(),
-            now.draining(),
-            now.current(),
+            input.shards(),
+            input.draining(),
+            input.current(),
             measured.get(),
             tolerancePercent,
             settings.movesAtOnce());
@@ -254,41 +254,43 @@ public final class Controller implements Rebalancer, AutoCloseable {
 
   @Override
   public CompletableFuture<Rebalancing> rebalance(boolean dryRun) {
-    CompletableFuture<Rebalancing> answer = new CompletableFuture<>();
+    CompletableFuture<Rebalancing> result = new CompletableFuture<>();
     loads
         .measure()
         .exceptionally(failure -> Optional.empty())
-        .thenAccept(measured -> run(() -> rebalance(measured, dryRun, answer), 0));
-    return answer;
+        .thenAccept(measured -> run(() -> rebalance(measured, dryRun, result), 0));
+    return result;
   }
 
   private synchronized void rebalance(
-      Optional<RangeLoads> measured, boolean dryRun, CompletableFuture<Rebalancing> answer) {
-    if (!decides()) {
-      answer.completeExceptionally(notDeciding());
+      Optional<RangeLoads> measured, boolean dryRun, CompletableFuture<Rebalancing> result) {
+    if (!canPlan()) {
+      result.completeExceptionally(notReadyError());
       return;
     }
-    PlanningInput now = situation();
-    boolean byLoad = measured.isPresent() && isAtRest(now);
+    PlanningInput input = planningInput();
+    boolean byLoad = measured.isPresent() && isStable(input);
     AssignmentPlan plan =
-        byLoad ? spread(now, measured, AssignmentPlanner.TOLERANCE_PERCENT_WHEN_ASKED) : now.plan();
-    AssignmentPlan step = dryRun ? plan : plan.step(now.moving(), settings.movesAtOnce());
+        byLoad
+            ? spread(input, measured, AssignmentPlanner.TOLERANCE_PERCENT_WHEN_ASKED)
+            : input.plan();
+    AssignmentPlan step = dryRun ? plan : plan.step(input.moving(), settings.movesAtOnce());
     CompletableFuture<?> stored =
         dryRun || step.moves().isEmpty()
             ? CompletableFuture.completedFuture(null)
-            : write(now, step, plan.moves().size() - step.moves().size());
+            : write(input, step, plan.moves().size() - step.moves().size());
     stored.whenComplete(
         (done, failure) -> {
           if (failure == null) {
-            List<Decision> decisions = now.view().assignment().value().getDecisionsList();
-            answer.complete(new Rebalancing(step, now.moving().size(), byLoad, decisions));
+            List<Decision> decisions = input.view().assignment().value().getDecisionsList();
+            result.complete(new Rebalancing(step, input.moving().size(), byLoad, decisions));
           } else {
-            answer.completeExceptionally(notDeciding());
+            result.completeExceptionally(notReadyError());
           }
         });
   }
 
-  private RuntimeException notDeciding() {
+  private RuntimeException notReadyError() {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,
@@ -296,11 +298,12 @@ public final class Controller implements Rebalancer, AutoCloseable {
         Duration.ofMillis(RETRY_MILLIS));
   }
 
-  /** Stores a step; what it completes with is stored, or unknown when it fails. */
+  /** Stores a step of a plan. If the future fails, the write may or may not have been applied. */
   private CompletableFuture<Versioned<AssignmentTarget>> write(
-      PlanningInput now, AssignmentPlan step, int later) {
-    int expectedVersion = now.view().assignment().version();
-    String reason = step.sentence() + (later == 0 ? "" : "; " + later + " more will follow");
+      PlanningInput input, AssignmentPlan step, int remainingMoves) {
+    int expectedVersion = input.view().assignment().version();
+    String reason =
+        step.sentence() + (remainingMoves == 0 ? "" : "; " + remainingMoves + " more will follow");
     log.info("Plan on assignment version {}: {}.", expectedVersion, reason);
     for (Move move : step.moves()) {
       log.debug("{}", move.sentence());
@@ -308,7 +311,7 @@ public final class Controller implements Rebalancer, AutoCloseable {
     busy = true;
     return coordination
         .assignment()
-        .compareAndSet(expectedVersion, now.decided(step, reason, shardId, clock.millis()))
+        .compareAndSet(expectedVersion, input.decided(step, reason, shardId, clock.millis()))
         .whenComplete((written, failure) -> run(() -> written(written, failure), 0));
   }
 

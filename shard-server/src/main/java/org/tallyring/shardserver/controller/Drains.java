@@ -15,24 +15,23 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * Asks the controller to empty shards. Any process may ask: the wish is stored beside the
- * assignment with a compare-and-set, where each controller finds it. Thread-safe.
+ * Submits drain requests. Any process may do so: a request is added to the assignment with a
+ * compare-and-set, where every controller finds it. Thread-safe.
  */
 public final class Drains {
 
   private final Coordination coordination;
 
-  /** Wishes about the shards of a cluster. */
   public Drains(Coordination coordination) {
     this.coordination = coordination;
   }
 
   /**
-   * Asks that a shard be emptied, until its process ends. Completes when that is stored, with the
-   * number of ranges that still name the shard; may be repeated.
+   * Requests that a shard be drained until its process exits. Idempotent. Completes once the
+   * request is stored, with the number of ranges that still name the shard.
    *
-   * <p>Fails with SHARD_NOT_FOUND if the shard is not live, with LAST_SHARD if nobody else could
-   * take its ranges.
+   * <p>Fails with SHARD_NOT_FOUND if the shard is not live, and with LAST_SHARD if no other shard
+   * can take its ranges.
    */
   public CompletableFuture<Integer> add(String shardId) {
     String violation = NameRules.violation("shard", shardId);
@@ -65,14 +64,14 @@ public final class Drains {
                   + shardId
                   + ": no other shard can take its ranges. Start another shard first"));
     }
-    AssignmentTarget wished =
+    AssignmentTarget withDrain =
         stored.value().toBuilder()
             .addDrains(
                 Drain.newBuilder().setShardId(shardId).setIncarnation(member.getIncarnation()))
             .build();
     return coordination
         .assignment()
-        .compareAndSet(stored.version(), wished)
+        .compareAndSet(stored.version(), withDrain)
         .thenApply(done -> view.rangesNaming(shardId))
         .exceptionallyCompose(
             failure ->

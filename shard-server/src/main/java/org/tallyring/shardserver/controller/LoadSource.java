@@ -4,9 +4,12 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.topology.planning.RangeLoads;
 
-/** Where the controller learns how heavy ranges are. Thread-safe. */
+/** Supplies range loads to the controller. Thread-safe. */
 public interface LoadSource {
 
-  /** The loads of all ranges; empty while some range's owner does not answer or is too new. */
+  /**
+   * The loads of all ranges; empty if any owner does not respond or acquired its range too
+   * recently.
+   */
   CompletableFuture<Optional<RangeLoads>> measure();
 }

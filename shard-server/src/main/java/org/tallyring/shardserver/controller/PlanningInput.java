@@ -21,15 +21,15 @@ import org.tallyring.topology.planning.AssignmentPlan;
 import org.tallyring.topology.planning.AssignmentPlanner;
 
 /**
- * What the controller plans from: the cluster at one moment, in the words of planning. All there is
- * to know is in what is stored, so a new controller goes on where the one before it ended.
+ * The planner's input, derived from one cluster view. It depends only on stored state, so a new
+ * controller continues where its predecessor stopped.
  *
- * @param view what all else was taken from
+ * @param view the source of the other components
  * @param shards the live shards
- * @param draining the ids of those that are to own nothing
- * @param current the present assignment
- * @param moving the ranges that have not arrived yet: taken before, and not served by the live
- *     shard they are assigned to
+ * @param draining the ids of the shards that must own no ranges
+ * @param current the current assignment
+ * @param moving the ranges that have had an owner but are not yet served by the live shard that
+ *     they are assigned to
  */
 record PlanningInput(
     ClusterView view,
@@ -40,11 +40,11 @@ record PlanningInput(
 
   private static final Logger log = LoggerFactory.getLogger(PlanningInput.class);
 
-  /** How many decisions are kept for people to read. */
-  static final int KEPT_DECISIONS = 16;
+  /** How many decisions are retained for operators. */
+  static final int MAX_DECISIONS = 16;
 
-  /** How many drained shards that have gone are remembered. */
-  static final int KEPT_DRAINS = 32;
+  /** How many drain requests of departed shards are retained. */
+  static final int MAX_DEPARTED_DRAINS = 32;
 
   static PlanningInput of(ClusterView view) {
     List<Shard> shards = shards(view);
@@ -65,12 +65,12 @@ record PlanningInput(
     return shards;
   }
 
-  private static Assignment current(Versioned<AssignmentTarget> present, int rangeCount) {
-    List<String> owners = present.value().getOwnersList();
+  private static Assignment current(Versioned<AssignmentTarget> stored, int rangeCount) {
+    List<String> owners = stored.value().getOwnersList();
     if (owners.size() == rangeCount) {
       return Assignment.of(owners);
     }
-    if (present.version() != Versioned.ABSENT) {
+    if (stored.version() != Versioned.ABSENT) {
       log.error(
           "The stored assignment has {} ranges but the cluster"
               + " has {}; rebuilding the assignment.",
@@ -85,8 +85,8 @@ record PlanningInput(
     for (int range = 0; range < current.rangeCount(); range++) {
       RangeRecord record = view.ranges().get(range);
       String owner = current.ownerOf(range);
-      boolean taken = record.getEpoch() > 0;
-      if (taken
+      boolean hadOwner = record.getEpoch() > 0;
+      if (hadOwner
           && owner != null
           && view.members().containsKey(owner)
           && !(record.getServing() && record.getOwner().equals(owner))) {
@@ -96,28 +96,26 @@ record PlanningInput(
     return moving;
   }
 
-  /** Whether a shard that owns ranges by the assignment is not there. */
-  boolean lacksAnOwner() {
+  /** Whether a shard that has ranges assigned is not live. */
+  boolean hasMissingOwner() {
     return !shards.stream()
         .map(Shard::id)
         .collect(Collectors.toSet())
         .containsAll(current.load().keySet());
   }
 
-  /** What has to move. */
   AssignmentPlan plan() {
     return AssignmentPlanner.plan(shards, draining, current);
   }
 
   /**
-   * The assignment with a plan's target.
+   * Builds the assignment that stores a plan's target and records the decision.
    *
-   * @param plan what is decided
-   * @param reason why, for people
+   * @param reason a human-readable explanation
    */
   AssignmentTarget decided(AssignmentPlan plan, String reason, String decidedBy, long nowMillis) {
-    AssignmentTarget present = view.assignment().value();
-    List<Decision> decisions = new ArrayList<>(present.getDecisionsList());
+    AssignmentTarget stored = view.assignment().value();
+    List<Decision> decisions = new ArrayList<>(stored.getDecisionsList());
     decisions.add(
         Decision.newBuilder()
             .setDecisionTime(ProtoTimes.timestamp(nowMillis))
@@ -125,7 +123,7 @@ record PlanningInput(
             .setReason(reason)
             .setMoves(plan.moves().size())
             .build());
-    return present.toBuilder()
+    return stored.toBuilder()
         .clearOwners()
         .addAllOwners(plan.target().toList())
         .setDecidedBy(decidedBy)
@@ -133,28 +131,28 @@ record PlanningInput(
         .clearDrains()
         .addAllDrains(drains())
         .clearDecisions()
-        .addAllDecisions(newest(decisions, KEPT_DECISIONS))
+        .addAllDecisions(newest(decisions, MAX_DECISIONS))
         .build();
   }
 
   /**
-   * The drains that still hold. That of a process whose successor is there has ended; the others
-   * hold also while the shard is away, since its session may have been lost and not itself.
+   * The drain requests that still apply. A request ends when a new incarnation of its shard joins.
+   * It survives while the shard is absent, because the process may have lost only its session.
    */
   private List<Drain> drains() {
     List<Drain> live = new ArrayList<>();
-    List<Drain> gone = new ArrayList<>();
+    List<Drain> departed = new ArrayList<>();
     for (Drain drain : view.assignment().value().getDrainsList()) {
       Member member = view.members().get(drain.getShardId());
       if (member == null) {
-        gone.add(drain);
+        departed.add(drain);
       } else if (member.getIncarnation() == drain.getIncarnation()) {
         live.add(drain);
       }
     }
-    List<Drain> kept = new ArrayList<>(newest(gone, KEPT_DRAINS));
-    kept.addAll(live);
-    return kept;
+    List<Drain> retained = new ArrayList<>(newest(departed, MAX_DEPARTED_DRAINS));
+    retained.addAll(live);
+    return retained;
   }
 
   private static <T> List<T> newest(List<T> oldestFirst, int count) {

@@ -5,23 +5,23 @@ import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.v1.Decision;
 import org.tallyring.topology.planning.AssignmentPlan;
 
-/** Plans when somebody asks. Thread-safe. */
+/** Rebalances on request. Thread-safe. */
 public interface Rebalancer {
 
   /**
-   * What came of it.
+   * The result of a rebalance.
    *
-   * @param plan what would have to move or, unless nothing was to be changed, what has been begun
-   * @param moving how many ranges were on the move before
-   * @param loadsKnown whether loads were looked at
-   * @param decisions the last decisions, oldest first
+   * @param plan the moves that were started or, in a dry run, all planned moves
+   * @param moving how many ranges were already moving
+   * @param loadsKnown whether the plan used load measurements
+   * @param decisions the most recent decisions, oldest first
    */
   record Rebalancing(
       AssignmentPlan plan, int moving, boolean loadsKnown, List<Decision> decisions) {}
 
   /**
-   * Plans with the loads of this moment, and begins unless it is a dry run. Fails with NOT_READY
-   * where this is not the controller, or it cannot decide at the moment.
+   * Plans with the current loads and, unless this is a dry run, starts the moves. Fails with
+   * NOT_READY if this shard is not the controller or cannot plan right now.
    */
   CompletableFuture<Rebalancing> rebalance(boolean dryRun);
 }

@@ -9,9 +9,8 @@ import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.namespace.Namespaces;
 
 /**
- * Makes sure that a cluster exists before this process takes part in it. Any number of processes
- * may do so at once: each node is created by whoever comes first, and the others take what they
- * find.
+ * Creates a cluster's nodes, if necessary, before this process joins. Processes may do so
+ * concurrently: the first to create a node wins, and the others use its value.
  */
 final class ClusterCreation {
 
@@ -20,16 +19,16 @@ final class ClusterCreation {
   private ClusterCreation() {}
 
   /**
-   * Creates what is missing.
+   * Creates the missing nodes.
    *
-   * @return the cluster's configuration as stored
-   * @throws IllegalStateException if the cluster places keys with another hash than this process,
-   *     which would then count where nobody looks
+   * @return the stored cluster configuration
+   * @throws IllegalStateException if the cluster uses a different key hash, so that this process
+   *     would count keys in the wrong ranges
    */
   static ClusterConfig ensure(CuratorFramework client, Paths paths, int wantedRangeCount)
       throws Exception {
-    // Parents are created first and for ever. Curator's recipes would create containers, which
-    // ZooKeeper collects when they are empty.
+    // Create the parents first, as persistent nodes. Curator's recipes would create container
+    // nodes, which ZooKeeper deletes when they are empty.
     for (String parent : paths.parents()) {
       createIfAbsent(client, parent, new byte[0]);
     }

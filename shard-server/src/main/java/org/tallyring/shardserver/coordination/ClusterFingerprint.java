@@ -23,11 +23,7 @@ final class ClusterFingerprint {
   private final Stat config;
   private volatile Change newest;
 
-  /**
-   * Creates a fingerprint.
-   *
-   * @param config of the configuration node
-   */
+  /** Creates a fingerprint from the stat of the configuration node. */
   ClusterFingerprint(Paths paths, Stat config) {
     this.paths = paths;
     this.config = config;

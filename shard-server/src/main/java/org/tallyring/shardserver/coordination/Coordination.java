@@ -3,54 +3,46 @@ package org.tallyring.shardserver.coordination;
 import java.util.function.Consumer;
 
 /**
- * A process's connection to the coordination service. {@link CuratorCoordination} makes it with
- * ZooKeeper; tests have a twin in memory, and one contract suite runs against both. Thread-safe.
+ * A process's connection to the coordination service. {@link CuratorCoordination} uses ZooKeeper;
+ * tests have an in-memory implementation, and one contract suite covers both. Thread-safe.
  *
- * <p>Listeners are called, and the futures of stores complete, on one thread of the coordination's
- * own. Code that runs there must not block and must not wait for another future of a store.
+ * <p>Listeners run, and store futures complete, on a single coordination thread. Code on that
+ * thread must not block or wait for another store future.
  */
 public interface Coordination extends AutoCloseable {
 
-  /** The cluster as it changes. */
   ClusterWatch watch();
 
-  /** Being a member. */
   Membership membership();
 
-  /** Choosing the controller. */
+  /** The controller election. */
   Election election();
 
-  /** The assignment. */
   AssignmentStore assignment();
 
-  /** The ranges' records. */
   RangeStore ranges();
 
-  /** The namespaces. */
   NamespaceStore namespaces();
 
-  /** The named snapshots. */
   SnapshotStore snapshots();
 
-  /** What webhooks have taken. */
+  /** Webhook delivery progress. */
   DeliveryStore deliveries();
 
-  /** The session's present state. */
   SessionState sessionState();
 
   /**
-   * The session's state as reads may rely on it: {@link SessionState#CONNECTED} only if the service
-   * is known to keep the session at this moment, also when this process was stopped and has not yet
-   * heard what it missed.
+   * The session state that reads may rely on. It is {@link SessionState#CONNECTED} only while the
+   * session is provably alive, even if this process was paused and has missed notifications.
    */
   SessionState provenState();
 
-  /** Calls the listener at each later change of the session's state, on a thread of its own. */
+  /** Calls the listener on the coordination thread at each later change of the session state. */
   void listenToSession(Consumer<SessionState> listener);
 
   /**
-   * Ends the session, and with it the registration and the candidacy. The state is {@link
-   * SessionState#LOST} from then on, of which the listeners are not told.
+   * Ends the session, and with it the registration and the candidacy. The state becomes {@link
+   * SessionState#LOST}, without notifying listeners.
    */
   @Override
   void close();

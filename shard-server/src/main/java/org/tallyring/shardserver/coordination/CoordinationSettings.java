@@ -4,15 +4,15 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * How to reach a cluster's coordination, and how to create the cluster if it does not exist yet.
+ * Settings for connecting to a cluster's ZooKeeper, and for creating the cluster if it does not
+ * exist.
  *
- * @param connectString the ZooKeeper servers, {@code host:port} separated by commas
- * @param clusterName which of the clusters in that ZooKeeper
- * @param sessionTimeoutMillis after how long without contact this process counts as dead, in
- *     milliseconds; ZooKeeper servers hold it within their own limits
- * @param rangeCount into how many ranges the ring of a new cluster is cut; an existing cluster
- *     keeps the number it was created with
- * @param login as whom this process logs in to ZooKeeper, {@code name:password}; null for nobody
+ * @param connectString the ZooKeeper servers, as comma-separated {@code host:port}
+ * @param clusterName selects one of the clusters in that ZooKeeper
+ * @param sessionTimeoutMillis how long without contact until this process counts as dead; ZooKeeper
+ *     servers clamp it to their own limits
+ * @param rangeCount the number of ranges of a new cluster; an existing cluster keeps its own
+ * @param login the ZooKeeper credentials, {@code name:password}; null to connect anonymously
  */
 public record CoordinationSettings(
     String connectString,
@@ -21,13 +21,12 @@ public record CoordinationSettings(
     int rangeCount,
     @Nullable String login) {
 
-  /** For a process that does not log in. */
+  /** Settings without ZooKeeper credentials. */
   public CoordinationSettings(
       String connectString, String clusterName, int sessionTimeoutMillis, int rangeCount) {
     this(connectString, clusterName, sessionTimeoutMillis, rangeCount, null);
   }
 
-  /** Refuses what no cluster can be reached or created with. */
   public CoordinationSettings {
     if (connectString.isBlank()) {
       throw new IllegalArgumentException(

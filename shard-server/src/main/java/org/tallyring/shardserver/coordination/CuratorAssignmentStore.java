@@ -3,7 +3,7 @@ package org.tallyring.shardserver.coordination;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 
-/** The assignment as one node: 64 short ids, far below ZooKeeper's limit of 1 MiB. */
+/** Stores the assignment in one node: 64 short ids are far below ZooKeeper's limit of 1 MiB. */
 record CuratorAssignmentStore(ProtoNodes nodes, Paths paths) implements AssignmentStore {
 
   @Override

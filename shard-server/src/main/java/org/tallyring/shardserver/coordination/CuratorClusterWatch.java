@@ -26,16 +26,15 @@ import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Member;
 
 /**
- * The cluster as a recursive Curator cache shows it.
+ * Builds cluster views from a recursive Curator cache.
  *
- * <p>A change makes a view due after {@value #COALESCING_MILLIS} ms; changes until then are in the
- * same view. Views are built and given to listeners on one thread.
+ * <p>Changes within {@value #COALESCING_MILLIS} ms are coalesced into one view. Views are built and
+ * published on one thread.
  *
- * <p>A member that disappears from the cache is looked up once more before a view says so. A
- * restarted shard replaces the node of its former self in one transaction, but the cache hears of
- * it as a deletion and a creation, with time between them; a view from that moment would make the
- * controller give away the ranges of a shard that is there. A deletion is reported one round trip
- * later for it.
+ * <p>A member that disappears from the cache stays in the view until a lookup confirms that it is
+ * gone, which delays real departures by one round trip. A restarted shard replaces its
+ * predecessor's node in one transaction, but the cache sees a deletion followed by a creation. A
+ * view from between the two would make the controller reassign the ranges of a live shard.
  */
 final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
 
@@ -43,8 +42,8 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
 
   private static final long COALESCING_MILLIS = 5;
 
-  /** After how long a member is looked up again whose node exists but is not in the cache yet. */
-  private static final long LOOK_AGAIN_MILLIS = 50;
+  /** Delay before rechecking a member whose node exists but is not cached yet. */
+  private static final long RECHECK_MILLIS = 50;
 
   private final CuratorFramework client;
   private final Paths paths;
@@ -53,9 +52,9 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   private final ViewDecoder decoder;
   private final CuratorCache cache;
   private final List<Consumer<ClusterView>> listeners = new CopyOnWriteArrayList<>();
-  private final AtomicBoolean due = new AtomicBoolean();
+  private final AtomicBoolean publishScheduled = new AtomicBoolean();
 
-  /** Members that a look-up did not find. Touched on the executor only. */
+  /** Members that a lookup did not find. Confined to the executor. */
   private final Set<String> confirmedGone = new HashSet<>();
 
   private volatile ClusterView view;
@@ -76,11 +75,11 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
         CuratorCache.builder(client, paths.root())
             .withStorage(
                 new NotifyingStorage(
-                    CuratorCacheStorage.standard(), () -> makeDue(COALESCING_MILLIS)))
+                    CuratorCacheStorage.standard(), () -> schedulePublish(COALESCING_MILLIS)))
             .build();
   }
 
-  /** A watch whose first view is complete. */
+  /** Starts a watch, and blocks until its first view is complete. */
   static CuratorClusterWatch start(
       CuratorFramework client,
       Paths paths,
@@ -103,8 +102,8 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
     }
     // The first view must be complete even if the connection has just been lost.
     executor.submit(() -> watch.publish(watch.cache.stream().toList())).get();
-    guard.onTrusted(() -> watch.makeDue(COALESCING_MILLIS));
-    watch.makeDue(COALESCING_MILLIS);
+    guard.onTrusted(() -> watch.schedulePublish(COALESCING_MILLIS));
+    watch.schedulePublish(COALESCING_MILLIS);
     return watch;
   }
 
@@ -122,16 +121,15 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
         });
   }
 
-  private void makeDue(long delayMillis) {
-    if (!due.compareAndSet(false, true)) {
+  private void schedulePublish(long delayMillis) {
+    if (!publishScheduled.compareAndSet(false, true)) {
       return;
     }
     try {
       executor.schedule(
           () -> {
-            // Cleared first: a change from here on may be missing in this view and needs another
-            // one.
-            due.set(false);
+            // Clear the flag first: this view may miss a later change, which must schedule another.
+            publishScheduled.set(false);
             publish();
           },
           delayMillis,
@@ -142,7 +140,8 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
   }
 
   private void publish() {
-    // Read first: nodes from an unchecked connection arrive only after the guard has lost trust.
+    // Read the cache first: nodes from an unverified connection arrive only after the guard has
+    // stopped trusting it.
     List<ChildData> nodes = cache.stream().toList();
     if (guard.isTrusted()) {
       publish(nodes);
@@ -192,17 +191,17 @@ final class CuratorClusterWatch implements ClusterWatch, AutoCloseable {
                         publish();
                       });
                 } else {
-                  makeDue(LOOK_AGAIN_MILLIS);
+                  schedulePublish(RECHECK_MILLIS);
                 }
               })
           .forPath(paths.member(id));
     } catch (Exception e) {
       log.debug("Cannot look up member {}; retrying.", id, e);
-      makeDue(LOOK_AGAIN_MILLIS);
+      schedulePublish(RECHECK_MILLIS);
     }
   }
 
-  /** Ends the watch; the last view stays. */
+  /** Stops watching; the last view remains available. */
   @Override
   public void close() {
     cache.close();

@@ -12,20 +12,19 @@ import org.apache.zookeeper.data.Stat;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 
 /**
- * Coordination by ZooKeeper, through Curator. Together with the other {@code Curator} classes of
- * this package it is the only code that knows ZooKeeper.
+ * Implements coordination on ZooKeeper, using Curator.
  *
- * <p>Threads: views, session changes, election news and the results of stores arrive on one thread,
- * {@code coordination-<cluster>}; whoever is called there must not block, and must not wait for a
- * store. Curator's own threads never run foreign code.
+ * <p>Views, session changes, election results and store results are delivered on one thread, {@code
+ * coordination-<cluster>}. Callbacks must not block or wait for a store. They never run on
+ * Curator's own threads.
  */
 public final class CuratorCoordination implements Coordination {
 
-  /** Servers of a cluster are often started together; ZooKeeper gets this long to come up. */
-  private static final int CONNECT_PATIENCE_MILLIS = 30_000;
+  /** How long to wait for ZooKeeper, which is often started together with the shards. */
+  private static final int CONNECT_TIMEOUT_MILLIS = 30_000;
 
-  private static final int FIRST_RETRY_MILLIS = 20;
-  private static final int LONGEST_RETRY_MILLIS = 500;
+  private static final int INITIAL_BACKOFF_MILLIS = 20;
+  private static final int MAX_BACKOFF_MILLIS = 500;
   private static final int RETRIES = 8;
 
   private final CuratorFramework client;
@@ -51,10 +50,10 @@ public final class CuratorCoordination implements Coordination {
             .connectionTimeoutMs(settings.sessionTimeoutMillis())
             .retryPolicy(
                 new BoundedExponentialBackoffRetry(
-                    FIRST_RETRY_MILLIS, LONGEST_RETRY_MILLIS, RETRIES))
+                    INITIAL_BACKOFF_MILLIS, MAX_BACKOFF_MILLIS, RETRIES))
             .dontUseContainerParents()
-            // The configured servers are the truth; the tracker would replace them by addresses
-            // that the servers know each other by, which need not be reachable from here.
+            // Use only the configured servers. The tracker would replace them with the ensemble's
+            // internal addresses, which may be unreachable from here.
             .ensembleTracker(false)
             .build();
     SessionLease lease =
@@ -64,16 +63,16 @@ public final class CuratorCoordination implements Coordination {
     guard = new ReconnectGuard(session, singleThread("reconnect-" + settings.clusterName()));
     nodes = new ProtoNodes(client, executor);
     election = new CuratorElection(client, paths.controller(), executor);
-    membership = new CuratorMembership(client, paths, access, this::replaced);
+    membership = new CuratorMembership(client, paths, access, this::onReplaced);
     try {
       client.getConnectionStateListenable().addListener(guard);
       client.start();
-      if (!session.awaitConnected(CONNECT_PATIENCE_MILLIS)) {
+      if (!session.awaitConnected(CONNECT_TIMEOUT_MILLIS)) {
         throw new CoordinationException(
             "cannot connect to ZooKeeper at "
                 + settings.connectString()
                 + " within "
-                + CONNECT_PATIENCE_MILLIS
+                + CONNECT_TIMEOUT_MILLIS
                 + " ms. Check that it is running, and check zookeeper.connect");
       }
       ClusterConfig config = ClusterCreation.ensure(client, paths, settings.rangeCount());
@@ -81,12 +80,11 @@ public final class CuratorCoordination implements Coordination {
       client.getData().storingStatIn(created).forPath(paths.config());
       guard.expect(new ClusterFingerprint(paths, created));
       watch =
-          CuratorClusterWatch.start(
-              client, paths, executor, guard, config, CONNECT_PATIENCE_MILLIS);
+          CuratorClusterWatch.start(client, paths, executor, guard, config, CONNECT_TIMEOUT_MILLIS);
       watch.listen(membership::onView);
       watch.listen(view -> access.follow(view, client, paths.root()));
       session.listen(membership::onSession);
-      new CuratorSessionProofs(client, lease, executor, paths.config()).begin();
+      new CuratorSessionProofs(client, lease, executor, paths.config()).start();
     } catch (Exception e) {
       guard.close();
       session.close();
@@ -98,11 +96,11 @@ public final class CuratorCoordination implements Coordination {
   }
 
   /**
-   * Connects, and creates the cluster if it does not exist. Returns when the first view is
+   * Connects, and creates the cluster if it does not exist. Blocks until the first view is
    * complete.
    *
-   * @throws CoordinationException if ZooKeeper does not answer
-   * @throws IllegalStateException if the cluster places keys with another hash than this process
+   * @throws CoordinationException if ZooKeeper does not respond
+   * @throws IllegalStateException if the cluster uses a different key hash than this process
    */
   public static CuratorCoordination connect(CoordinationSettings settings) {
     try {
@@ -183,14 +181,14 @@ public final class CuratorCoordination implements Coordination {
     return guard.rejected();
   }
 
-  private void replaced() {
-    session.endForGood();
+  private void onReplaced() {
+    session.terminate();
     election.close();
   }
 
   /**
-   * Leaves the election and ends the session, and with it the registration. Calls to stores that
-   * are still open fail.
+   * Leaves the election and ends the session, and with it the registration. Pending store calls
+   * fail.
    */
   @Override
   public void close() {
@@ -204,7 +202,7 @@ public final class CuratorCoordination implements Coordination {
     nodes.close();
   }
 
-  /** The client; for tests that break its session. */
+  /** For tests that break the session. */
   CuratorFramework client() {
     return client;
   }

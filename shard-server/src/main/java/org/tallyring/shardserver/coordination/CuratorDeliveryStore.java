@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 
-/** Deliveries as nodes. */
+/** Stores webhook delivery progress in one ZooKeeper node per range. */
 record CuratorDeliveryStore(ProtoNodes nodes, Paths paths) implements DeliveryStore {
 
   @Override

@@ -11,12 +11,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Election by {@link LeaderLatch}.
+ * Elects the controller with a {@link LeaderLatch}.
  *
- * <p>Before it calls itself leader the latch checks that the first node in line belongs to its
- * present session, not to one that ended (Curator 5.6 and later); on a suspended connection it
- * steps back at once, because the default error policy counts SUSPENDED as an error. Neither is
- * fencing: a process that pauses after the check still believes that it leads.
+ * <p>Before it claims leadership, the latch checks that the lowest node belongs to its current
+ * session (Curator 5.6 and later). It resigns as soon as the connection is suspended, because the
+ * default error policy treats SUSPENDED as an error. Neither is fencing: a process that pauses
+ * after the check still believes that it is the leader.
  */
 final class CuratorElection implements Election, AutoCloseable {
 
@@ -40,7 +40,7 @@ final class CuratorElection implements Election, AutoCloseable {
       throw new IllegalStateException(id + " cannot join the election twice on one connection");
     }
     if (closed) {
-      // It would be first in line for as long as it is connected, and never act.
+      // This process could hold the leadership for as long as it is connected, and never act.
       log.warn("{} cannot join the controller election: its ZooKeeper session has ended.", id);
       return;
     }
@@ -66,7 +66,7 @@ final class CuratorElection implements Election, AutoCloseable {
     latch = candidate;
   }
 
-  /** Steps back for good, and does not stand any more. */
+  /** Leaves the election permanently. */
   @Override
   public synchronized void close() {
     closed = true;

@@ -18,26 +18,26 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
 
 /**
- * A registration as an ephemeral node, held by hand and not with Curator's {@code PersistentNode},
- * because of two cases that need a decision:
+ * Registers this process as an ephemeral node. Curator's {@code PersistentNode} is not used,
+ * because two cases need special handling:
  *
  * <ul>
- *   <li>At {@link #join} a node of our id belongs to a former process that is dead or about to be.
- *       It is replaced in one transaction, so that nobody sees a moment without the member and
- *       gives its ranges away.
- *   <li>Later, a node of our id with another incarnation means that a younger process did the same
- *       to us. Two processes that replace each other for ever would be worse than one that stops,
- *       so the older one does: its session counts as lost from then on.
+ *   <li>At {@link #join}, an existing node with our id belongs to a dead or dying predecessor. It
+ *       is replaced in one transaction, so that the member never appears absent and keeps its
+ *       ranges.
+ *   <li>Later, a node with our id and another incarnation means that a newer process has replaced
+ *       this one. So that the two do not replace each other forever, the older process stops: its
+ *       session counts as lost from then on.
  * </ul>
  *
- * <p>A node that is gone, or that belongs to an earlier session of this process, is made anew.
- * Blocking calls run on a thread of this class, one at a time.
+ * <p>A node that is missing, or belongs to an earlier session of this process, is recreated.
+ * Blocking background calls run serially on a dedicated thread.
  */
 final class CuratorMembership implements Membership, AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(CuratorMembership.class);
 
-  /** Each attempt fails only when somebody else changed the node in between. */
+  /** An attempt fails only if the node was modified concurrently. */
   private static final int MAX_ATTEMPTS = 10;
 
   private static final long RETRY_MILLIS = 500;
@@ -45,7 +45,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
   private final CuratorFramework client;
   private final Paths paths;
   private final TreeAccess access;
-  private final Runnable whenReplaced;
+  private final Runnable onReplaced;
   private final ScheduledExecutorService executor =
       Executors.newSingleThreadScheduledExecutor(
           task -> {
@@ -54,25 +54,24 @@ final class CuratorMembership implements Membership, AutoCloseable {
             return thread;
           });
 
-  /** What this process is registered as; null before it joins, after it leaves or was replaced. */
+  /** This process's registration; null before it joins, and after it leaves or is replaced. */
   private volatile @Nullable Member self;
 
-  CuratorMembership(
-      CuratorFramework client, Paths paths, TreeAccess access, Runnable whenReplaced) {
+  CuratorMembership(CuratorFramework client, Paths paths, TreeAccess access, Runnable onReplaced) {
     this.client = client;
     this.paths = paths;
     this.access = access;
-    this.whenReplaced = whenReplaced;
+    this.onReplaced = onReplaced;
   }
 
   @Override
   public Member introduced(Member member) {
-    return access.marked(member);
+    return access.withLoginFingerprint(member);
   }
 
   @Override
   public synchronized void join(Member member) {
-    // Before others can see it: who follows the views may have something to add at once.
+    // Set before the node is visible: a view listener may call update() immediately.
     self = member;
     try {
       register(member, true);
@@ -84,8 +83,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
 
   @Override
   public void update(Member member) {
-    // Decided now, and again when its turn comes: a join that follows this call must not be changed
-    // by it.
+    // Checked here and again on the executor, so that this update cannot overwrite a later join.
     if (!isSelf(member)) {
       return;
     }
@@ -110,8 +108,8 @@ final class CuratorMembership implements Membership, AutoCloseable {
   }
 
   private boolean isSelf(Member member) {
-    Member present = self;
-    return present != null && present.getIncarnation() == member.getIncarnation();
+    Member current = self;
+    return current != null && current.getIncarnation() == member.getIncarnation();
   }
 
   @Override
@@ -134,16 +132,16 @@ final class CuratorMembership implements Membership, AutoCloseable {
     }
   }
 
-  /** Looks after the registration when a view shows it missing or as another process's. */
+  /** Restores the registration if a view shows it missing or different. */
   void onView(ClusterView view) {
-    // No lock here: it is held over blocking calls, and this thread brings views to everybody.
+    // No lock: it is held during blocking calls, and this thread delivers views to all listeners.
     Member member = self;
     if (member != null && !member.equals(view.members().get(member.getId()))) {
       restoreSoon(0);
     }
   }
 
-  /** Looks after the registration when a connection is back, possibly with a new session. */
+  /** Restores the registration after a reconnect, which may have started a new session. */
   void onSession(SessionState state) {
     if (state == SessionState.CONNECTED) {
       restoreSoon(0);
@@ -170,7 +168,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
             "Another process has joined as {}. This shard stops renewing its registration"
                 + " and releases its ranges. Give every shard a unique shard.id.",
             member.getId());
-        whenReplaced.run();
+        onReplaced.run();
       }
     } catch (Exception e) {
       if (!executor.isShutdown()) {
@@ -181,9 +179,9 @@ final class CuratorMembership implements Membership, AutoCloseable {
   }
 
   /**
-   * Makes the node ours.
+   * Creates or updates the node so that this session owns it.
    *
-   * @return false if it belongs to another incarnation and that one is not to be replaced
+   * @return false if it belongs to another incarnation and {@code replaceOthers} is false
    */
   private boolean register(Member member, boolean replaceOthers) throws Exception {
     String path = paths.member(member.getId());
@@ -221,9 +219,8 @@ final class CuratorMembership implements Membership, AutoCloseable {
   }
 
   /**
-   * Deletes a node and makes another. The new one's version goes on where the old one's ended, so
-   * that the process whose node it was, and which may have looked at it just now, does not change
-   * or delete the new one in its place.
+   * Deletes and recreates a node, and raises its version above the old one. Otherwise the previous
+   * holder, which may have just read the old version, could update or delete the new node.
    */
   private List<CuratorOp> replacement(String path, int version, byte[] data) throws Exception {
     List<CuratorOp> operations = new ArrayList<>();
@@ -241,8 +238,8 @@ final class CuratorMembership implements Membership, AutoCloseable {
       client.create().withMode(CreateMode.EPHEMERAL).forPath(path, data);
       return true;
     } catch (KeeperException.NodeExistsException e) {
-      // Either another process was faster, or this is the echo of our own create whose answer was
-      // lost. Reading it again tells which.
+      // Either another process won the race, or this is a retry of our own create whose response
+      // was lost. The next read shows which.
       return false;
     }
   }
@@ -251,7 +248,7 @@ final class CuratorMembership implements Membership, AutoCloseable {
     return client.getZookeeperClient().getZooKeeper().getSessionId();
   }
 
-  /** Stops looking after the registration, which ends with the session. */
+  /** Stops maintaining the registration, which then expires with the session. */
   @Override
   public void close() {
     executor.shutdownNow();

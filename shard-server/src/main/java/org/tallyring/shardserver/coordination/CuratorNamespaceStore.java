@@ -3,7 +3,7 @@ package org.tallyring.shardserver.coordination;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** Namespace definitions as nodes. */
+/** Stores each namespace definition in a ZooKeeper node. */
 record CuratorNamespaceStore(ProtoNodes nodes, Paths paths) implements NamespaceStore {
 
   @Override
@@ -37,6 +37,6 @@ record CuratorNamespaceStore(ProtoNodes nodes, Paths paths) implements Namespace
             paths.namespace(name),
             () -> read(name),
             stored.version(),
-            now -> now.getUid() == stored.value().getUid());
+            current -> current.getUid() == stored.value().getUid());
   }
 }

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.RangeRecord;
 
-/** Range records as nodes. */
+/** Stores each range record in a ZooKeeper node. */
 record CuratorRangeStore(ProtoNodes nodes, Paths paths) implements RangeStore {
 
   @Override

@@ -13,11 +13,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What Curator says about the connection, as a {@link SessionState}.
+ * Maps Curator's connection states to a {@link SessionState}.
  *
- * <p>The state changes at once, on Curator's thread; listeners hear of it in order on the executor.
- * Curator infers {@code LOST} from its own clock when the server cannot be asked, which can be
- * late: it is a reason to stop, never a proof that nobody else has started.
+ * <p>The state changes immediately, on Curator's thread; listeners are notified in order on the
+ * executor. While the server is unreachable, Curator infers {@code LOST} from its own clock,
+ * possibly late. That is a reason to stop, never a proof that no other shard has taken over.
  */
 final class CuratorSession implements ConnectionStateListener {
 
@@ -28,7 +28,7 @@ final class CuratorSession implements ConnectionStateListener {
   private final List<Consumer<SessionState>> listeners = new CopyOnWriteArrayList<>();
   private final CountDownLatch connectedOnce = new CountDownLatch(1);
   private volatile SessionState state = SessionState.SUSPENDED;
-  private boolean over;
+  private boolean closed;
 
   CuratorSession(Executor executor, SessionLease lease) {
     this.executor = executor;
@@ -39,12 +39,12 @@ final class CuratorSession implements ConnectionStateListener {
     return state;
   }
 
-  /** The state, which is not connected while the lease does not hold. */
+  /** Like {@link #state}, but never connected without a valid lease. */
   SessionState provenState() {
     return lease.proven(state);
   }
 
-  /** Waits for the first contact with a server; false if there was none in time. */
+  /** Waits for the first connection; returns false on timeout. */
   boolean awaitConnected(long timeoutMillis) throws InterruptedException {
     return connectedOnce.await(timeoutMillis, TimeUnit.MILLISECONDS);
   }
@@ -57,30 +57,32 @@ final class CuratorSession implements ConnectionStateListener {
   public void stateChanged(CuratorFramework client, ConnectionState newState) {
     switch (newState) {
       case CONNECTED, RECONNECTED -> moveTo(SessionState.CONNECTED);
-      // A server that only reads has lost its quorum, so nothing it says about ownership is
-      // current.
+      // A read-only server has lost its quorum, so its ownership data may be stale.
       case SUSPENDED, READ_ONLY -> moveTo(SessionState.SUSPENDED);
       case LOST -> moveTo(SessionState.LOST);
     }
   }
 
-  /** Ends the session as far as this process is concerned, whatever the connection does later. */
-  synchronized void endForGood() {
-    boolean isNews = !over && state != SessionState.LOST;
+  /**
+   * Marks the session as permanently lost, ignoring later connection changes, and notifies
+   * listeners.
+   */
+  synchronized void terminate() {
+    boolean changed = !closed && state != SessionState.LOST;
     close();
-    if (isNews) {
-      tell(SessionState.LOST);
+    if (changed) {
+      notifyListeners(SessionState.LOST);
     }
   }
 
-  /** The same in silence, for a process that knows. */
+  /** Like {@link #terminate}, but without notifying listeners. */
   synchronized void close() {
     state = SessionState.LOST;
-    over = true;
+    closed = true;
   }
 
   private synchronized void moveTo(SessionState next) {
-    if (over || state == next) {
+    if (closed || state == next) {
       return;
     }
     if (next == SessionState.LOST) {
@@ -93,10 +95,10 @@ final class CuratorSession implements ConnectionStateListener {
     } else {
       log.warn("ZooKeeper session: {}. Check that the ZooKeeper servers can be reached.", next);
     }
-    tell(next);
+    notifyListeners(next);
   }
 
-  private void tell(SessionState news) {
-    executor.execute(() -> Listeners.call(listeners, news));
+  private void notifyListeners(SessionState newState) {
+    executor.execute(() -> Listeners.call(listeners, newState));
   }
 }

@@ -12,62 +12,61 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks ZooKeeper again and again whether the session lives, for a {@link SessionLease}.
+ * Renews a {@link SessionLease} by probing ZooKeeper periodically.
  *
- * <p>What answers must be the quorum. A follower that is cut off from its leader answers reads for
- * as long as it takes to notice (syncLimit, 10 s in many configurations), long after the leader has
- * ended the session. {@code sync} goes to the leader, but a leader that was cut off from its
- * followers answers it alone, for as long, while the others have elected another. So the question
- * is a write: the leader looks at the session before it proposes one, and the answer comes when a
- * majority has it. It writes nothing but a line of the servers' logs: a transaction that only
- * checks that a node exists.
+ * <p>The response must come from a quorum. A follower that is partitioned from its leader serves
+ * reads until it notices (syncLimit, often 10 s), long after the leader has expired the session.
+ * {@code sync} reaches the leader, but a partitioned leader responds alone for just as long, while
+ * the others elect a new one. So the probe is a write: the leader checks the session before
+ * proposing it, and responds once a majority has it. The transaction only checks that a node
+ * exists, so it adds nothing but a transaction log entry.
  *
- * <p>A server that runs alone is leader and majority, and need not write at all. Only such a server
- * has an empty list of the ensemble's members, so that is asked for first.
+ * <p>A standalone server is its own quorum and needs no write. Only such a server has an empty
+ * ensemble configuration, so each probe reads that first.
  */
 final class CuratorSessionProofs {
 
   private static final Logger log = LoggerFactory.getLogger(CuratorSessionProofs.class);
 
-  /** How often within its time-out the session is proven alive. */
-  private static final int PROOFS_PER_SESSION = 6;
+  /** Probes per session timeout. */
+  private static final int PROBES_PER_TIMEOUT = 6;
 
   private static final int ANY_VERSION = -1;
 
   private final CuratorFramework client;
   private final SessionLease lease;
   private final ScheduledExecutorService executor;
-  private final String existing;
+  private final String permanentPath;
 
   /**
-   * Proofs of a client's session.
+   * Does nothing before {@link #start}.
    *
-   * @param existing a node that is never deleted
+   * @param permanentPath a node that is never deleted
    */
   CuratorSessionProofs(
       CuratorFramework client,
       SessionLease lease,
       ScheduledExecutorService executor,
-      String existing) {
+      String permanentPath) {
     this.client = client;
     this.lease = lease;
     this.executor = executor;
-    this.existing = existing;
+    this.permanentPath = permanentPath;
   }
 
-  /** Asks now, and from then on until the executor ends. To be called when connected. */
-  void begin() {
-    ask();
-    // Looked up each time: the next server may grant another time-out.
+  /** Probes now, then periodically until the executor shuts down. Call when connected. */
+  void start() {
+    probe();
+    // Read each time: another server may negotiate a different timeout.
     int timeoutMillis = client.getZookeeperClient().getLastNegotiatedSessionTimeoutMs();
     try {
-      executor.schedule(this::begin, timeoutMillis / PROOFS_PER_SESSION, TimeUnit.MILLISECONDS);
+      executor.schedule(this::start, timeoutMillis / PROBES_PER_TIMEOUT, TimeUnit.MILLISECONDS);
     } catch (RejectedExecutionException e) {
       log.debug("Closed; skipping the ZooKeeper session check.");
     }
   }
 
-  private void ask() {
+  private void probe() {
     long sentAt = System.nanoTime();
     try {
       ZooKeeper zooKeeper = client.getZookeeperClient().getZooKeeper();
@@ -89,7 +88,7 @@ final class CuratorSessionProofs {
   private void write(ZooKeeper zooKeeper) {
     long sentAt = System.nanoTime();
     zooKeeper.multi(
-        List.of(Op.check(existing, ANY_VERSION)),
+        List.of(Op.check(permanentPath, ANY_VERSION)),
         (code, path, context, results) -> {
           if (Code.get(code) == Code.OK) {
             lease.provenThroughFollower(sentAt);

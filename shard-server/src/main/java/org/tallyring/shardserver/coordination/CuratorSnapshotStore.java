@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 
-/** Named snapshots as nodes. */
+/** Stores each named snapshot's metadata in a ZooKeeper node. */
 record CuratorSnapshotStore(ProtoNodes nodes, Paths paths) implements SnapshotStore {
 
   @Override
@@ -29,7 +29,7 @@ record CuratorSnapshotStore(ProtoNodes nodes, Paths paths) implements SnapshotSt
                 paths.snapshot(name),
                 () -> read(name),
                 stored.version(),
-                now -> now.getId() == stored.value().getId(),
+                current -> current.getId() == stored.value().getId(),
                 snapshot);
   }
 
@@ -41,6 +41,6 @@ record CuratorSnapshotStore(ProtoNodes nodes, Paths paths) implements SnapshotSt
             paths.snapshot(name),
             () -> read(name),
             stored.version(),
-            now -> now.getId() == stored.value().getId());
+            current -> current.getId() == stored.value().getId());
   }
 }

@@ -9,24 +9,23 @@ import java.util.function.Supplier;
 import org.apache.zookeeper.Op;
 
 /**
- * Compare-and-sets of nodes that can be deleted and made anew.
+ * Compare-and-set for nodes that can be deleted and recreated.
  *
- * <p>ZooKeeper counts a node's versions from 0, so the version that was read of a node can be the
- * version of the one that has its name now. Therefore the content is looked at again, and says
- * whose it is. That nobody deletes the node between that look and the change is guarded by the
- * version of its parent, which holds nothing: each deletion raises it in its own transaction, each
- * change names it. A release that deletes without raising it leaves that moment open and nothing
- * else.
+ * <p>ZooKeeper restarts a recreated node's version at 0, so the version alone has an ABA problem.
+ * The node is therefore read again and identified by its content. The version of its empty parent
+ * guards against a deletion between that read and the write: each deletion increments it in the
+ * same transaction, and each write checks it. A release that deletes without incrementing it leaves
+ * only that interval unguarded.
  */
 record DeletableNodes(ProtoNodes nodes) {
 
-  private static final byte[] NOTHING = {};
+  private static final byte[] EMPTY = {};
 
   /**
-   * Like {@link ProtoNodes#compareAndSet} for a node that exists.
+   * Like {@link ProtoNodes#compareAndSet} for an existing node.
    *
    * @param read reads the node
-   * @param expected whether the node is still the one that is meant, by its content
+   * @param expected tests by content that the node has not been recreated
    */
   <T extends Message> CompletableFuture<Versioned<T>> compareAndSet(
       String path,
@@ -59,7 +58,7 @@ record DeletableNodes(ProtoNodes nodes) {
         expected,
         deletions ->
             List.of(
-                Op.setData(Paths.parent(path), NOTHING, deletions),
+                Op.setData(Paths.parent(path), EMPTY, deletions),
                 Op.delete(path, expectedVersion)));
   }
 
@@ -84,12 +83,12 @@ record DeletableNodes(ProtoNodes nodes) {
                           return nodes.transact(path, operations.apply(deletions));
                         }))
         .thenCompose(
-            refused -> {
-              if (refused == 0) {
-                // Something was deleted beside it, or this very node: look again.
+            failedIndex -> {
+              if (failedIndex == 0) {
+                // This node or a sibling was deleted: check again.
                 return change(path, read, expectedVersion, expected, operations);
               }
-              if (refused > 0) {
+              if (failedIndex > 0) {
                 throw ProtoNodes.conflict(path, expectedVersion);
               }
               return CompletableFuture.<Void>completedFuture(null);

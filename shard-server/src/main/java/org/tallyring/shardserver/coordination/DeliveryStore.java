@@ -5,19 +5,18 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.RangeDeliveries;
 
-/** How far webhooks are with the events of each range, and what they sign with. Thread-safe. */
+/** Stores webhook delivery progress per range, and the cluster's signing key. Thread-safe. */
 public interface DeliveryStore {
 
-  /** The random key that the secrets of all webhooks are made of; the same for ever. */
+  /** The random key from which all webhook secrets are derived. It never changes. */
   CompletableFuture<ByteString> signingKey();
 
-  /** What is stored of a range; version {@link Versioned#ABSENT} if nothing is. */
+  /** Reads a range's progress; version {@link Versioned#ABSENT} if there is none. */
   CompletableFuture<Versioned<RangeDeliveries>> read(int rangeId);
 
-  /** All that is stored. */
   CompletableFuture<List<RangeDeliveries>> all();
 
-  /** Stores how far a range is; fails as {@link RangeStore#compareAndSet} does. */
+  /** Stores a range's progress; fails like {@link RangeStore#compareAndSet}. */
   CompletableFuture<Versioned<RangeDeliveries>> compareAndSet(
       int rangeId, int expectedVersion, RangeDeliveries deliveries);
 }

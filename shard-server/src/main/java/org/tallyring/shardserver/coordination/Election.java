@@ -3,18 +3,17 @@ package org.tallyring.shardserver.coordination;
 import java.util.function.Consumer;
 
 /**
- * Choosing one controller. It is a matter of liveness only: for moments two processes can both
- * believe that they lead, so whatever a leader writes is a compare-and-set.
+ * Elects the controller. The election provides liveness only: two processes can briefly both
+ * believe that they are the leader, so every write by a leader is a compare-and-set.
  */
 public interface Election {
 
   /**
-   * Stands for election under an id until the coordination is closed or its registration was
-   * replaced by a later process; after that it does nothing. The listener hears {@code true} when
-   * elected and {@code false} when that ends, on a thread of the coordination's own. To be called
-   * once.
+   * Joins the election until the coordination is closed or a newer process replaces this one's
+   * registration; after that, it has no effect. The listener receives {@code true} on gaining
+   * leadership and {@code false} on losing it, on the coordination thread.
    *
-   * @throws IllegalStateException at a second call
+   * @throws IllegalStateException if called twice
    */
   void campaign(String id, Consumer<Boolean> listener);
 }

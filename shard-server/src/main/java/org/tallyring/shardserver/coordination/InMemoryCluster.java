@@ -22,12 +22,12 @@ import org.tallyring.proto.internal.v1.RangeDeliveries;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * What a coordination service holds about one cluster, in memory. Each {@link InMemoryCoordination}
- * connected to it stands for a process, with a session that a test can break. Thread-safe.
+ * The in-memory state of one cluster's coordination service. Each connected {@link
+ * InMemoryCoordination} represents a process, with a session that a test can break. Thread-safe.
  *
- * <p>Its lock is the lock of all its processes. After each change every process does at once what
- * the change makes it do (renew a registration, become leader, ask for a new view) and hears of it
- * on its executor; a process that changes something thereby makes all of them look again.
+ * <p>This object's lock also guards all its processes. After each change, every process reacts
+ * synchronously (renews its registration, becomes leader, schedules a view) and notifies its
+ * listeners on its executor. This repeats until no process changes anything.
  */
 public final class InMemoryCluster {
 
@@ -50,18 +50,18 @@ public final class InMemoryCluster {
   private final List<InMemoryCoordination> processes = new CopyOnWriteArrayList<>();
   private final Set<Long> sessions = new HashSet<>();
   private final SortedMap<String, Registration> registrations = new TreeMap<>();
-  private final List<Candidate> line = new ArrayList<>();
+  private final List<Candidate> candidates = new ArrayList<>();
   private ClusterConfig config = ClusterConfig.getDefaultInstance();
   private long lastSession;
-  private boolean electsEverybody;
+  private boolean splitBrain;
   private boolean unsettled;
 
-  /** Creates the cluster with a configuration of the test's choice; before anyone connects. */
+  /** Sets a custom configuration. Call before any process connects. */
   synchronized void create(ClusterConfig config) {
     this.config = config;
   }
 
-  /** A process that is called on a thread of its own. */
+  /** Connects a process whose callbacks run on a dedicated thread. */
   public InMemoryCoordination connect(int rangeCount) {
     ExecutorService thread =
         Executors.newSingleThreadExecutor(
@@ -73,13 +73,13 @@ public final class InMemoryCluster {
     return connect(rangeCount, thread, thread::shutdown);
   }
 
-  /** A process that is called on the given executor, which runs one task at a time. */
+  /** Connects a process whose callbacks run on the given serial executor. */
   public InMemoryCoordination connect(int rangeCount, Executor executor) {
     return connect(rangeCount, executor, () -> {});
   }
 
   private synchronized InMemoryCoordination connect(
-      int rangeCount, Executor executor, Runnable whenClosed) {
+      int rangeCount, Executor executor, Runnable onClosed) {
     if (config.getRangeCount() == 0) {
       config = NewCluster.configuration(rangeCount);
     }
@@ -88,47 +88,44 @@ public final class InMemoryCluster {
     if (namespaces.stored(byDefault.getName()).version() == Versioned.ABSENT) {
       namespaces.tamper(byDefault.getName(), none -> byDefault);
     }
-    InMemoryCoordination process = new InMemoryCoordination(this, executor, whenClosed);
+    InMemoryCoordination process = new InMemoryCoordination(this, executor, onClosed);
     processes.add(process);
     return process;
   }
 
-  /** The assignment, under the one key {@value #ASSIGNMENT}. */
+  /** The assignment, under the single key {@value #ASSIGNMENT}. */
   InMemoryValues<String, AssignmentTarget> assignments() {
     return assignments;
   }
 
-  /** Spoils the next compare-and-set of the assignment. */
-  public void nextAssignmentGoesWrong(InjectedFault how) {
-    assignments.nextGoesWrong(how);
+  /** Injects a fault into the next compare-and-set of the assignment. */
+  public void nextAssignmentGoesWrong(InjectedFault fault) {
+    assignments.nextGoesWrong(fault);
   }
 
-  /** Lets something happen just before the next compare-and-set of the assignment. */
-  public void happensBeforeNextAssignment(Runnable what) {
-    assignments.happensBeforeNext(what);
+  /** Runs an action just before the next compare-and-set of the assignment. */
+  public void happensBeforeNextAssignment(Runnable action) {
+    assignments.happensBeforeNext(action);
   }
 
-  /** Stores an assignment behind everybody's back. */
+  /** Overwrites the assignment, bypassing the controller. */
   public void assign(AssignmentTarget target) {
     assignments.tamper(ASSIGNMENT, before -> target);
   }
 
-  /** The assignment as stored. */
   public Versioned<AssignmentTarget> assignment() {
     return assignments.stored(ASSIGNMENT);
   }
 
-  /** The records of the ranges. */
   public InMemoryRangeStore ranges() {
     return ranges;
   }
 
-  /** The definitions of the namespaces, by name. */
   public InMemoryValues<String, NamespaceDefinition> namespaces() {
     return namespaces;
   }
 
-  /** What webhooks have taken, by range. */
+  /** Webhook delivery progress, by range. */
   public InMemoryValues<Integer, RangeDeliveries> deliveries() {
     return deliveries;
   }
@@ -137,14 +134,13 @@ public final class InMemoryCluster {
     return signingKey;
   }
 
-  /** The named snapshots, by name. */
   public InMemoryValues<String, NamedSnapshot> snapshots() {
     return snapshots;
   }
 
-  /** Makes all candidates believe that they lead, as pauses and lost messages can. */
+  /** Makes all candidates believe that they are the leader, as pauses and lost messages can. */
   public synchronized void electEverybody() {
-    electsEverybody = true;
+    splitBrain = true;
     changed();
   }
 
@@ -154,7 +150,7 @@ public final class InMemoryCluster {
     return new ClusterView(
         config,
         Collections.unmodifiableSortedMap(members),
-        line.isEmpty() ? "" : line.get(0).id(),
+        candidates.isEmpty() ? "" : candidates.get(0).id(),
         assignment(),
         IntStream.range(0, config.getRangeCount()).mapToObj(ranges::record).toList(),
         Collections.unmodifiableSortedMap(new TreeMap<>(namespaces.all())));
@@ -172,7 +168,7 @@ public final class InMemoryCluster {
     return lastSession;
   }
 
-  synchronized boolean lives(long session) {
+  synchronized boolean isAlive(long session) {
     return sessions.contains(session);
   }
 
@@ -180,7 +176,7 @@ public final class InMemoryCluster {
   synchronized void endSession(long session) {
     sessions.remove(session);
     unregister(session);
-    leaveLine(session);
+    removeCandidate(session);
   }
 
   synchronized Optional<Registration> registration(String id) {
@@ -196,20 +192,20 @@ public final class InMemoryCluster {
     unsettled |= registrations.values().removeIf(held -> held.session() == session);
   }
 
-  /** Puts a session at the end of the line of candidates, if it is not in it. */
-  synchronized void standInLine(long session, String id) {
-    if (line.stream().noneMatch(candidate -> candidate.session() == session)) {
-      line.add(new Candidate(session, id));
+  /** Appends a session to the election queue, unless it is already in it. */
+  synchronized void addCandidate(long session, String id) {
+    if (candidates.stream().noneMatch(candidate -> candidate.session() == session)) {
+      candidates.add(new Candidate(session, id));
       unsettled = true;
     }
   }
 
-  synchronized void leaveLine(long session) {
-    unsettled |= line.removeIf(candidate -> candidate.session() == session);
+  synchronized void removeCandidate(long session) {
+    unsettled |= candidates.removeIf(candidate -> candidate.session() == session);
   }
 
   synchronized boolean leads(long session) {
-    return electsEverybody || (!line.isEmpty() && line.get(0).session() == session);
+    return splitBrain || (!candidates.isEmpty() && candidates.get(0).session() == session);
   }
 
   synchronized void disconnect(InMemoryCoordination process) {

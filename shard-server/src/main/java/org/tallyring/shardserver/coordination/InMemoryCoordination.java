@@ -21,8 +21,8 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * One process's connection to an {@link InMemoryCluster}: the twin of {@link CuratorCoordination},
- * with a session that a test breaks and mends. Thread-safe.
+ * One process's connection to an {@link InMemoryCluster}. It mirrors {@link CuratorCoordination},
+ * with a session that tests can suspend, expire and resume. Thread-safe.
  */
 public final class InMemoryCoordination
     implements Coordination, ClusterWatch, Membership, Election {
@@ -35,75 +35,75 @@ public final class InMemoryCoordination
   private final SessionLease lease = new SessionLease(nanoClock::get, () -> SESSION_TIMEOUT_MILLIS);
   private final InMemoryCluster cluster;
   private final Executor executor;
-  private final Runnable whenClosed;
+  private final Runnable onClosed;
   private final List<Consumer<ClusterView>> viewListeners = new CopyOnWriteArrayList<>();
   private final List<Consumer<SessionState>> sessionListeners = new CopyOnWriteArrayList<>();
-  private final AtomicBoolean viewDue = new AtomicBoolean();
+  private final AtomicBoolean publishScheduled = new AtomicBoolean();
   private volatile ClusterView view;
   private volatile SessionState state = SessionState.CONNECTED;
 
-  // What follows is guarded by the cluster.
+  // The following fields are guarded by the cluster's lock.
   private long session;
-  private boolean inTouch = true;
+  private boolean connected = true;
   private boolean viewsHeld;
-  private boolean over;
+  private boolean closed;
   private boolean elected;
   private @Nullable Member self;
   private @Nullable Candidacy candidacy;
 
-  InMemoryCoordination(InMemoryCluster cluster, Executor executor, Runnable whenClosed) {
+  InMemoryCoordination(InMemoryCluster cluster, Executor executor, Runnable onClosed) {
     this.cluster = cluster;
     this.executor = executor;
-    this.whenClosed = whenClosed;
+    this.onClosed = onClosed;
     session = cluster.openSession();
     view = cluster.view();
   }
 
-  /** Cuts the process off; its session lives on. */
+  /** Disconnects the process; its session stays alive. */
   public void suspend() {
     synchronized (cluster) {
-      inTouch = false;
+      connected = false;
       moveTo(SessionState.SUSPENDED);
       cluster.changed();
     }
   }
 
-  /** Ends the session. A process that is cut off hears of it when it is back. */
+  /** Expires the session. A disconnected process finds out when it reconnects. */
   public void expire() {
     synchronized (cluster) {
       cluster.endSession(session);
-      if (inTouch) {
-        inTouch = false;
+      if (connected) {
+        connected = false;
         moveTo(SessionState.LOST);
       }
       cluster.changed();
     }
   }
 
-  /** Brings the process back, with a new session if the former has ended. */
+  /** Reconnects the process, with a new session if the previous one has expired. */
   public void resume() {
     synchronized (cluster) {
-      if (!cluster.lives(session)) {
+      if (!cluster.isAlive(session)) {
         moveTo(SessionState.LOST);
         session = cluster.openSession();
       }
-      inTouch = true;
+      connected = true;
       moveTo(SessionState.CONNECTED);
       cluster.changed();
     }
   }
 
-  /** Lets time pass in which the process hears nothing, neither answers nor news of its session. */
+  /** Advances the clock past the lease without probes or session events, like a process pause. */
   public void outliveLease() {
     nanoClock.addAndGet(Duration.ofMillis(SESSION_TIMEOUT_MILLIS).toNanos());
   }
 
-  /** Lets the coordination service answer that the session is alive. */
+  /** Renews the lease, like a successful probe. */
   public void proveSession() {
     lease.proven(nanoClock.get());
   }
 
-  /** Lets the process see nothing new for a while, as a slow cache does. */
+  /** Withholds new views, like a lagging cache. */
   public void holdViews() {
     synchronized (cluster) {
       viewsHeld = true;
@@ -121,7 +121,7 @@ public final class InMemoryCoordination
   @Override
   public void join(Member member) {
     synchronized (cluster) {
-      if (!inTouch) {
+      if (!connected) {
         throw new CoordinationException("cannot register " + member.getId());
       }
       cluster.register(session, member);
@@ -148,7 +148,7 @@ public final class InMemoryCoordination
       if (left == null) {
         return;
       }
-      if (!inTouch) {
+      if (!connected) {
         throw new CoordinationException("cannot remove " + left.getId());
       }
       cluster.unregister(session);
@@ -167,30 +167,30 @@ public final class InMemoryCoordination
     }
   }
 
-  /** Does what the cluster's present state makes this process do. Needs the cluster's lock. */
+  /** Reacts to the cluster's current state. The caller must hold the cluster's lock. */
   void settle() {
-    boolean takesPart = inTouch && !over;
-    if (takesPart && self != null) {
-      lookAfterRegistration(self);
-      takesPart = !over;
+    boolean active = connected && !closed;
+    if (active && self != null) {
+      maintainRegistration(self);
+      active = !closed;
     }
     Candidacy mine = candidacy;
     if (mine != null) {
-      if (takesPart) {
-        cluster.standInLine(session, mine.id());
+      if (active) {
+        cluster.addCandidate(session, mine.id());
       }
-      boolean leads = takesPart && cluster.leads(session);
+      boolean leads = active && cluster.leads(session);
       if (leads != elected) {
         elected = leads;
-        tell(() -> Listeners.call(mine.listener(), leads));
+        dispatch(() -> Listeners.call(mine.listener(), leads));
       }
     }
-    if (inTouch && viewDue.compareAndSet(false, true)) {
-      tell(this::publish);
+    if (connected && publishScheduled.compareAndSet(false, true)) {
+      dispatch(this::publish);
     }
   }
 
-  private void lookAfterRegistration(Member mine) {
+  private void maintainRegistration(Member mine) {
     Optional<InMemoryCluster.Registration> held = cluster.registration(mine.getId());
     if (held.isPresent() && held.get().session() == session && held.get().member().equals(mine)) {
       return;
@@ -200,16 +200,16 @@ public final class InMemoryCoordination
     } else {
       self = null;
       moveTo(SessionState.LOST);
-      over = true;
-      cluster.leaveLine(session);
+      closed = true;
+      cluster.removeCandidate(session);
     }
   }
 
   private void publish() {
-    viewDue.set(false);
+    publishScheduled.set(false);
     ClusterView next;
     synchronized (cluster) {
-      if (!inTouch || viewsHeld) {
+      if (!connected || viewsHeld) {
         return;
       }
       next = cluster.view();
@@ -227,7 +227,7 @@ public final class InMemoryCoordination
 
   @Override
   public void listen(Consumer<ClusterView> listener) {
-    tell(
+    dispatch(
         () -> {
           viewListeners.add(listener);
           Listeners.call(listener, view);
@@ -254,13 +254,13 @@ public final class InMemoryCoordination
     return new AssignmentStore() {
       @Override
       public CompletableFuture<Versioned<AssignmentTarget>> read() {
-        return ask(() -> cluster.assignments().read(InMemoryCluster.ASSIGNMENT));
+        return request(() -> cluster.assignments().read(InMemoryCluster.ASSIGNMENT));
       }
 
       @Override
       public CompletableFuture<Versioned<AssignmentTarget>> compareAndSet(
           int expectedVersion, AssignmentTarget target) {
-        return ask(
+        return request(
             () ->
                 cluster
                     .assignments()
@@ -274,18 +274,18 @@ public final class InMemoryCoordination
     return new RangeStore() {
       @Override
       public CompletableFuture<Versioned<RangeRecord>> read(int rangeId) {
-        return ask(() -> cluster.ranges().read(rangeId));
+        return request(() -> cluster.ranges().read(rangeId));
       }
 
       @Override
       public CompletableFuture<List<RangeRecord>> all() {
-        return ask(cluster.ranges()::all);
+        return request(cluster.ranges()::all);
       }
 
       @Override
       public CompletableFuture<Versioned<RangeRecord>> compareAndSet(
           int rangeId, int expectedVersion, RangeRecord record) {
-        return ask(() -> cluster.ranges().compareAndSet(rangeId, expectedVersion, record));
+        return request(() -> cluster.ranges().compareAndSet(rangeId, expectedVersion, record));
       }
     };
   }
@@ -295,13 +295,13 @@ public final class InMemoryCoordination
     return new NamespaceStore() {
       @Override
       public CompletableFuture<Versioned<NamespaceDefinition>> read(String name) {
-        return ask(() -> cluster.namespaces().read(name));
+        return request(() -> cluster.namespaces().read(name));
       }
 
       @Override
       public CompletableFuture<Versioned<NamespaceDefinition>> compareAndSet(
           int expectedVersion, NamespaceDefinition definition) {
-        return ask(
+        return request(
             () ->
                 cluster
                     .namespaces()
@@ -314,14 +314,14 @@ public final class InMemoryCoordination
 
       @Override
       public CompletableFuture<Void> delete(Versioned<NamespaceDefinition> stored) {
-        return ask(
+        return request(
             () ->
                 cluster
                     .namespaces()
                     .delete(
                         stored.value().getName(),
                         stored.version(),
-                        now -> now.getUid() == stored.value().getUid()));
+                        current -> current.getUid() == stored.value().getUid()));
       }
     };
   }
@@ -331,17 +331,17 @@ public final class InMemoryCoordination
     return new DeliveryStore() {
       @Override
       public CompletableFuture<ByteString> signingKey() {
-        return ask(() -> CompletableFuture.completedFuture(cluster.signingKey()));
+        return request(() -> CompletableFuture.completedFuture(cluster.signingKey()));
       }
 
       @Override
       public CompletableFuture<Versioned<RangeDeliveries>> read(int rangeId) {
-        return ask(() -> cluster.deliveries().read(rangeId));
+        return request(() -> cluster.deliveries().read(rangeId));
       }
 
       @Override
       public CompletableFuture<List<RangeDeliveries>> all() {
-        return ask(
+        return request(
             () ->
                 CompletableFuture.completedFuture(
                     List.copyOf(cluster.deliveries().all().values())));
@@ -350,7 +350,7 @@ public final class InMemoryCoordination
       @Override
       public CompletableFuture<Versioned<RangeDeliveries>> compareAndSet(
           int rangeId, int expectedVersion, RangeDeliveries next) {
-        return ask(() -> cluster.deliveries().compareAndSet(rangeId, expectedVersion, next));
+        return request(() -> cluster.deliveries().compareAndSet(rangeId, expectedVersion, next));
       }
     };
   }
@@ -360,7 +360,7 @@ public final class InMemoryCoordination
     return new SnapshotStore() {
       @Override
       public CompletableFuture<List<String>> names() {
-        return ask(
+        return request(
             () ->
                 CompletableFuture.completedFuture(
                     cluster.snapshots().all().keySet().stream().sorted().toList()));
@@ -368,33 +368,33 @@ public final class InMemoryCoordination
 
       @Override
       public CompletableFuture<Versioned<NamedSnapshot>> read(String name) {
-        return ask(() -> cluster.snapshots().read(name));
+        return request(() -> cluster.snapshots().read(name));
       }
 
       @Override
       public CompletableFuture<Versioned<NamedSnapshot>> compareAndSet(
           Versioned<NamedSnapshot> stored, NamedSnapshot snapshot) {
-        return ask(
+        return request(
             () ->
                 cluster
                     .snapshots()
                     .compareAndSet(
                         snapshot.getName(),
                         stored.version(),
-                        now -> now.getId() == stored.value().getId(),
+                        current -> current.getId() == stored.value().getId(),
                         snapshot));
       }
 
       @Override
       public CompletableFuture<Void> delete(Versioned<NamedSnapshot> stored) {
-        return ask(
+        return request(
             () ->
                 cluster
                     .snapshots()
                     .delete(
                         stored.value().getName(),
                         stored.version(),
-                        now -> now.getId() == stored.value().getId()));
+                        current -> current.getId() == stored.value().getId()));
       }
     };
   }
@@ -418,41 +418,41 @@ public final class InMemoryCoordination
   public void close() {
     synchronized (cluster) {
       self = null;
-      inTouch = false;
+      connected = false;
       cluster.endSession(session);
       cluster.changed();
       cluster.disconnect(this);
       state = SessionState.LOST;
-      over = true;
+      closed = true;
     }
-    whenClosed.run();
+    onClosed.run();
   }
 
   private void moveTo(SessionState next) {
-    if (!over && state != next) {
+    if (!closed && state != next) {
       state = next;
-      tell(() -> Listeners.call(sessionListeners, next));
+      dispatch(() -> Listeners.call(sessionListeners, next));
     }
   }
 
-  private <T> CompletableFuture<T> ask(Supplier<CompletableFuture<T>> call) {
+  private <T> CompletableFuture<T> request(Supplier<CompletableFuture<T>> call) {
     boolean reachable;
     synchronized (cluster) {
-      reachable = inTouch;
+      reachable = connected;
     }
     CompletableFuture<T> outcome =
         reachable
             ? call.get()
             : CompletableFuture.failedFuture(new CoordinationException("out of touch"));
-    CompletableFuture<T> answer = new CompletableFuture<>();
+    CompletableFuture<T> response = new CompletableFuture<>();
     outcome.whenComplete(
         (value, failure) -> {
           Runnable completion =
               () -> {
                 if (failure == null) {
-                  answer.complete(value);
+                  response.complete(value);
                 } else {
-                  answer.completeExceptionally(failure);
+                  response.completeExceptionally(failure);
                 }
               };
           try {
@@ -461,14 +461,14 @@ public final class InMemoryCoordination
             completion.run();
           }
         });
-    return answer;
+    return response;
   }
 
-  private void tell(Runnable news) {
+  private void dispatch(Runnable notification) {
     try {
-      executor.execute(news);
+      executor.execute(notification);
     } catch (RejectedExecutionException e) {
-      // Closed: nobody is told anything any more.
+      // Closed: drop the notification.
     }
   }
 }

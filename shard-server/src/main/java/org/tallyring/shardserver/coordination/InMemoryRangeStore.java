@@ -6,38 +6,38 @@ import java.util.function.UnaryOperator;
 import org.tallyring.proto.internal.v1.RangeRecord;
 
 /**
- * The records of ranges as {@link InMemoryCluster} holds them; by itself, for tests that need no
- * more of a coordination than that. It answers before a call returns.
+ * The range records of an {@link InMemoryCluster}. Tests that need no other coordination can use it
+ * alone. Calls complete synchronously.
  */
 public final class InMemoryRangeStore implements RangeStore {
 
   private final InMemoryValues<Integer, RangeRecord> records;
 
-  /** The store of no cluster. */
+  /** Creates a store that belongs to no cluster. */
   public InMemoryRangeStore() {
     this(() -> {});
   }
 
-  InMemoryRangeStore(Runnable whenChanged) {
-    records = new InMemoryValues<>(RangeRecord.getDefaultInstance(), whenChanged);
+  InMemoryRangeStore(Runnable onChange) {
+    records = new InMemoryValues<>(RangeRecord.getDefaultInstance(), onChange);
   }
 
-  /** Spoils the next compare-and-set that names the stored version. */
-  public void nextGoesWrong(InjectedFault how) {
-    records.nextGoesWrong(how);
+  /** Injects a fault into the next compare-and-set whose version matches. */
+  public void nextGoesWrong(InjectedFault fault) {
+    records.nextGoesWrong(fault);
   }
 
-  /** Lets something happen just before the next compare-and-set. */
-  public void happensBeforeNext(Runnable what) {
-    records.happensBeforeNext(what);
+  /** Runs an action just before the next compare-and-set. */
+  public void happensBeforeNext(Runnable action) {
+    records.happensBeforeNext(action);
   }
 
-  /** What is stored; the default instance if there is nothing. */
+  /** The stored record, or the default instance if there is none. */
   public RangeRecord record(int rangeId) {
     return records.stored(rangeId).value();
   }
 
-  /** Changes a record behind its owner's back. */
+  /** Modifies a record, bypassing its owner. */
   public void tamper(int rangeId, UnaryOperator<RangeRecord> change) {
     records.tamper(rangeId, change);
   }

@@ -10,46 +10,46 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Versioned values as a coordination service holds them, with the ways in which a real one can
- * answer unclearly. Thread-safe.
+ * An in-memory map of versioned values, with fault injection for the ambiguous outcomes of a real
+ * coordination service. Thread-safe.
  */
 public final class InMemoryValues<K, V> {
 
   private final V absent;
-  private final Runnable whenChanged;
+  private final Runnable onChange;
   private final Map<K, Versioned<V>> values = new HashMap<>();
-  private @Nullable InjectedFault mishap;
-  private @Nullable Runnable race;
+  private @Nullable InjectedFault nextFault;
+  private @Nullable Runnable beforeNext;
   private @Nullable Runnable afterConflict;
   private @Nullable List<Runnable> heldReads;
 
-  /** No values yet. The callback runs after each change, without a lock of these values. */
-  InMemoryValues(V absent, Runnable whenChanged) {
+  /** The callback runs after each change, outside this object's lock. */
+  InMemoryValues(V absent, Runnable onChange) {
     this.absent = absent;
-    this.whenChanged = whenChanged;
+    this.onChange = onChange;
   }
 
-  /** Spoils the next compare-and-set that names the stored version. */
-  public synchronized void nextGoesWrong(InjectedFault how) {
-    mishap = how;
+  /** Injects a fault into the next compare-and-set whose version matches. */
+  public synchronized void nextGoesWrong(InjectedFault injected) {
+    nextFault = injected;
   }
 
-  /** Lets something happen just before the next compare-and-set. */
-  public synchronized void happensBeforeNext(Runnable what) {
-    race = what;
+  /** Runs an action just before the next compare-and-set. */
+  public synchronized void happensBeforeNext(Runnable action) {
+    beforeNext = action;
   }
 
-  /** Lets something happen after the next change that is refused because of its version. */
-  public synchronized void happensAfterNextConflict(Runnable what) {
-    afterConflict = what;
+  /** Runs an action after the next compare-and-set that fails on a version mismatch. */
+  public synchronized void happensAfterNextConflict(Runnable action) {
+    afterConflict = action;
   }
 
-  /** From now on reads are answered when {@link #answerReads} says so. */
+  /** Delays the responses to reads until {@link #answerReads}. */
   public synchronized void holdReads() {
     heldReads = new ArrayList<>();
   }
 
-  /** Answers the reads that were held, with what was stored when they came. */
+  /** Completes the delayed reads, with the values from when they were issued. */
   public void answerReads() {
     List<Runnable> reads;
     synchronized (this) {
@@ -59,25 +59,24 @@ public final class InMemoryValues<K, V> {
     reads.forEach(Runnable::run);
   }
 
-  /** What is stored; version {@link Versioned#ABSENT} if there is nothing. */
+  /** The stored value; version {@link Versioned#ABSENT} if there is none. */
   public synchronized Versioned<V> stored(K key) {
     return values.getOrDefault(key, new Versioned<>(Versioned.ABSENT, absent));
   }
 
-  /** All values. */
   synchronized Map<K, V> all() {
     Map<K, V> all = new HashMap<>();
     values.forEach((key, versioned) -> all.put(key, versioned.value()));
     return all;
   }
 
-  /** Changes a value behind everybody's back. */
+  /** Modifies a value without a version check. */
   public void tamper(K key, UnaryOperator<V> change) {
     synchronized (this) {
       Versioned<V> before = stored(key);
       values.put(key, new Versioned<>(before.version() + 1, change.apply(before.value())));
     }
-    whenChanged.run();
+    onChange.run();
   }
 
   synchronized CompletableFuture<Versioned<V>> read(K key) {
@@ -94,36 +93,38 @@ public final class InMemoryValues<K, V> {
     return compareAndSet(key, expectedVersion, stored -> true, value);
   }
 
-  /** Changes a value that can have been deleted and made anew, if it is the one that is meant. */
+  /**
+   * Compare-and-set for a value that may have been recreated; {@code expected} checks its identity.
+   */
   CompletableFuture<Versioned<V>> compareAndSet(
       K key, int expectedVersion, Predicate<V> expected, V value) {
-    run(takeRace());
+    run(takeBeforeNext());
     Versioned<V> next = new Versioned<>(expectedVersion + 1, value);
-    InjectedFault now = null;
-    boolean current;
+    InjectedFault taken = null;
+    boolean matches;
     synchronized (this) {
       Versioned<V> stored = stored(key);
-      current =
+      matches =
           stored.version() == expectedVersion
               && (expectedVersion == Versioned.ABSENT || expected.test(stored.value()));
-      if (current) {
-        now = mishap;
-        mishap = null;
-        if (now == InjectedFault.NEITHER_APPLIED_NOR_ANSWERED) {
+      if (matches) {
+        taken = nextFault;
+        nextFault = null;
+        if (taken == InjectedFault.NEITHER_APPLIED_NOR_ANSWERED) {
           return CompletableFuture.failedFuture(new CoordinationException("connection lost"));
         }
         values.put(key, next);
       }
     }
-    if (!current) {
+    if (!matches) {
       run(takeAfterConflict());
       return CompletableFuture.failedFuture(new ConflictException(key.toString()));
     }
-    whenChanged.run();
-    if (now == InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT) {
+    onChange.run();
+    if (taken == InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT) {
       return CompletableFuture.failedFuture(new ConflictException(key.toString()));
     }
-    return now == InjectedFault.APPLIED_BUT_UNANSWERED
+    return taken == InjectedFault.APPLIED_BUT_UNANSWERED
         ? CompletableFuture.failedFuture(new CoordinationException("connection lost"))
         : CompletableFuture.completedFuture(next);
   }
@@ -137,25 +138,25 @@ public final class InMemoryValues<K, V> {
       }
       values.remove(key);
     }
-    whenChanged.run();
+    onChange.run();
     return CompletableFuture.allOf();
   }
 
   private synchronized @Nullable Runnable takeAfterConflict() {
-    Runnable now = afterConflict;
+    Runnable taken = afterConflict;
     afterConflict = null;
-    return now;
+    return taken;
   }
 
-  private synchronized @Nullable Runnable takeRace() {
-    Runnable now = race;
-    race = null;
-    return now;
+  private synchronized @Nullable Runnable takeBeforeNext() {
+    Runnable taken = beforeNext;
+    beforeNext = null;
+    return taken;
   }
 
-  private static void run(@Nullable Runnable what) {
-    if (what != null) {
-      what.run();
+  private static void run(@Nullable Runnable action) {
+    if (action != null) {
+      action.run();
     }
   }
 }

@@ -1,11 +1,11 @@
 package org.tallyring.shardserver.coordination;
 
-/** How a store can answer a compare-and-set unclearly or wrongly. */
+/** An ambiguous or wrong outcome of a compare-and-set. */
 public enum InjectedFault {
-  /** It is applied, but its answer says that another version was stored. */
+  /** The write is applied, but reported as a version conflict. */
   APPLIED_BUT_REPORTED_AS_CONFLICT,
-  /** It is applied, but its answer is lost. */
+  /** The write is applied, but the response is lost. */
   APPLIED_BUT_UNANSWERED,
-  /** It is not applied, and its answer is lost. */
+  /** The write is not applied, and no response arrives. */
   NEITHER_APPLIED_NOR_ANSWERED
 }

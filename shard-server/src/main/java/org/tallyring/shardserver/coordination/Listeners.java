@@ -5,24 +5,24 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Calls listeners so that one which throws costs the others nothing. */
+/** Calls listeners, so that an exception in one does not affect the others. */
 final class Listeners {
 
   private static final Logger log = LoggerFactory.getLogger(Listeners.class);
 
   private Listeners() {}
 
-  static <T> void call(List<Consumer<T>> listeners, T news) {
+  static <T> void call(List<Consumer<T>> listeners, T event) {
     for (Consumer<T> listener : listeners) {
-      call(listener, news);
+      call(listener, event);
     }
   }
 
-  static <T> void call(Consumer<T> listener, T news) {
+  static <T> void call(Consumer<T> listener, T event) {
     try {
-      listener.accept(news);
+      listener.accept(event);
     } catch (RuntimeException e) {
-      log.error("A listener failed on {}; the other listeners are still notified.", news, e);
+      log.error("A listener failed on {}; the other listeners are still notified.", event, e);
     }
   }
 }

@@ -8,7 +8,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.hash.KeyHash;
 
-/** What a cluster begins with, wherever it is kept. */
+/** The initial state of a cluster, shared by all coordination implementations. */
 final class NewCluster {
 
   private static final String DEFAULT_METRIC = "clicks";
@@ -16,12 +16,11 @@ final class NewCluster {
 
   private NewCluster() {}
 
-  /** What a new cluster is created with. */
   static ClusterConfig configuration(int rangeCount) {
     return ClusterConfig.newBuilder().setRangeCount(rangeCount).setHashName(KeyHash.NAME).build();
   }
 
-  /** Refuses a cluster whose keys this process would look for elsewhere. */
+  /** Rejects a cluster whose key hash differs from this process's. */
   static void requireSameHash(String clusterName, ClusterConfig config) {
     if (!config.getHashName().equals(KeyHash.NAME)) {
       throw new IllegalStateException(
@@ -35,7 +34,7 @@ final class NewCluster {
     }
   }
 
-  /** The namespace that every cluster has from the beginning. */
+  /** The namespace that every cluster starts with. */
   static NamespaceDefinition defaultNamespace() {
     return NamespaceDefinition.newBuilder()
         .setName(Namespaces.DEFAULT)
@@ -46,7 +45,7 @@ final class NewCluster {
         .build();
   }
 
-  /** As long as what is made of it by SHA-256. */
+  /** A random key of the same length as an HMAC-SHA256 output. */
   static ByteString signingKey() {
     byte[] key = new byte[SIGNING_KEY_BYTES];
     new SecureRandom().nextBytes(key);

@@ -6,11 +6,10 @@ import org.apache.curator.framework.recipes.cache.ChildData;
 import org.apache.curator.framework.recipes.cache.CuratorCacheStorage;
 
 /**
- * Storage of a Curator cache that tells of every change of its content.
+ * Curator cache storage that reports every change of its content.
  *
- * <p>The cache's own listeners are not enough: they are told nothing when a node was deleted and
- * created again while the connection was down, because both have version 0, and that is what a
- * shard's restart during an outage looks like.
+ * <p>The cache's own listeners miss a node that was deleted and recreated while disconnected,
+ * because both nodes have version 0. That happens when a shard restarts during an outage.
  */
 record NotifyingStorage(CuratorCacheStorage content, Runnable listener)
     implements CuratorCacheStorage {

@@ -2,7 +2,7 @@ package org.tallyring.shardserver.coordination;
 
 import java.util.List;
 
-/** Where a cluster's nodes are. The only place that knows. */
+/** Defines the ZooKeeper paths of a cluster's nodes. */
 record Paths(String clusterName) {
 
   String root() {
@@ -65,17 +65,16 @@ record Paths(String clusterName) {
     return root() + "/signing-key";
   }
 
-  /** The nodes that exist as long as the cluster does and hold nothing but children. */
+  /** The permanent nodes that hold only children. */
   List<String> parents() {
     return List.of(members(), controller(), ranges(), namespaces(), snapshots(), deliveries());
   }
 
-  /** The parent of a path. */
   static String parent(String path) {
     return path.substring(0, path.lastIndexOf('/'));
   }
 
-  /** The last part of a path. */
+  /** The last segment of a path. */
   static String name(String path) {
     return path.substring(path.lastIndexOf('/') + 1);
   }

@@ -25,29 +25,29 @@ import org.jspecify.annotations.Nullable;
 /**
  * Asynchronous reads and compare-and-sets of nodes that hold one protobuf each.
  *
- * <p>Reads go through Curator, which repeats them over a short outage. Each follows a {@code sync},
- * without which a follower that lags, or is cut off from its leader, would answer with what was
- * stored some time ago; on the ground of such an answer, counts would be dropped whose namespace
- * was new. Changes go straight to the ZooKeeper handle, which sends each of them once: Curator
- * would send a change again whose answer was lost, find that the version has moved on (by that very
- * change) and so turn an unknown outcome into a definite, and wrong, conflict. Its "idempotent"
- * variants compare contents instead, which two processes of one id that write the same bytes would
- * both pass.
+ * <p>Reads go through Curator, which retries them during a short outage. Each follows a {@code
+ * sync}. Without it, a lagging or partitioned follower would return stale data, and the counts of a
+ * new namespace could be dropped.
  *
- * <p>Futures complete on the given executor. Those still open at {@link #close} fail.
+ * <p>Writes go directly to the ZooKeeper handle, which sends each once. Curator would retry a write
+ * whose response was lost, find the version advanced by that same write, and report a false
+ * conflict instead of an unknown outcome. Its "idempotent" variants compare contents, so two
+ * processes with the same id that write the same bytes would both succeed.
+ *
+ * <p>Futures complete on the given executor. Those still pending at {@link #close} fail.
  */
 final class ProtoNodes implements AutoCloseable {
 
   private final CuratorFramework client;
   private final Executor executor;
-  private final Set<CompletableFuture<?>> open = ConcurrentHashMap.newKeySet();
+  private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
 
   ProtoNodes(CuratorFramework client, Executor executor) {
     this.client = client;
     this.executor = executor;
   }
 
-  /** What a node holds; {@link Versioned#ABSENT} and {@code absent} when there is no such node. */
+  /** Reads a node; returns {@link Versioned#ABSENT} and {@code absent} if it does not exist. */
   <T extends Message> CompletableFuture<Versioned<T>> read(
       String path, T absent, Parser<T> parser) {
     CompletableFuture<Versioned<T>> future = track();
@@ -65,8 +65,8 @@ final class ProtoNodes implements AutoCloseable {
   }
 
   /**
-   * Reads after the server has everything that was stored before this call. ZooKeeper handles the
-   * requests of a session in order, so the sync and the read share one round trip.
+   * Reads once the server has caught up with all writes committed before this call. ZooKeeper
+   * handles a session's requests in order, so the sync and the read share one round trip.
    */
   private void afterSync(
       CompletableFuture<?> future,
@@ -147,7 +147,7 @@ final class ProtoNodes implements AutoCloseable {
     return future;
   }
 
-  /** The version of a node that exists, as the server knows it, which may be a former one. */
+  /** The version of an existing node. There is no sync, so it may be stale. */
   CompletableFuture<Integer> version(String path) {
     CompletableFuture<Integer> future = track();
     send(
@@ -166,8 +166,8 @@ final class ProtoNodes implements AutoCloseable {
 
   /**
    * Writes a node if it has the expected version, or creates it for {@link Versioned#ABSENT}. Fails
-   * with {@link ConflictException} when the version is certainly another, and with {@link
-   * CoordinationException} when the outcome is not known.
+   * with {@link ConflictException} on a definite version mismatch, and with {@link
+   * CoordinationException} if the outcome is unknown.
    */
   <T extends Message> CompletableFuture<Versioned<T>> compareAndSet(
       String path, int expectedVersion, T value) {
@@ -193,7 +193,7 @@ final class ProtoNodes implements AutoCloseable {
         zooKeeper.setData(
             path,
             data,
-            existing(expectedVersion),
+            requireVersion(expectedVersion),
             (code, p, context, stat) -> {
               switch (Code.get(code)) {
                 case OK -> succeed(future, new Versioned<>(stat.getVersion(), value));
@@ -210,12 +210,12 @@ final class ProtoNodes implements AutoCloseable {
   }
 
   /**
-   * Makes changes together or not at all. Fails with {@link CoordinationException} when the outcome
-   * is not known.
+   * Applies operations atomically. Fails with {@link CoordinationException} if the outcome is
+   * unknown.
    *
-   * @param path what it is about
-   * @return the index of the first change that was refused because its node has another version or
-   *     is gone; -1 if all are made
+   * @param path used in error messages
+   * @return the index of the first operation whose node is missing or has another version; -1 on
+   *     success
    */
   CompletableFuture<Integer> transact(String path, List<Op> changes) {
     CompletableFuture<Integer> future = track();
@@ -228,7 +228,7 @@ final class ProtoNodes implements AutoCloseable {
               (code, p, context, results) -> {
                 switch (Code.get(code)) {
                   case OK -> succeed(future, -1);
-                  case BADVERSION, NONODE -> succeed(future, firstRefused(results));
+                  case BADVERSION, NONODE -> succeed(future, firstFailed(results));
                   default -> fail(future, failure("outcome unknown: change " + path, code));
                 }
               },
@@ -239,8 +239,10 @@ final class ProtoNodes implements AutoCloseable {
     return future;
   }
 
-  /** Those before it say that they were fine, those after it that they were not tried. */
-  private static int firstRefused(List<OpResult> results) {
+  /**
+   * Operations before the failed one report OK; those after it report that they were not attempted.
+   */
+  private static int firstFailed(List<OpResult> results) {
     int index = 0;
     while (results.get(index) instanceof OpResult.ErrorResult result
         && result.getErr() == Code.OK.intValue()) {
@@ -249,16 +251,16 @@ final class ProtoNodes implements AutoCloseable {
     return index;
   }
 
-  /** Fails every call that was not answered yet. */
+  /** Fails all pending calls. */
   @Override
   public void close() {
-    for (CompletableFuture<?> future : open) {
+    for (CompletableFuture<?> future : pending) {
       future.completeExceptionally(new CoordinationException("outcome unknown: closed"));
     }
   }
 
-  /** Versions of existing nodes; ZooKeeper itself takes a negative one for "any". */
-  private static int existing(int version) {
+  /** Rejects negative versions, which ZooKeeper would treat as "any version". */
+  private static int requireVersion(int version) {
     if (version < 0) {
       throw new IllegalArgumentException(
           "expectedVersion: " + version + " (expected: a version returned by a read)");
@@ -271,13 +273,13 @@ final class ProtoNodes implements AutoCloseable {
         path + " was modified concurrently: its version is not " + expectedVersion);
   }
 
-  private static CoordinationException failure(String what, int code) {
-    return new CoordinationException(what, KeeperException.create(Code.get(code)));
+  private static CoordinationException failure(String message, int code) {
+    return new CoordinationException(message, KeeperException.create(Code.get(code)));
   }
 
   private <T> CompletableFuture<T> track() {
     CompletableFuture<T> future = new CompletableFuture<>();
-    open.add(future);
+    pending.add(future);
     return future;
   }
 
@@ -293,12 +295,12 @@ final class ProtoNodes implements AutoCloseable {
     try {
       executor.execute(
           () -> {
-            open.remove(future);
+            pending.remove(future);
             completion.run();
           });
     } catch (RejectedExecutionException e) {
-      // Closed meanwhile: nothing else runs on the executor any more, so any thread will do.
-      open.remove(future);
+      // Closed: the executor runs nothing more, so any thread may complete the future.
+      pending.remove(future);
       completion.run();
     }
   }

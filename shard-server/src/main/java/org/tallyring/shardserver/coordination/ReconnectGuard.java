@@ -59,7 +59,7 @@ final class ReconnectGuard implements ConnectionStateListener, AutoCloseable {
     onTrusted = action;
   }
 
-  /** Whether what was read from ZooKeeper may be acted on. */
+  /** Whether data read from ZooKeeper may be acted on. */
   boolean isTrusted() {
     return trusted;
   }

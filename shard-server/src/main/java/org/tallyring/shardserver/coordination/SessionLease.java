@@ -6,56 +6,56 @@ import java.util.function.IntSupplier;
 import java.util.function.LongSupplier;
 
 /**
- * Until when a session may be relied on without asking again.
+ * Bounds how long a ZooKeeper session is certain to be alive. Thread-safe.
  *
- * <p>A process that is stopped for longer than its session, and goes on, believes for a moment that
- * nothing has happened: the news of the end waits in its queues, and what it would answer then is
- * old. But its clock has gone on. The service keeps a session for its time-out after it last heard
- * of it, and a process that knows when that was need not wait for any news.
+ * <p>A process that resumes after a pause longer than its session timeout briefly believes that it
+ * is still connected: the expiry notification is still queued, and it would serve stale reads. Its
+ * clock has advanced, though, so a lease expires without any notification.
  *
- * <p><b>When the service last heard of it.</b> ZooKeeper's leader alone ends sessions: not before
- * their time-out, T, has passed since it last heard of them; its rounding up to whole ticks only
- * adds to that.
+ * <p><b>Start of the lease.</b> Only ZooKeeper's leader expires sessions, no sooner than the
+ * timeout T after it last heard of them. Rounding up to ticks only adds to that.
  *
  * <ul>
- *   <li>A server without peers is the leader. It heard of the session when it got the question, so
- *       the session lives for T after the question was <em>sent</em> ({@link #proven}).
- *   <li>In an ensemble, an answer that the leader had a part in says only that the session lived
- *       then. The leader hears of a follower's sessions in the answers to its pings, one each half
- *       tick, and T is at least two ticks, so that is each quarter of T or more often. Pings and
- *       questions share one connection, in order. So when a question has reached the leader, it
- *       knows of all that reached the follower a quarter of T earlier, and the session lives for T
- *       after an <em>earlier</em> question was sent: one that was answered a quarter of T before
- *       the later one was sent ({@link #provenThroughFollower}).
+ *   <li>A standalone server is the leader. It heard of the session when it received the probe, so
+ *       the session lives for T after the probe was <em>sent</em> ({@link #proven}).
+ *   <li>In an ensemble, a response that involved the leader proves only that the session was alive
+ *       then. The leader hears of a follower's sessions in ping responses, every half tick. T is at
+ *       least two ticks, so that is at least every T/4. Pings and probes share one ordered
+ *       connection, so when a probe reaches the leader, the leader knows of everything that reached
+ *       the follower T/4 earlier. The session therefore lives for T after an <em>earlier</em> probe
+ *       was sent: one whose response arrived T/4 before the later probe was sent ({@link
+ *       #provenThroughFollower}).
  * </ul>
  *
- * <p>Of T an eighth is left out, for pings that come late and clocks that do not run alike. With a
- * question each sixth of T, a lease in an ensemble so ends 13/24 of T after the last question that
- * was answered; at a server without peers, 7/8.
+ * <p>The lease lasts 7/8 of T, which leaves a margin for late pings and clock drift. With a probe
+ * every T/6, it ends 13/24 of T after the last successful probe in an ensemble, and 7/8 of T after
+ * it on a standalone server.
  *
- * <p>After the end of a session, the first answers of the next one come before the news of who owns
- * what now; nothing is relied on for the length of a lease. Thread-safe.
+ * <p>After a session expires, the first responses of the next one arrive before the new range
+ * owners are known, so the lease stays invalid for one lease duration.
  */
 final class SessionLease {
 
   private static final long NANOS_PER_MILLI = 1_000_000;
 
-  private record Question(long sentAt, long answeredAt) {}
+  private record Probe(long sentAt, long completedAt) {}
 
   private final LongSupplier nanoClock;
   private final IntSupplier timeoutMillis;
 
-  /** Those that the leader may not have heard of yet, oldest first. */
-  private final Queue<Question> answered = new ArrayDeque<>();
+  /**
+   * Successful probes that the leader may not have counted as session activity yet, oldest first.
+   */
+  private final Queue<Probe> completedProbes = new ArrayDeque<>();
 
   private long provenAt;
   private long notBefore;
 
   /**
-   * A lease that holds from now on. The session begins later.
+   * Creates a lease that starts now, so it must be created before the session.
    *
-   * @param nanoClock monotonic, and goes on while the process is stopped
-   * @param timeoutMillis the session's time-out as the service granted it last
+   * @param nanoClock monotonic; keeps running while the process is paused
+   * @param timeoutMillis the last negotiated session timeout
    */
   SessionLease(LongSupplier nanoClock, IntSupplier timeoutMillis) {
     this.nanoClock = nanoClock;
@@ -64,37 +64,37 @@ final class SessionLease {
     notBefore = provenAt;
   }
 
-  /** The leader itself has answered what was sent then. */
+  /** Records the leader's own response to a probe sent at the given time. */
   synchronized void proven(long sentAtNanos) {
     if (sentAtNanos - provenAt > 0) {
       provenAt = sentAtNanos;
     }
   }
 
-  /** What was sent then was answered by a server that may be a follower, after the leader. */
+  /** Records a response that involved the leader but may have come through a follower. */
   synchronized void provenThroughFollower(long sentAtNanos) {
-    long toldBefore = sentAtNanos - timeoutNanos() / 4;
-    Question first = answered.peek();
-    while (first != null && first.answeredAt() - toldBefore <= 0) {
+    long reportedUpTo = sentAtNanos - timeoutNanos() / 4;
+    Probe first = completedProbes.peek();
+    while (first != null && first.completedAt() - reportedUpTo <= 0) {
       proven(first.sentAt());
-      answered.remove();
-      first = answered.peek();
+      completedProbes.remove();
+      first = completedProbes.peek();
     }
-    answered.add(new Question(sentAtNanos, nanoClock.getAsLong()));
+    completedProbes.add(new Probe(sentAtNanos, nanoClock.getAsLong()));
   }
 
-  /** The session has ended. */
+  /** Records that the session has expired. */
   synchronized void lost() {
-    answered.clear();
+    completedProbes.clear();
     notBefore = nanoClock.getAsLong() + lengthNanos();
   }
 
-  /** A state that is known, which is not connected while the session does not live for certain. */
+  /** Downgrades a connected state to suspended while the lease is invalid. */
   SessionState proven(SessionState known) {
     return known == SessionState.CONNECTED && !holds() ? SessionState.SUSPENDED : known;
   }
 
-  /** Whether the session lives for certain. */
+  /** Whether the session is certain to be alive. */
   synchronized boolean holds() {
     long now = nanoClock.getAsLong();
     return now - notBefore >= 0 && now - provenAt < lengthNanos();

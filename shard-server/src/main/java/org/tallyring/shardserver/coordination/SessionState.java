@@ -1,11 +1,11 @@
 package org.tallyring.shardserver.coordination;
 
-/** What this process knows of its session with the coordination service. */
+/** The state of this process's coordination session, as far as the process knows. */
 public enum SessionState {
-  /** Alive as far as is known: what this process owns is its own. */
+  /** Believed to be alive: this process still owns its ranges. */
   CONNECTED,
-  /** Out of touch: the session may end, or have ended, without this process hearing of it. */
+  /** Disconnected: the session may expire, or have expired, without this process being notified. */
   SUSPENDED,
-  /** Ended: registrations are gone and ranges may have been given away. */
+  /** Expired: registrations are gone and ranges may have been reassigned. */
   LOST
 }

@@ -5,28 +5,28 @@ import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 
 /**
- * What there is of named snapshots; their parts are stored elsewhere. Thread-safe.
+ * Stores the metadata of named snapshots; their parts are stored elsewhere. Thread-safe.
  *
- * <p>Versions start again when a name is deleted and used anew. The id tells such snapshots apart,
- * so a change or deletion that is meant for a former one is a conflict.
+ * <p>Versions restart when a name is deleted and reused. The id distinguishes such snapshots, so a
+ * write or deletion meant for an earlier one is a conflict.
  */
 public interface SnapshotStore {
 
   /** All names, in ascending order. */
   CompletableFuture<List<String>> names();
 
-  /** What is stored under a name; version {@link Versioned#ABSENT} if nothing is. */
+  /** Reads a snapshot; version {@link Versioned#ABSENT} if there is none. */
   CompletableFuture<Versioned<NamedSnapshot>> read(String name);
 
   /**
-   * Stores a snapshot under its name if what is there is still what was read; fails as {@link
-   * NamespaceStore#compareAndSet} does.
+   * Stores a snapshot if the entry for its name is unchanged since it was read; fails like {@link
+   * NamespaceStore#compareAndSet}.
    *
-   * @param stored what was read; version {@link Versioned#ABSENT} if nothing was there
+   * @param stored the value that was read; version {@link Versioned#ABSENT} if there was none
    */
   CompletableFuture<Versioned<NamedSnapshot>> compareAndSet(
       Versioned<NamedSnapshot> stored, NamedSnapshot snapshot);
 
-  /** Deletes one if it is still as it was read; fails like {@link #compareAndSet}. */
+  /** Deletes a snapshot if it is unchanged since it was read; fails like {@link #compareAndSet}. */
   CompletableFuture<Void> delete(Versioned<NamedSnapshot> stored);
 }

@@ -20,9 +20,10 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.internal.v1.Member;
 
 /**
- * Who may see and change a cluster's nodes. Everybody, until all live shards log in to ZooKeeper
- * with the same name and password; from then on who does as well. So a login can be given to a
- * running cluster, one shard after the other. BookKeeper's nodes are elsewhere and stay open.
+ * Manages the ACLs of a cluster's nodes. They stay open until all live shards authenticate to
+ * ZooKeeper with the same credentials, and are then restricted to those credentials. Authentication
+ * can therefore be enabled with a rolling restart. BookKeeper's nodes are in another tree and stay
+ * open.
  */
 final class TreeAccess implements ACLProvider {
 
@@ -31,52 +32,55 @@ final class TreeAccess implements ACLProvider {
   private static final String SCHEME = "digest";
 
   private final @Nullable String login;
-  private final List<ACL> closed;
-  private final int mark;
+  private final List<ACL> restrictedAcl;
+  private final int loginFingerprint;
 
-  private volatile boolean isClosed;
+  private volatile boolean restricted;
 
-  /** Whether nodes may be left that were made before. */
-  private volatile boolean isOpenBelow = true;
+  /** Whether nodes that were created with the open ACL may remain. */
+  private volatile boolean mayHaveOpenNodes = true;
 
   /**
-   * Access for a process.
+   * Creates the ACL provider of a process.
    *
-   * @param login as whom it comes, {@code name:password}; null for nobody
+   * @param login its credentials, {@code name:password}; null to connect anonymously
    */
   TreeAccess(@Nullable String login) {
     this.login = login;
     if (login == null) {
-      closed = Ids.OPEN_ACL_UNSAFE;
-      mark = 0;
+      restrictedAcl = Ids.OPEN_ACL_UNSAFE;
+      loginFingerprint = 0;
       return;
     }
     try {
       String digest = DigestAuthenticationProvider.generateDigest(login);
-      // Not List.of: ZooKeeper asks whether null is in it.
-      closed = Collections.singletonList(new ACL(Perms.ALL, new Id(SCHEME, digest)));
-      // It is seen by all as long as the nodes are open, and says too little to guess by.
-      mark = Math.max(1, digest.hashCode() & 0xffff);
+      // Not List.of, which throws when ZooKeeper calls contains(null).
+      restrictedAcl = Collections.singletonList(new ACL(Perms.ALL, new Id(SCHEME, digest)));
+      // Only 16 bits: the fingerprint is public while the nodes are open, and must not reveal the
+      // password.
+      loginFingerprint = Math.max(1, digest.hashCode() & 0xffff);
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("this JVM does not support SHA-1", e);
     }
   }
 
-  /** As whom a client is to log in each time that it connects; none for nobody. */
+  /** The credentials to present on every connection; empty if anonymous. */
   List<AuthInfo> logins() {
     return login == null
         ? List.of()
         : List.of(new AuthInfo(SCHEME, login.getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** The registration of this process, from which others know that it logs in as they do. */
-  Member marked(Member member) {
-    return member.toBuilder().setCoordinationLogin(mark).build();
+  /**
+   * Adds the login fingerprint, which shows other shards whether this one has the same credentials.
+   */
+  Member withLoginFingerprint(Member member) {
+    return member.toBuilder().setCoordinationLogin(loginFingerprint).build();
   }
 
   @Override
   public List<ACL> getDefaultAcl() {
-    return isClosed ? closed : Ids.OPEN_ACL_UNSAFE;
+    return restricted ? restrictedAcl : Ids.OPEN_ACL_UNSAFE;
   }
 
   @Override
@@ -85,39 +89,39 @@ final class TreeAccess implements ACLProvider {
   }
 
   /**
-   * Closes the nodes when the time has come. All shards do, since each may have made some in the
-   * meantime that the others did not see.
+   * Restricts the tree once all members have the same credentials. Every shard does so, because
+   * each may have created nodes that the others have not seen.
    *
-   * @param root the topmost of them
+   * @param root the root of the tree
    */
   void follow(ClusterView view, CuratorFramework client, String root) {
-    if (login == null || !isOpenBelow || view.members().isEmpty()) {
+    if (login == null || !mayHaveOpenNodes || view.members().isEmpty()) {
       return;
     }
-    if (!isClosed
+    if (!restricted
         && !view.members().values().stream()
-            .allMatch(member -> member.getCoordinationLogin() == mark)) {
+            .allMatch(member -> member.getCoordinationLogin() == loginFingerprint)) {
       return;
     }
-    if (!isClosed) {
+    if (!restricted) {
       log.info(
           "All shards authenticate to ZooKeeper; the ACL of {} now denies other clients", root);
     }
-    isClosed = true;
-    isOpenBelow = false;
-    close(client, root);
+    restricted = true;
+    mayHaveOpenNodes = false;
+    restrict(client, root);
   }
 
-  private void close(CuratorFramework client, String path) {
+  private void restrict(CuratorFramework client, String path) {
     try {
       client
           .getACL()
           .inBackground(
               (unused, event) -> {
-                if (succeeded(event) && !closed.equals(event.getACLList())) {
+                if (succeeded(event) && !restrictedAcl.equals(event.getACLList())) {
                   client
                       .setACL()
-                      .withACL(closed)
+                      .withACL(restrictedAcl)
                       .inBackground((same, set) -> succeeded(set))
                       .forPath(path);
                 }
@@ -128,23 +132,23 @@ final class TreeAccess implements ACLProvider {
           .inBackground(
               (unused, event) -> {
                 if (succeeded(event)) {
-                  event.getChildren().forEach(child -> close(client, path + "/" + child));
+                  event.getChildren().forEach(child -> restrict(client, path + "/" + child));
                 }
               })
           .forPath(path);
     } catch (Exception e) {
-      isOpenBelow = true;
+      mayHaveOpenNodes = true;
       log.info("Cannot restrict the ACL of {} yet: {}", path, e.toString());
     }
   }
 
-  /** What failed is done again with the next view; a node may also be gone since it was listed. */
+  /** A failure is retried with the next view, unless the node was deleted after it was listed. */
   private boolean succeeded(CuratorEvent event) {
     if (event.getResultCode() == Code.OK.intValue()) {
       return true;
     }
     if (event.getResultCode() != Code.NONODE.intValue()) {
-      isOpenBelow = true;
+      mayHaveOpenNodes = true;
       log.info(
           "Cannot restrict the ACL of {} yet: {}",
           event.getPath(),

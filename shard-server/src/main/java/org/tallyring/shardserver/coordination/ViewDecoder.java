@@ -22,15 +22,15 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * Turns nodes into a {@link ClusterView}, decoding only those that changed since the last time:
- * when 64 ranges are taken at start, each of the views in between costs a walk and not 64 parses.
- * Values that did not change are the same objects from view to view. Not thread-safe.
+ * Decodes nodes into a {@link ClusterView}, parsing only those that have changed. When 64 ranges
+ * are acquired at startup, each intermediate view costs one traversal instead of 64 parses.
+ * Unchanged values keep their identity from view to view. Not thread-safe.
  */
 final class ViewDecoder {
 
   private static final Logger log = LoggerFactory.getLogger(ViewDecoder.class);
 
-  /** Between the random prefix and the sequence in the name of a candidate's node. */
+  /** Separates the random prefix from the sequence number in the name of a candidate's node. */
   private static final String CANDIDATE = "latch-";
 
   private record Decoded(long mzxid, Message value) {}
@@ -44,9 +44,9 @@ final class ViewDecoder {
     this.config = config;
   }
 
-  /** The view that a complete set of nodes amounts to. */
+  /** Builds a view from the complete set of nodes. */
   ClusterView decode(Iterable<ChildData> nodes) {
-    Map<String, Decoded> kept = new HashMap<>();
+    Map<String, Decoded> nextDecoded = new HashMap<>();
     RangeRecord[] ranges = new RangeRecord[config.getRangeCount()];
     Arrays.fill(ranges, RangeRecord.getDefaultInstance());
     SortedMap<String, Member> members = new TreeMap<>();
@@ -54,41 +54,41 @@ final class ViewDecoder {
     Versioned<AssignmentTarget> assignment =
         new Versioned<>(Versioned.ABSENT, AssignmentTarget.getDefaultInstance());
     String controller = "";
-    String firstInLine = "";
+    String lowestSequence = "";
     for (ChildData node : nodes) {
       String parent = Paths.parent(node.getPath());
       String name = Paths.name(node.getPath());
       if (parent.equals(paths.ranges())) {
         int id = rangeId(name, ranges.length);
-        RangeRecord record = decode(node, RangeRecord.parser(), kept);
+        RangeRecord record = decode(node, RangeRecord.parser(), nextDecoded);
         if (record != null && id >= 0) {
           ranges[id] = record;
         }
       } else if (parent.equals(paths.members())) {
-        Member member = decode(node, Member.parser(), kept);
+        Member member = decode(node, Member.parser(), nextDecoded);
         if (member != null) {
           members.put(name, member);
         }
       } else if (parent.equals(paths.namespaces())) {
-        NamespaceDefinition definition = decode(node, NamespaceDefinition.parser(), kept);
+        NamespaceDefinition definition = decode(node, NamespaceDefinition.parser(), nextDecoded);
         if (definition != null) {
           namespaces.put(name, definition);
         }
       } else if (parent.equals(paths.controller())) {
         // The candidate with the lowest sequence leads; its node holds its id.
-        String place = name.substring(name.lastIndexOf(CANDIDATE) + CANDIDATE.length());
-        if (firstInLine.isEmpty() || place.compareTo(firstInLine) < 0) {
-          firstInLine = place;
+        String sequence = name.substring(name.lastIndexOf(CANDIDATE) + CANDIDATE.length());
+        if (lowestSequence.isEmpty() || sequence.compareTo(lowestSequence) < 0) {
+          lowestSequence = sequence;
           controller = new String(node.getData(), StandardCharsets.UTF_8);
         }
       } else if (node.getPath().equals(paths.assignment())) {
-        AssignmentTarget target = decode(node, AssignmentTarget.parser(), kept);
+        AssignmentTarget target = decode(node, AssignmentTarget.parser(), nextDecoded);
         if (target != null) {
           assignment = new Versioned<>(node.getStat().getVersion(), target);
         }
       }
     }
-    decoded = kept;
+    decoded = nextDecoded;
     return new ClusterView(
         config,
         Collections.unmodifiableSortedMap(members),
@@ -98,32 +98,30 @@ final class ViewDecoder {
         Collections.unmodifiableSortedMap(namespaces));
   }
 
-  /**
-   * The value of a node; what it last was, if the node cannot be decoded; null if there is neither.
-   */
+  /** A node's value or, if it cannot be decoded, its last valid value; null if there is neither. */
   private <T extends Message> @Nullable T decode(
-      ChildData node, Parser<T> parser, Map<String, Decoded> kept) {
+      ChildData node, Parser<T> parser, Map<String, Decoded> nextDecoded) {
     Decoded before = decoded.get(node.getPath());
     long mzxid = node.getStat().getMzxid();
     if (before != null && before.mzxid() == mzxid) {
-      kept.put(node.getPath(), before);
+      nextDecoded.put(node.getPath(), before);
       return cast(before.value());
     }
     try {
       T value = parser.parseFrom(node.getData());
-      kept.put(node.getPath(), new Decoded(mzxid, value));
+      nextDecoded.put(node.getPath(), new Decoded(mzxid, value));
       return value;
     } catch (InvalidProtocolBufferException e) {
       log.error("{} cannot be decoded; using its last valid value.", node.getPath(), e);
       if (before == null) {
         return null;
       }
-      kept.put(node.getPath(), new Decoded(mzxid, before.value()));
+      nextDecoded.put(node.getPath(), new Decoded(mzxid, before.value()));
       return cast(before.value());
     }
   }
 
-  /** Safe because the kind of value depends on the path alone. */
+  /** Safe because the path alone determines the type of the value. */
   @SuppressWarnings("unchecked")
   private static <T extends Message> T cast(Message value) {
     return (T) value;

@@ -6,29 +6,30 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.credential.CertificateFiles;
 
 /**
- * With what ZooKeeper encrypts in this process. ZooKeeper finds it by properties of the process: so
- * the clients that BookKeeper has inside it encrypt as ours do. It asks anew for each connection of
- * a client, and once for those between servers; new files are used by both without a restart.
+ * Supplies the TLS context for ZooKeeper clients and servers in this process. It is registered
+ * through system properties, so it also applies to the clients inside BookKeeper. ZooKeeper
+ * requests a context for each client connection, and once for quorum connections; both pick up new
+ * certificate files without a restart.
  */
 public final class ZooKeeperTls implements Supplier<SSLContext> {
 
-  private static volatile @Nullable CertificateFiles shown;
+  private static volatile @Nullable CertificateFiles configured;
 
-  /** For ZooKeeper alone. */
+  /** Called by ZooKeeper through reflection. */
   public ZooKeeperTls() {}
 
-  /** Gives ZooKeeper what to show and whom to trust, for servers that encrypt. */
+  /** Sets the certificate and trusted CAs for ZooKeeper servers that use TLS. */
   public static void use(CertificateFiles certificates) {
-    shown = certificates;
+    configured = certificates;
     String supplier = ZooKeeperTls.class.getName();
     System.setProperty("zookeeper.ssl.context.supplier.class", supplier);
     System.setProperty("zookeeper.ssl.quorum.context.supplier.class", supplier);
-    // Who is connected to sees an address, and a certificate may have names alone. Who connects
-    // compares the name, as clients do.
+    // The accepting peer sees only an IP address, and a certificate may list only host names. The
+    // connecting peer still verifies the host name, as clients do.
     System.setProperty("zookeeper.ssl.quorum.clientHostnameVerification", "false");
   }
 
-  /** Has all clients of the process that connect from now on encrypt, too. */
+  /** Also enables TLS for all ZooKeeper clients of this process that connect from now on. */
   public static void useInClients(CertificateFiles certificates) {
     use(certificates);
     System.setProperty("zookeeper.client.secure", "true");
@@ -43,13 +44,14 @@ public final class ZooKeeperTls implements Supplier<SSLContext> {
 
   @Override
   public SSLContext get() {
-    CertificateFiles certificates = shown;
+    CertificateFiles certificates = configured;
     if (certificates == null) {
       throw new IllegalStateException(
           "TLS certificates must be configured before connecting to ZooKeeper");
     }
     SSLContext context = certificates.context();
-    // Who connects again would go on with the certificate of before, for a day by default.
+    // Otherwise a reconnect would resume the TLS session with the old certificate, for a day by
+    // default.
     context.getClientSessionContext().setSessionTimeout(1);
     context.getServerSessionContext().setSessionTimeout(1);
     return context;

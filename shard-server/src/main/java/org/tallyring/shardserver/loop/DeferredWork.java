@@ -10,30 +10,31 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one thread puts off: tasks for loops until a burst is whole, sending until its turn ends.
+ * Per-thread state for {@link Loop}: defers tasks until a burst is complete, and sends until the
+ * turn ends.
  */
 final class DeferredWork {
 
-  private static final ThreadLocal<DeferredWork> OF_THREAD =
+  private static final ThreadLocal<DeferredWork> CURRENT =
       ThreadLocal.withInitial(DeferredWork::new);
 
   private final Queue<Runnable> atEnd = new ArrayDeque<>();
   private boolean open;
 
-  /** What the burst has for each loop so far; null outside of one. */
+  /** The current burst's tasks, by loop; null outside a burst. */
   private @Nullable Map<Loop, List<Runnable>> gathered;
 
   private DeferredWork() {}
 
-  static DeferredWork ofThisThread() {
-    return OF_THREAD.get();
+  static DeferredWork current() {
+    return CURRENT.get();
   }
 
   boolean isOpen() {
     return open;
   }
 
-  /** Begins a turn, or goes on with the open one. */
+  /** Starts a turn, or continues the open one. */
   void begin() {
     open = true;
   }
@@ -48,12 +49,12 @@ final class DeferredWork {
 
   void end() {
     for (Runnable next = atEnd.poll(); next != null; next = atEnd.poll()) {
-      runApart(next);
+      runIsolated(next);
     }
     open = false;
   }
 
-  /** Runs a burst, and then delivers its tasks loop by loop. One inside another is a part of it. */
+  /** Runs a burst, then delivers its tasks grouped by loop. A nested burst joins the outer one. */
   void gather(Runnable burst, BiConsumer<Loop, List<Runnable>> deliver) {
     if (gathered != null) {
       burst.run();
@@ -69,18 +70,18 @@ final class DeferredWork {
     }
   }
 
-  /** Keeps a task until the burst is whole; false outside of one. */
-  boolean keep(Loop loop, Runnable task) {
+  /** Defers a task until the burst is complete; returns false outside a burst. */
+  boolean defer(Loop loop, Runnable task) {
     return gathered != null && gathered.computeIfAbsent(loop, none -> new ArrayList<>()).add(task);
   }
 
-  /** A task that fails does not keep those after it from running, as if each had come alone. */
-  static void runApart(Runnable task) {
+  /** Reports a task's failure to the uncaught exception handler, so that later tasks still run. */
+  static void runIsolated(Runnable task) {
     try {
       task.run();
-    } catch (RuntimeException | Error defect) {
+    } catch (RuntimeException | Error e) {
       Thread thread = Thread.currentThread();
-      thread.getUncaughtExceptionHandler().uncaughtException(thread, defect);
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
     }
   }
 }

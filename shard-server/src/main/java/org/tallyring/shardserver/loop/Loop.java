@@ -9,33 +9,32 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs tasks one at a time, in the order in which they come. Each sees all that those before it
- * did.
+ * An event loop that runs tasks serially in FIFO order. Each task happens-before the next.
  *
- * <p>Tasks come in bursts: a message brings batches for many ranges, and so does an answer of the
- * bookies. What each of them would send by itself is sent once for all of them at the end of the
- * <em>turn</em>, when nothing more waits: a message, an entry and a wake-up cost far more than what
- * one range has to say. While the loop is never done, a turn ends after {@value #LONGEST_TURN}
- * tasks. Whoever brings such a burst brings it {@link #together}, so that it wakes the loop's
- * thread once, or not at all if it is {@linkplain #together(int, Runnable) light}.
+ * <p>Tasks arrive in bursts: one message carries batches for many ranges, and one bookie
+ * acknowledgement covers many ranges. Their output is coalesced and sent at the end of the
+ * <em>turn</em>, when the queue is empty, because a message, an entry or a wake-up costs far more
+ * than one range's payload. Under sustained load, a turn ends after {@value #MAX_TASKS_PER_TURN}
+ * tasks. Submitting a burst through {@link #together} wakes the loop's thread once, or not at all
+ * if the burst is {@linkplain #together(int, Runnable) small}.
  */
 public final class Loop extends ThreadPoolExecutor {
 
-  private static final int LONGEST_TURN = 64;
+  private static final int MAX_TASKS_PER_TURN = 64;
 
-  /** A thousand increments or so, which keep a thread for less than a millisecond. */
-  private static final int LIGHT_BYTES = 16 << 10;
+  /** About 1,000 increments, which take less than 1 ms to process. */
+  private static final int MAX_INLINE_BYTES = 16 << 10;
 
   /** Held by whichever thread runs a task. */
   private final ReentrantLock running = new ReentrantLock();
 
-  /** Tasks that the loop's thread was given and has not finished. */
+  /** Tasks that are queued for, or running on, the loop's thread. */
   private final AtomicInteger unfinished = new AtomicInteger();
 
-  /** Of the present turn. Belongs to the loop's thread. */
+  /** Tasks run in the current turn. Confined to the loop's thread. */
   private int tasks;
 
-  /** A loop whose thread has this name. */
+  /** Creates a loop whose thread has the given name. */
   public Loop(String name) {
     super(
         1,
@@ -47,24 +46,24 @@ public final class Loop extends ThreadPoolExecutor {
   }
 
   /**
-   * Runs something that gives tasks to loops, and lets each loop have its tasks when all are there.
+   * Runs code that submits tasks to loops, then hands each loop all its tasks at once.
    *
    * @param burst must not wait for any of the tasks
    */
   public static void together(Runnable burst) {
-    DeferredWork.ofThisThread().gather(burst, Loop::enqueue);
+    DeferredWork.current().gather(burst, Loop::enqueue);
   }
 
   /**
-   * As {@link #together(Runnable)}; but if the burst is light, the calling thread itself runs the
-   * tasks of all loops that are at rest, as one turn. To wake their threads would cost more than
-   * the tasks, and each would send by itself. The caller must hold no lock that a task may want.
+   * Like {@link #together(Runnable)}, but for a small burst the calling thread runs the tasks of
+   * idle loops inline, as one turn. Waking their threads would cost more than the tasks, and each
+   * would send separately. The caller must not hold a lock that a task may need.
    *
-   * @param bytes of the batches that the tasks are about
+   * @param bytes the size of the batches that the tasks process
    */
   public static void together(int bytes, Runnable burst) {
-    DeferredWork turn = DeferredWork.ofThisThread();
-    if (bytes > LIGHT_BYTES || turn.isOpen()) {
+    DeferredWork turn = DeferredWork.current();
+    if (bytes > MAX_INLINE_BYTES || turn.isOpen()) {
       together(burst);
       return;
     }
@@ -76,21 +75,22 @@ public final class Loop extends ThreadPoolExecutor {
     }
   }
 
-  /** Runs something at the end of the present turn; at once if this thread is in none. */
+  /** Runs a task at the end of the current turn, or immediately if this thread is not in a turn. */
   public static void atEndOfTurn(Runnable task) {
-    DeferredWork.ofThisThread().atEnd(task);
+    DeferredWork.current().atEnd(task);
   }
 
   @Override
   public void execute(Runnable task) {
-    if (isShutdown() || !DeferredWork.ofThisThread().keep(this, task)) {
+    if (isShutdown() || !DeferredWork.current().defer(this, task)) {
       enqueue(List.of(task));
     }
   }
 
   private void enqueue(List<Runnable> tasks) {
     unfinished.incrementAndGet();
-    super.execute(tasks.size() == 1 ? tasks.get(0) : () -> tasks.forEach(DeferredWork::runApart));
+    super.execute(
+        tasks.size() == 1 ? tasks.get(0) : () -> tasks.forEach(DeferredWork::runIsolated));
   }
 
   private void runOrEnqueue(List<Runnable> tasks) {
@@ -99,7 +99,7 @@ public final class Loop extends ThreadPoolExecutor {
       return;
     }
     try {
-      tasks.forEach(DeferredWork::runApart);
+      tasks.forEach(DeferredWork::runIsolated);
     } finally {
       running.unlock();
     }
@@ -108,7 +108,7 @@ public final class Loop extends ThreadPoolExecutor {
   @Override
   protected void beforeExecute(Thread thread, Runnable task) {
     super.beforeExecute(thread, task);
-    DeferredWork.ofThisThread().begin();
+    DeferredWork.current().begin();
     running.lock();
   }
 
@@ -116,10 +116,10 @@ public final class Loop extends ThreadPoolExecutor {
   protected void afterExecute(Runnable task, @Nullable Throwable failure) {
     super.afterExecute(task, failure);
     running.unlock();
-    // A failure ends the thread, and the next one knows nothing of this turn.
-    if (unfinished.decrementAndGet() == 0 || ++tasks >= LONGEST_TURN || failure != null) {
+    // A failure kills the thread, and its replacement would not know about this turn.
+    if (unfinished.decrementAndGet() == 0 || ++tasks >= MAX_TASKS_PER_TURN || failure != null) {
       tasks = 0;
-      DeferredWork.ofThisThread().end();
+      DeferredWork.current().end();
     }
   }
 }

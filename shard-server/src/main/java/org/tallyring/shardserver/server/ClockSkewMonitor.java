@@ -22,35 +22,36 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 
 /**
- * Compares this shard's clock with those of the others. An owner's clock says when increments came:
- * it dates those without an event time, and what lies ahead of it is refused.
+ * Measures this shard's clock skew against the other shards. Skew matters because an owner's clock
+ * timestamps increments without an event time, and decides which event times are rejected as being
+ * in the future.
  *
- * <p>The error is the median of the differences, so that a shard which is wrong finds that out and
- * the others do not. With an even number of clocks the controller's counts twice. Thread-safe.
+ * <p>The skew is the median of the offsets, so only the shard with the wrong clock reports it. With
+ * an even number of clocks, the controller's counts twice. Thread-safe.
  */
 final class ClockSkewMonitor {
 
   private static final Logger log = LoggerFactory.getLogger(ClockSkewMonitor.class);
 
-  /** From here on somebody should do something about it. */
+  /** The skew at which an operator should act. */
   static final Duration WARNING = Duration.ofSeconds(1);
 
-  /** From here on the shard owns no ranges. */
-  static final Duration REFUSAL = Duration.ofMinutes(1);
+  /** The skew at which the shard may own no ranges. */
+  static final Duration MAX_SKEW = Duration.ofMinutes(1);
 
   private static final long PERIOD_SECONDS = 10;
 
-  /** Half of this, at most, is the error of a comparison. */
-  private static final long PATIENCE_MILLIS = 1_000;
+  /** The measurement error is at most half of this. */
+  private static final long PROBE_TIMEOUT_MILLIS = 1_000;
 
-  /** A process that has just started, or whose machine is busy, may miss the first answers. */
+  /** The first probes may time out in a process that has just started, or on a busy machine. */
   private static final int ATTEMPTS_AT_START = 5;
 
   /**
-   * What came of asking the others.
+   * The result of probing the other shards.
    *
-   * @param error by how much the clock is ahead of them
-   * @param isKnown whether anybody answered, or nobody was there
+   * @param error how far this clock is ahead of theirs
+   * @param isKnown whether any shard responded, or there are no others
    */
   private record Comparison(Duration error, boolean isKnown) {}
 
@@ -58,30 +59,29 @@ final class ClockSkewMonitor {
   private final ClusterWatch watch;
   private final PeerChannels peers;
   private final InstantSource clock;
-  private final Runnable whenRefused;
+  private final Runnable onLimitExceeded;
   private volatile Duration error = Duration.ZERO;
   private volatile Set<String> neighbours = Set.of();
 
   /**
-   * Compares nothing yet.
+   * Measures nothing until it is checked or started.
    *
-   * @param whenRefused called once the error reaches {@link #REFUSAL}, and each time that it does
-   *     so again
+   * @param onLimitExceeded called each time the skew rises to {@link #MAX_SKEW}
    */
   ClockSkewMonitor(
       String shardId,
       ClusterWatch watch,
       PeerChannels peers,
       InstantSource clock,
-      Runnable whenRefused) {
+      Runnable onLimitExceeded) {
     this.shardId = shardId;
     this.watch = watch;
     this.peers = peers;
     this.clock = clock;
-    this.whenRefused = whenRefused;
+    this.onLimitExceeded = onLimitExceeded;
   }
 
-  /** By how much the clock was ahead of the others at the last comparison; negative if behind. */
+  /** How far this clock was ahead at the last measurement; negative if behind. */
   Duration error() {
     return error;
   }
@@ -91,52 +91,52 @@ final class ClockSkewMonitor {
   }
 
   /**
-   * Compares before the shard is a member. Waits for the others, but not for long.
+   * Measures the skew before the shard joins. Blocks for a bounded number of attempts.
    *
-   * @throws IllegalStateException if the clock is so wrong that the shard could own nothing
+   * @throws IllegalStateException if the skew is too large for the shard to own ranges
    */
   void requireRight() {
     Comparison comparison = compare().join();
     for (int i = 1; i < ATTEMPTS_AT_START && !comparison.isKnown; i++) {
       comparison = compare().join();
     }
-    Duration found = comparison.error;
-    if (found.abs().compareTo(REFUSAL) >= 0) {
+    Duration skew = comparison.error;
+    if (skew.abs().compareTo(MAX_SKEW) >= 0) {
       throw new IllegalStateException(
           ("the clock is %s; the limit is %d s. Synchronize"
                   + " the clock, then start the shard again")
-              .formatted(describe(found), REFUSAL.toSeconds()));
+              .formatted(describe(skew), MAX_SKEW.toSeconds()));
     }
-    take(found);
+    update(skew);
   }
 
-  /** These shards are of this process and have its clock: nobody needs to ask them. */
+  /** Sets the shards in this process, which share its clock and need no probe. */
   void meet(Collection<String> shardIds) {
     neighbours = Set.copyOf(shardIds);
   }
 
-  /** Compares from now on. */
+  /** Starts periodic measurements. */
   void start(ScheduledExecutorService scheduler) {
     scheduler.scheduleWithFixedDelay(
-        () -> compare().thenAccept(comparison -> take(comparison.error)),
+        () -> compare().thenAccept(comparison -> update(comparison.error)),
         PERIOD_SECONDS,
         PERIOD_SECONDS,
         TimeUnit.SECONDS);
   }
 
-  private synchronized void take(Duration found) {
+  private synchronized void update(Duration skew) {
     boolean wasWrong = isWrong();
-    boolean wasRefused = error.abs().compareTo(REFUSAL) >= 0;
-    error = found;
-    if (!wasRefused && found.abs().compareTo(REFUSAL) >= 0) {
+    boolean wasOverLimit = error.abs().compareTo(MAX_SKEW) >= 0;
+    error = skew;
+    if (!wasOverLimit && skew.abs().compareTo(MAX_SKEW) >= 0) {
       log.error(
           "{}: the clock is {}; draining its ranges."
               + " Synchronize the clock, then restart the shard",
           shardId,
-          describe(found));
-      whenRefused.run();
+          describe(skew));
+      onLimitExceeded.run();
     } else if (!wasWrong && isWrong()) {
-      log.warn("{}: the clock is {}. Synchronize the clock", shardId, describe(found));
+      log.warn("{}: the clock is {}. Synchronize the clock", shardId, describe(skew));
     } else if (wasWrong && !isWrong()) {
       log.info("{}: the clock is synchronized again", shardId);
     }
@@ -147,65 +147,69 @@ final class ClockSkewMonitor {
         .formatted(error.abs().toMillis() / 1000.0, error.isNegative() ? "behind" : "ahead of");
   }
 
-  /** Asks all others; who does not answer does not count. */
+  /** Probes all other shards, ignoring those that do not respond. */
   private CompletableFuture<Comparison> compare() {
     ClusterView view = watch.view();
     Map<String, Long> ahead = new ConcurrentHashMap<>();
-    List<CompletableFuture<Long>> answers = new ArrayList<>();
+    List<CompletableFuture<Long>> probes = new ArrayList<>();
     for (Member member : view.members().values()) {
       if (!member.getId().equals(shardId)) {
-        answers.add(
+        probes.add(
             aheadOf(member)
                 .whenComplete(
-                    (millis, noAnswer) -> {
-                      if (noAnswer == null) {
+                    (millis, failure) -> {
+                      if (failure == null) {
                         ahead.put(member.getId(), millis);
                       }
                     }));
       }
     }
-    return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(probes.toArray(CompletableFuture[]::new))
         .handle(
-            (done, someNoAnswer) ->
+            (done, anyFailure) ->
                 new Comparison(
                     Duration.ofMillis(
                         median(ahead.getOrDefault(view.controller(), 0L), ahead.values())),
-                    answers.isEmpty() || !ahead.isEmpty()));
+                    probes.isEmpty() || !ahead.isEmpty()));
   }
 
   private CompletableFuture<Long> aheadOf(Member member) {
     if (neighbours.contains(member.getId())) {
       return CompletableFuture.completedFuture(0L);
     }
-    long askedAt = clock.millis();
+    long sentAt = clock.millis();
     return toFuture(
             peers
                 .ranges(member.getAddress())
-                .withDeadlineAfter(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)
+                .withDeadlineAfter(PROBE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .tellTime(TellTimeRequest.getDefaultInstance()))
-        .thenApply(answer -> ahead(askedAt, answer.getNowMillis(), clock.millis()));
+        .thenApply(response -> ahead(sentAt, response.getNowMillis(), clock.millis()));
   }
 
   /**
-   * How far our clock is ahead of one that was asked.
+   * How far this clock is ahead of a peer's, assuming a symmetric round trip.
    *
-   * @throws IllegalStateException if our own has moved by more than a call may take: the process or
-   *     its machine stood still meanwhile, or somebody has set the clock, and it says nothing
+   * @throws IllegalStateException if the round trip is negative or exceeds the probe timeout, which
+   *     means that the process was paused or its clock was set
    */
-  static long ahead(long askedAt, long theirs, long answeredAt) {
-    long took = answeredAt - askedAt;
-    if (took < 0 || took > PATIENCE_MILLIS) {
+  static long ahead(long sentAt, long theirs, long receivedAt) {
+    long roundTrip = receivedAt - sentAt;
+    if (roundTrip < 0 || roundTrip > PROBE_TIMEOUT_MILLIS) {
       throw new IllegalStateException(
-          "clock probe round trip: " + took + " ms (expected: 0-" + PATIENCE_MILLIS + ")");
+          "clock probe round trip: "
+              + roundTrip
+              + " ms (expected: 0-"
+              + PROBE_TIMEOUT_MILLIS
+              + ")");
     }
-    return askedAt + took / 2 - theirs;
+    return sentAt + roundTrip / 2 - theirs;
   }
 
   /**
-   * The error by how far a clock is ahead of others.
+   * The median offset of this clock from all clocks, including itself.
    *
-   * @param ofController how far it is ahead of the controller's; 0 if it is the controller's
-   * @param ofOthers how far it is ahead of all but itself
+   * @param ofController the offset from the controller's clock; 0 if this shard is the controller
+   * @param ofOthers the offsets from all other clocks
    */
   static long median(long ofController, Collection<Long> ofOthers) {
     List<Long> clocks = new ArrayList<>(ofOthers);

@@ -6,10 +6,10 @@ public interface Health {
   /** Whether {@code /healthz} returns 200. */
   boolean isServing();
 
-  /** The state in words. */
+  /** A human-readable description of the state. */
   String sentence();
 
-  /** A process that does not do its work. */
+  /** A process that is not serving. */
   record Failing(String reason) implements Health {
 
     @Override

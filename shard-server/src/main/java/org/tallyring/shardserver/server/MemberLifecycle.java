@@ -12,9 +12,9 @@ import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.topology.assignment.MemberState;
 
 /**
- * How this process stands as a member, and that its registration says so. What others decide on is
- * the assignment and the drains beside it; the state is for people, and follows from those.
- * Thread-safe.
+ * Tracks this process's member state and publishes it in its registration. The state is
+ * informational: it is derived from the assignment and its drain requests, which are what other
+ * shards act on. Thread-safe.
  */
 final class MemberLifecycle {
 
@@ -25,24 +25,23 @@ final class MemberLifecycle {
 
   private final Membership membership;
   private final Member member;
-  private final UnaryOperator<Member> changing;
+  private final UnaryOperator<Member> dynamicFields;
   private MemberState state = MemberState.JOINING;
 
   /**
-   * A life that has not begun.
+   * Starts in JOINING, without registering.
    *
-   * @param member who it is; its state is set here
-   * @param changing adds what may change while it lives
+   * @param member the fixed fields of the registration; this class sets the state
+   * @param dynamicFields adds the fields that can change at run time
    */
-  MemberLifecycle(Membership membership, Member member, UnaryOperator<Member> changing) {
+  MemberLifecycle(Membership membership, Member member, UnaryOperator<Member> dynamicFields) {
     this.membership = membership;
     this.member = member;
-    this.changing = changing;
+    this.dynamicFields = dynamicFields;
   }
 
-  /** Registers. */
   void join() {
-    membership.join(saying(state()));
+    membership.join(registration(state()));
   }
 
   synchronized MemberState state() {
@@ -50,58 +49,57 @@ final class MemberLifecycle {
   }
 
   /**
-   * Whether it is past its beginning and before its end. Without a session it keeps what it has,
-   * and goes on with it.
+   * Whether the shard has finished joining and is not leaving. After a lost session, it keeps
+   * serving the ranges that it has.
    */
   synchronized boolean hasItsPart() {
     return state == MemberState.ACTIVE || state == MemberState.DEAD;
   }
 
-  /** Follows what the cluster has come to. */
+  /** Updates the state from a view. */
   synchronized void follow(ClusterView view) {
     Member seen = view.members().get(member.getId());
     boolean isSeen = seen != null && seen.getIncarnation() == member.getIncarnation();
     if (isSeen
         && view.draining().contains(member.getId())
         && state.next().contains(MemberState.DRAINING)) {
-      move(MemberState.DRAINING);
+      transitionTo(MemberState.DRAINING);
     } else if (state == MemberState.JOINING && view.servesItsShare(member.getId())) {
-      move(MemberState.ACTIVE);
+      transitionTo(MemberState.ACTIVE);
     }
-    // Whatever became of an earlier word: others go by what they see.
-    if (isSeen && LIVE.contains(state) && !saying(state).equals(seen)) {
-      membership.update(saying(state));
+    // Republish whenever the view differs, in case an earlier update was lost.
+    if (isSeen && LIVE.contains(state) && !registration(state).equals(seen)) {
+      membership.update(registration(state));
     }
   }
 
-  /** A process whose session ended is dead to the others, and joins anew when it is back. */
+  /** A process whose session has expired is dead to the others, and rejoins when it reconnects. */
   synchronized void onSession(SessionState session) {
     if (session == SessionState.LOST && state.next().contains(MemberState.DEAD)) {
-      move(MemberState.DEAD);
+      transitionTo(MemberState.DEAD);
     } else if (session == SessionState.CONNECTED && state == MemberState.DEAD) {
-      move(MemberState.JOINING);
-      membership.update(saying(state));
+      transitionTo(MemberState.JOINING);
+      membership.update(registration(state));
     }
   }
 
-  /** Ends the registration. */
   void leave() {
     synchronized (this) {
       if (state.next().contains(MemberState.LEFT)) {
-        move(MemberState.LEFT);
+        transitionTo(MemberState.LEFT);
       }
     }
     membership.leave();
   }
 
-  private void move(MemberState next) {
+  private void transitionTo(MemberState next) {
     log.info("{}: {} to {}", member.getId(), state, next);
     state = state.to(next);
   }
 
-  private Member saying(MemberState said) {
-    return changing.apply(member).toBuilder()
-        .setState(org.tallyring.proto.v1.MemberState.valueOf("MEMBER_STATE_" + said))
+  private Member registration(MemberState published) {
+    return dynamicFields.apply(member).toBuilder()
+        .setState(org.tallyring.proto.v1.MemberState.valueOf("MEMBER_STATE_" + published))
         .build();
   }
 }

@@ -28,18 +28,20 @@ import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
 /**
- * What operators' tools ask of a shard over HTTP: {@code GET /metrics} in Prometheus's text format,
- * and three questions that are answered with 200 or 503 and a sentence. Thread-safe.
+ * Serves {@code GET /metrics} in the Prometheus text format, and three probes that return 200 or
+ * 503 with a line of text. Thread-safe.
  *
  * <ul>
- *   <li>{@code GET /livez}: does the process answer? Always 200; who hears nothing may restart it.
- *   <li>{@code GET /readyz}: has it its part of the work, so that the next one may be restarted?
- *   <li>{@code GET /healthz}: is it as it should be?
+ *   <li>{@code GET /livez}: liveness. Always 200; a supervisor may restart a process that does not
+ *       respond.
+ *   <li>{@code GET /readyz}: readiness. The server has taken on its share of the work, so a rolling
+ *       restart may proceed.
+ *   <li>{@code GET /healthz}: health, with the reason for any degradation.
  * </ul>
  */
 public final class MetricsServer implements AutoCloseable {
 
-  /** Two, so that a scraper that reads slowly does not keep a health check waiting. */
+  /** Two, so that a slow scraper does not block a health check. */
   private static final int THREADS = 2;
 
   private static final List<String> PLAIN_TEXT = List.of("text/plain; charset=utf-8");
@@ -55,12 +57,11 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   /**
-   * Listens, for a server that is ready when it is healthy.
+   * Starts a server that is ready whenever it is healthy.
    *
-   * @param host the address to listen on
-   * @param port the port to listen on; 0 for any
-   * @param registry what {@code /metrics} shows
-   * @param health what {@code /healthz} says
+   * @param port 0 for any free port
+   * @param registry backs {@code /metrics}
+   * @param health backs {@code /healthz}
    * @throws IOException if the port cannot be bound
    */
   public static MetricsServer start(
@@ -70,9 +71,9 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   /**
-   * As above.
+   * Starts a server with a separate readiness check.
    *
-   * @param ready what {@code /readyz} says
+   * @param ready backs {@code /readyz}
    */
   public static MetricsServer start(
       String host,
@@ -86,10 +87,10 @@ public final class MetricsServer implements AutoCloseable {
   }
 
   /**
-   * As above, encrypted as the server's other port is; {@code /metrics} is for those who may read
-   * everything.
+   * Starts a server with the main port's TLS certificate and authentication. {@code /metrics}
+   * requires read permission on all namespaces.
    *
-   * @param security of the server that it is about
+   * @param security the security settings of the monitored server
    */
   public static MetricsServer start(
       String host,
@@ -99,25 +100,25 @@ public final class MetricsServer implements AutoCloseable {
       BooleanSupplier ready,
       ServerSecurity security)
       throws IOException {
-    // Looked up once: the host may be a name.
-    Optional<String> open = security.warning(host);
+    // Computed once, because the host may need a DNS lookup.
+    Optional<String> securityWarning = security.warning(host);
     return start(
         host,
         port,
         registry,
         health,
         ready,
-        () -> either(StateMemory.ofProcess().warning(), open),
+        () -> joinWarnings(StateMemory.ofProcess().warning(), securityWarning),
         security);
   }
 
-  private static Optional<String> either(Optional<String> one, Optional<String> other) {
+  private static Optional<String> joinWarnings(Optional<String> one, Optional<String> other) {
     return one.isPresent() && other.isPresent()
         ? Optional.of(one.get() + "; " + other.get())
         : one.or(() -> other);
   }
 
-  /** As above, with what {@code /healthz} warns of besides. */
+  /** Starts a server whose {@code /healthz} also reports the given warning. */
   static MetricsServer start(
       String host,
       int port,
@@ -127,7 +128,7 @@ public final class MetricsServer implements AutoCloseable {
       Supplier<Optional<String>> warning,
       ServerSecurity security)
       throws IOException {
-    HttpServer server = listening(new InetSocketAddress(host, port), security);
+    HttpServer server = bind(new InetSocketAddress(host, port), security);
     ExecutorService threads =
         Executors.newFixedThreadPool(
             THREADS,
@@ -138,12 +139,12 @@ public final class MetricsServer implements AutoCloseable {
             });
     server.setExecutor(threads);
     server.createContext(
-        "/", exchange -> answer(exchange, registry, health, ready, warning, security.gate()));
+        "/", exchange -> handle(exchange, registry, health, ready, warning, security.gate()));
     server.start();
     return new MetricsServer(server, threads);
   }
 
-  private static HttpServer listening(InetSocketAddress address, ServerSecurity security)
+  private static HttpServer bind(InetSocketAddress address, ServerSecurity security)
       throws IOException {
     CertificateFiles certificates = security.certificates();
     if (certificates == null) {
@@ -160,7 +161,7 @@ public final class MetricsServer implements AutoCloseable {
     }
   }
 
-  private static void answer(
+  private static void handle(
       HttpExchange exchange,
       PrometheusMeterRegistry registry,
       Supplier<Health> health,
@@ -186,8 +187,8 @@ public final class MetricsServer implements AutoCloseable {
         boolean isReady = ready.getAsBoolean();
         send(exchange, isReady ? 200 : 503, isReady ? "ready\n" : "not ready\n");
       } else {
-        Health now = health.get();
-        send(exchange, now.isServing() ? 200 : 503, sentence(now, warning.get()) + "\n");
+        Health current = health.get();
+        send(exchange, current.isServing() ? 200 : 503, sentence(current, warning.get()) + "\n");
       }
     }
   }
@@ -200,14 +201,14 @@ public final class MetricsServer implements AutoCloseable {
           gate.identify(exchange.getRequestHeaders().getFirst("Authorization"), null),
           Role.READ,
           Grant.EVERYWHERE);
-    } catch (StatusRuntimeException refused) {
+    } catch (StatusRuntimeException denied) {
       int status =
-          switch (refused.getStatus().getCode()) {
+          switch (denied.getStatus().getCode()) {
             case UNAUTHENTICATED -> 401;
             case UNAVAILABLE -> 503;
             default -> 403;
           };
-      send(exchange, status, refused.getStatus().getDescription() + "\n");
+      send(exchange, status, denied.getStatus().getDescription() + "\n");
       return;
     }
     exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
@@ -230,12 +231,12 @@ public final class MetricsServer implements AutoCloseable {
     exchange.getResponseBody().write(bytes);
   }
 
-  /** The port that is listened on. */
+  /** The bound port. */
   public int port() {
     return server.getAddress().getPort();
   }
 
-  /** Stops at once; calls under way fail. */
+  /** Stops immediately; requests in flight fail. */
   @Override
   public void close() {
     server.stop(0);

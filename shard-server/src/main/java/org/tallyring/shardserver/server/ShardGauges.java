@@ -10,7 +10,7 @@ import java.util.function.ToDoubleFunction;
 import org.tallyring.shardserver.grpc.ShardEndpoint;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
-/** What a shard as a whole shows of itself, beside what its ranges do. */
+/** Registers the shard-level metrics. Ranges register their own. */
 final class ShardGauges {
 
   private ShardGauges() {}
@@ -32,7 +32,7 @@ final class ShardGauges {
         server,
         "tallyring.coordination.connected",
         "1 while the shard has a live session with ZooKeeper",
-        shown -> shown.isInTouch() ? 1 : 0);
+        s -> s.isInTouch() ? 1 : 0);
     gauge(
         registry,
         shard,
@@ -51,11 +51,11 @@ final class ShardGauges {
             "tallyring.clock.error",
             clocks,
             TimeUnit.MILLISECONDS,
-            watched -> watched.error().toMillis())
+            monitor -> monitor.error().toMillis())
         .description("Clock skew relative to the other shards; positive when ahead")
         .tags(shard)
         .register(registry);
-    // Of the process, not of one shard, hence without its label: a sum would count them twice.
+    // Per process, without a shard label: a sum over shards would otherwise count them twice.
     if (registry.find("tallyring.state.memory.used").gauge() == null) {
       memory(registry);
     }

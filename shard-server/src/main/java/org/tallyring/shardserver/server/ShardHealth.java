@@ -1,21 +1,21 @@
 package org.tallyring.shardserver.server;
 
-/** How a shard is, for whoever watches over it. */
+/** The health of a shard, as reported to monitoring. */
 public enum ShardHealth implements Health {
-  /** It serves every range that it is assigned, and keeps as many copies as there should be. */
+  /** Serves every assigned range, with full replication. */
   SERVING("serving"),
-  /** It serves every range, but new entries get fewer copies than there should be. */
+  /** Serves every range, but new entries are under-replicated. */
   FEWER_COPIES("degraded: new entries are under-replicated, because bookies are missing"),
-  /** It takes increments, but must refuse reads, and nothing moves. */
+  /** Disconnected from ZooKeeper: accepts increments but rejects reads, and ranges cannot move. */
   OUT_OF_TOUCH(
       "degraded: no ZooKeeper session; increments are"
           + " accepted, reads are rejected, ranges cannot move"),
-  /** It serves reads, but has rejected writes for seconds. */
+  /** Serves reads, but has been rejecting writes for several seconds. */
   REJECTS_WRITES(
       "degraded: writes are rejected, because the heap is full or a flush to the bookies is stuck"),
-  /** It serves every range, but its clock is off. */
+  /** Serves every range, but its clock is skewed. */
   WRONG_CLOCK("degraded: the clock differs from the other shards by more than 1 s"),
-  /** Some range that it is assigned is not served, or it is assigned none. */
+  /** Some assigned range is not served, or no range is assigned. */
   NOT_SERVING("not serving");
 
   private final String sentence;
@@ -30,8 +30,8 @@ public enum ShardHealth implements Health {
   }
 
   /**
-   * Whether the process does what it can. A degraded one does: to restart it would not help, and to
-   * take no increments to it any more would make things worse.
+   * Degraded states count as serving: a restart would not help, and routing increments away from
+   * the shard would make things worse.
    */
   @Override
   public boolean isServing() {

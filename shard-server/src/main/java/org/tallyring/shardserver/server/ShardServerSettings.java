@@ -6,22 +6,22 @@ import org.tallyring.access.ServerSecurity;
 import org.tallyring.shardserver.ownership.RangeSettings;
 
 /**
- * What makes one shard differ from another.
+ * The settings of one shard.
  *
  * @param cluster the cluster's name
- * @param shardId this shard's id, unique in the cluster and the same after a restart
- * @param host the address to listen on and to be reached at
- * @param port the port to listen on; 0 for any
- * @param weight its share of ranges relative to the others
+ * @param shardId unique in the cluster, and stable across restarts
+ * @param host the bind and advertised address
+ * @param port 0 for any free port
+ * @param weight its share of ranges relative to other shards
  * @param zone its failure zone; may be empty
- * @param loops how many event loops; 0 for one per core
- * @param ranges how ranges behave
- * @param expectedMembers how many shards to wait for, within the grace, before ranges of a fresh
- *     cluster are assigned
- * @param rejoinGrace how long after this process started a missing shard may still be on its way
- * @param movesAtOnce how many ranges the controller has on the move between live shards at a time
- * @param security whom it lets in, and how it shows who it is
- * @param limits how much it takes at a time
+ * @param loops the number of event loops; 0 for one per core
+ * @param ranges the settings for its ranges
+ * @param expectedMembers how many shards a new cluster waits for, within the grace period, before
+ *     it assigns ranges
+ * @param rejoinGrace how long after startup the controller waits for missing shards
+ * @param movesAtOnce the maximum number of concurrent range moves between live shards
+ * @param security TLS and authentication
+ * @param limits limits on concurrent work
  */
 public record ShardServerSettings(
     String cluster,
@@ -38,7 +38,7 @@ public record ShardServerSettings(
     ServerSecurity security,
     ServerLimits limits) {
 
-  /** For a shard that lets everybody in. */
+  /** Settings without TLS or authentication, and with the default limits. */
   public ShardServerSettings(
       String cluster,
       String shardId,

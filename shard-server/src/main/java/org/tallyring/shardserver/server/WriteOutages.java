@@ -33,7 +33,7 @@ final class WriteOutages {
     Map<Integer, Integer> failed = new TreeMap<>();
     for (int rangeId = 0; rangeId < view.ranges().size(); rangeId++) {
       RangeRecord record = view.ranges().get(rangeId);
-      // The record of a range that is still recovering says so, and recovery is no outage.
+      // A recovering range is not marked as serving, so recovery does not count as an outage.
       if (record.getOwner().equals(shardId) && record.getServing() && !isWritable.test(rangeId)) {
         failed.put(rangeId, failedChecks.getOrDefault(rangeId, 0) + 1);
       }

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.v1.Webhook;
-import org.tallyring.shardserver.alert.WebhookSender.NotTakenException;
+import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 
 class HttpSenderTest {
 
@@ -76,7 +76,7 @@ class HttpSenderTest {
   }
 
   @Test
-  void aBodyThatNeverComesDoesNotBlockTheNextMessage() {
+  void completesWhenTheResponseBodyStalls() {
     status.set(STALLS);
 
     assertThat(send(webhook)).succeedsWithin(Duration.ofSeconds(30));
@@ -89,7 +89,7 @@ class HttpSenderTest {
     assertThatThrownBy(() -> send(webhook).join())
         .cause()
         .isInstanceOfSatisfying(
-            NotTakenException.class, rejection -> assertThat(rejection.retryAfter()).hasMinutes(2));
+            DeliveryException.class, rejection -> assertThat(rejection.retryAfter()).hasMinutes(2));
   }
 
   @Test
@@ -122,19 +122,19 @@ class HttpSenderTest {
 
   @ParameterizedTest
   @CsvSource({"500, status 500", "302, status 302", "410, status 410"})
-  void whatIsNotAcceptedWasNotTakenAndNoRedirectIsFollowed(int answer, String why) {
-    status.set(answer);
-    assertThatThrownBy(() -> send(webhook).join()).hasMessageContaining(why);
+  void failsOnNon2xxStatusWithoutFollowingRedirects(int responseStatus, String reason) {
+    status.set(responseStatus);
+    assertThatThrownBy(() -> send(webhook).join()).hasMessageContaining(reason);
     assertThat(received).hasSize(1);
   }
 
   @Test
-  void nobodyThereIsSaidInWords() {
+  void reportsAConnectionFailure() {
     receiver.stop(0);
     assertThatThrownBy(() -> send(webhook).join()).hasMessageContaining("cannot connect");
   }
 
-  /** Only looked at, never called. */
+  /** These addresses are only classified; no connection is made. */
   @ParameterizedTest
   @CsvSource({
     "127.0.0.1, true",
@@ -145,8 +145,8 @@ class HttpSenderTest {
     "0.0.0.0, false",
     "224.0.0.1, false",
   })
-  void addressesThatNoReceiverHasAreLeftAlone(String address, boolean isReceivers)
+  void blocksLinkLocalWildcardAndMulticastTargets(String address, boolean allowed)
       throws IOException {
-    assertThat(HttpSender.isReceivers(InetAddress.getByName(address))).isEqualTo(isReceivers);
+    assertThat(HttpSender.isAllowedTarget(InetAddress.getByName(address))).isEqualTo(allowed);
   }
 }

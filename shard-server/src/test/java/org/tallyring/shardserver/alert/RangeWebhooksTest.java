@@ -13,13 +13,16 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.Webhook;
-import org.tallyring.shardserver.alert.WebhookSender.NotTakenException;
+import org.tallyring.shardserver.alert.WebhookSender.DeliveryException;
 import org.tallyring.shardserver.controller.ManualTime;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.coordination.InMemoryCluster;
 import org.tallyring.shardserver.engine.Crossings;
 
-/** A webhook gets each crossing of a range, whoever owns it and however often it says no. */
+/**
+ * Checks that a webhook receives every threshold crossing, across owner changes and failed
+ * attempts.
+ */
 class RangeWebhooksTest {
 
   private static final int RANGE = 3;
@@ -29,8 +32,8 @@ class RangeWebhooksTest {
   private final ManualTime time = new ManualTime();
   private final Crossings range = new Crossings(RANGE);
   private final DeliveryStore store = new InMemoryCluster().connect(8, Runnable::run).deliveries();
-  private final List<String> taken = new ArrayList<>();
-  private @Nullable String refusal;
+  private final List<String> delivered = new ArrayList<>();
+  private @Nullable String failureReason;
   private Duration retryAfter = Duration.ZERO;
   private int attempts;
   private long nowMillis = Crossings.START.toEpochMilli();
@@ -38,16 +41,16 @@ class RangeWebhooksTest {
   private final WebhookSender receiver =
       (target, message) -> {
         attempts++;
-        String why = refusal;
-        if (why != null) {
+        String reason = failureReason;
+        if (reason != null) {
           return CompletableFuture.failedFuture(
-              new NotTakenException(why, retryAfter, why.equals("gone")));
+              new DeliveryException(reason, retryAfter, reason.equals("gone")));
         }
-        taken.add(message.id());
+        delivered.add(message.id());
         return CompletableFuture.completedFuture(null);
       };
 
-  /** One shard that owns the range. */
+  /** Simulates a shard that owns the range. */
   private RangeWebhooks owner() {
     return new RangeWebhooks(
         RANGE,
@@ -75,7 +78,7 @@ class RangeWebhooksTest {
         .toList();
   }
 
-  private void pass(Duration duration) {
+  private void advance(Duration duration) {
     nowMillis += duration.toMillis();
     time.advance(duration);
   }
@@ -85,71 +88,71 @@ class RangeWebhooksTest {
   }
 
   @Test
-  void eachCrossingIsSentOnceInItsOrder() {
+  void deliversEachCrossingOnceInOrder() {
     RangeWebhooks owner = owner();
     owner.serve(targets(PAGER));
     range.cross(3);
-    pass(Duration.ofSeconds(1));
+    advance(Duration.ofSeconds(1));
     range.cross(1);
-    pass(Duration.ofSeconds(1));
+    advance(Duration.ofSeconds(1));
 
-    assertThat(taken).containsExactlyElementsOf(range.ids("main"));
+    assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
     assertThat(stored().getDelivered()).isEqualTo(4);
   }
 
   @Test
-  void whatIsRefusedWaitsAndTheNextOwnerGoesOn() {
+  void theNextOwnerResumesFailedDeliveries() {
     RangeWebhooks first = owner();
     first.serve(targets(PAGER));
     range.cross(2);
-    pass(Duration.ofSeconds(1));
-    refusal = "status 503";
+    advance(Duration.ofSeconds(1));
+    failureReason = "status 503";
     range.cross(2);
-    pass(Duration.ofMinutes(2));
-    assertThat(taken).hasSize(2);
+    advance(Duration.ofMinutes(2));
+    assertThat(delivered).hasSize(2);
     assertThat(stored().getFailure()).isEqualTo("status 503");
 
     first.close();
-    refusal = null;
+    failureReason = null;
     owner().serve(targets(PAGER));
-    pass(Duration.ofSeconds(1));
+    advance(Duration.ofSeconds(1));
 
-    assertThat(taken).containsExactlyElementsOf(range.ids("main"));
+    assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
     assertThat(stored().getFailure()).isEmpty();
     assertThat(stored().getDelivered()).isEqualTo(4);
   }
 
   @Test
-  void afterADayNobodyWaitsAnyMore() {
+  void abandonsAMessageAfterADay() {
     RangeWebhooks owner = owner();
     owner.serve(targets(PAGER));
-    refusal = "cannot connect";
+    failureReason = "cannot connect";
     range.cross(1);
-    pass(WebhookDispatcher.MAX_AGE.plusMinutes(10));
+    advance(WebhookDispatcher.MAX_AGE.plusMinutes(10));
     assertThat(stored().getGivenUp()).isEqualTo(1);
 
-    refusal = null;
+    failureReason = null;
     range.cross(1, nowMillis);
-    pass(Duration.ofSeconds(1));
-    assertThat(taken).containsExactly(range.ids("main").get(1));
+    advance(Duration.ofSeconds(1));
+    assertThat(delivered).containsExactly(range.ids("main").get(1));
   }
 
   @Test
   void newAlertsWaitForTheBackoffAndForRetryAfter() {
     RangeWebhooks owner = owner();
     owner.serve(targets(PAGER));
-    refusal = "status 429";
+    failureReason = "status 429";
     retryAfter = Duration.ofMinutes(10);
     for (int second = 0; second < 100; second++) {
       range.cross(1);
-      pass(Duration.ofSeconds(1));
+      advance(Duration.ofSeconds(1));
     }
     assertThat(attempts).isEqualTo(1);
     assertThat(owner.backlog()).isEqualTo(100);
 
-    refusal = null;
-    pass(Duration.ofMinutes(9));
-    assertThat(taken).containsExactlyElementsOf(range.ids("main"));
+    failureReason = null;
+    advance(Duration.ofMinutes(9));
+    assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
     assertThat(owner.backlog()).isZero();
   }
 
@@ -157,38 +160,38 @@ class RangeWebhooksTest {
   void aReceiverThatIsGoneGetsNothingUntilTheWebhookIsSetAgain() {
     RangeWebhooks first = owner();
     first.serve(targets(PAGER));
-    refusal = "gone";
+    failureReason = "gone";
     range.cross(2);
-    pass(Duration.ofHours(1));
+    advance(Duration.ofHours(1));
     first.close();
-    refusal = null;
+    failureReason = null;
     RangeWebhooks second = owner();
     second.serve(targets(PAGER));
-    pass(Duration.ofHours(1));
+    advance(Duration.ofHours(1));
     assertThat(attempts).isEqualTo(1);
 
     second.serve(targets(PAGER.toBuilder().setRevision(1).build()));
-    pass(Duration.ofSeconds(1));
-    assertThat(taken).containsExactlyElementsOf(range.ids("main"));
+    advance(Duration.ofSeconds(1));
+    assertThat(delivered).containsExactlyElementsOf(range.ids("main"));
   }
 
   @Test
-  void aWebhookGetsWhatItAskedForFromWhenItWasSet() {
+  void filtersEventsByRuleAndStartTime() {
     range.cross(2);
     Webhook late = PAGER.toBuilder().setSinceMillis(nowMillis + 60_000).build();
     Webhook others = PAGER.toBuilder().setName("others").addRules("no such rule").build();
     RangeWebhooks owner = owner();
     owner.serve(targets(late, others));
-    pass(Duration.ofMinutes(2));
-    assertThat(taken).isEmpty();
+    advance(Duration.ofMinutes(2));
+    assertThat(delivered).isEmpty();
 
     range.cross(1, nowMillis);
-    pass(Duration.ofSeconds(1));
-    assertThat(taken).containsExactly(range.ids("main").get(2));
+    advance(Duration.ofSeconds(1));
+    assertThat(delivered).containsExactly(range.ids("main").get(2));
 
     owner.serve(targets(others));
     range.cross(1, nowMillis);
-    pass(Duration.ofSeconds(1));
-    assertThat(taken).hasSize(1);
+    advance(Duration.ofSeconds(1));
+    assertThat(delivered).hasSize(1);
   }
 }

@@ -12,7 +12,7 @@ class WebhookSecretTest {
 
   private static final ByteString KEY = ByteString.copyFromUtf8("key of a cluster");
 
-  /** The example that libraries for receivers are tested with. */
+  /** The test vector used by Standard Webhooks libraries. */
   @Test
   void messagesAreSignedAsReceiversExpect() {
     WebhookSecret secret =
@@ -25,7 +25,7 @@ class WebhookSecretTest {
   }
 
   @Test
-  void eachWebhookAndEachNumberHasItsOwn() {
+  void secretDependsOnNamespaceNameAndNumberButNotOnUrl() {
     Webhook pager = Webhook.newBuilder().setName("pager").build();
     String secret = WebhookSecret.of(KEY, 7, pager).text();
 

@@ -81,7 +81,7 @@ final class WebhookVersionsTest {
   }
 
   @Test
-  void aKeyStaysTextInSlack() {
+  void escapesKeysInSlackMessages() {
     Webhook slack = PAGER.toBuilder().setFormat(WebhookFormat.WEBHOOK_FORMAT_SLACK).build();
 
     assertThat(new String(WebhookMessage.of("main", slack, EVENT).body(), StandardCharsets.UTF_8))

@@ -31,7 +31,7 @@ import org.tallyring.topology.assignment.Assignment;
 import org.tallyring.topology.planning.RangeLoads;
 import org.tallyring.topology.planning.Reason;
 
-/** The controller on the twin of the coordination, on one thread and in a time of its own. */
+/** Tests the controller against the in-memory coordination, on one thread and in virtual time. */
 final class ControllerTest {
 
   private static final int RANGES = 64;
@@ -45,7 +45,7 @@ final class ControllerTest {
   private int movesAtOnce = RANGES;
   private Optional<RangeLoads> loads = Optional.empty();
 
-  /** A shard's process, with a controller or without. */
+  /** A shard process, optionally with a controller. */
   private final class Process {
     final String id;
     final InMemoryCoordination coordination = cluster.connect(RANGES, time);
@@ -89,8 +89,10 @@ final class ControllerTest {
     return new Process(id, 1).join();
   }
 
-  /** Three shards that have what is theirs, the first of them leading, its grace over. */
-  private List<Process> threeShardsAtRest() {
+  /**
+   * Three shards with a stable assignment. The first is the leader, and its grace period is over.
+   */
+  private List<Process> threeStableShards() {
     List<Process> shards = List.of(shard("shard-1"), shard("shard-2"), shard("shard-3"));
     shards.forEach(shard -> shard.control(3));
     time.advance(GRACE);
@@ -110,7 +112,7 @@ final class ControllerTest {
     return Assignment.of(owners()).load();
   }
 
-  /** Which ranges have another owner than before, by their new owners. */
+  /** Maps each range whose owner has changed to its new owner. */
   private Map<Integer, String> moved(List<String> before) {
     Map<Integer, String> moved = new TreeMap<>();
     for (int range = 0; range < RANGES; range++) {
@@ -129,7 +131,7 @@ final class ControllerTest {
   }
 
   @Test
-  void aNewClusterIsAssignedAsSoonAsTheExpectedShardsAreThere() {
+  void assignsANewClusterOnceTheExpectedShardsHaveJoined() {
     shard("shard-1").control(3);
     shard("shard-2");
     time.advance(GRACE.minus(MOMENT));
@@ -144,7 +146,7 @@ final class ControllerTest {
   }
 
   @Test
-  void aNewClusterThatStaysSmallIsAssignedAfterTheGrace() {
+  void assignsANewClusterWithTooFewShardsAfterTheGracePeriod() {
     shard("shard-1").control(3);
     shard("shard-2");
     time.advance(GRACE.minus(MOMENT));
@@ -155,7 +157,7 @@ final class ControllerTest {
   }
 
   @Test
-  void anAssignmentNamesWhoMadeItAndWhy() {
+  void anAssignmentRecordsItsControllerAndReason() {
     shard("shard-1").control(1);
     time.settle();
 
@@ -165,7 +167,7 @@ final class ControllerTest {
   }
 
   @Test
-  void anOwnerThatComesBackWithinTheGraceKeepsItsRanges() {
+  void waitsForAMissingOwnerDuringTheGracePeriod() {
     cluster.assign(allTo("shard-2"));
     shard("shard-1").control(1);
     time.advance(GRACE.minus(MOMENT));
@@ -177,7 +179,7 @@ final class ControllerTest {
   }
 
   @Test
-  void anOwnerThatStaysAwayLosesItsRangesAfterTheGrace() {
+  void evictsAMissingOwnerAfterTheGracePeriod() {
     cluster.assign(allTo("shard-2"));
     shard("shard-1").control(1);
     time.advance(GRACE.minus(MOMENT));
@@ -189,7 +191,7 @@ final class ControllerTest {
 
   @Test
   void aDeadShardIsEvictedAtOnceAndInOnePass() {
-    List<Process> shards = threeShardsAtRest();
+    List<Process> shards = threeStableShards();
     List<String> before = owners();
     shards.get(2).coordination.expire();
     time.settle();
@@ -201,7 +203,7 @@ final class ControllerTest {
 
   @Test
   void twoShardsThatDieTogetherAreEvictedInOnePass() {
-    List<Process> shards = threeShardsAtRest();
+    List<Process> shards = threeStableShards();
     shards.get(1).coordination.expire();
     shards.get(2).coordination.expire();
     time.settle();
@@ -212,7 +214,7 @@ final class ControllerTest {
 
   @Test
   void aShardThatRestartsBeforeItsSessionEndsMovesNothing() {
-    List<Process> shards = threeShardsAtRest();
+    List<Process> shards = threeStableShards();
     shards.get(2).coordination.suspend();
     shard("shard-3");
     time.advance(GRACE);
@@ -222,7 +224,7 @@ final class ControllerTest {
 
   @Test
   void aShardThatJoinsTakesItsShareAndNothingElseMoves() {
-    threeShardsAtRest();
+    threeStableShards();
     List<String> before = owners();
     shard("shard-4");
     time.settle();
@@ -244,7 +246,7 @@ final class ControllerTest {
   }
 
   @Test
-  void aMemberWithAnImpossibleWeightGetsNothingAndTheOthersAreServed() {
+  void ignoresAMemberWithAnInvalidWeight() {
     shard("shard-1").control(1);
     new Process("shard-2", 101).join();
     time.settle();
@@ -253,7 +255,7 @@ final class ControllerTest {
   }
 
   @Test
-  void withoutShardsTheAssignmentStays() {
+  void keepsTheAssignmentWhenNoShardIsLive() {
     Process shard = shard("shard-1");
     shard.control(1);
     time.settle();
@@ -265,7 +267,7 @@ final class ControllerTest {
   }
 
   @Test
-  void anAssignmentOfAnotherNumberOfRangesIsMadeAnew() {
+  void rebuildsAnAssignmentWithTheWrongRangeCount() {
     cluster.assign(AssignmentTarget.newBuilder().addOwners("shard-1").addOwners("gone").build());
     shard("shard-1").control(1);
     time.settle();
@@ -274,8 +276,8 @@ final class ControllerTest {
   }
 
   @Test
-  void whoIsOutOfTouchDecidesNothing() {
-    List<Process> shards = threeShardsAtRest();
+  void aDisconnectedControllerDoesNotPlan() {
+    List<Process> shards = threeStableShards();
     InMemoryCoordination leader = shards.get(0).coordination;
     cluster.electEverybody();
     shards.get(1).coordination.suspend();
@@ -291,9 +293,9 @@ final class ControllerTest {
   }
 
   @Test
-  void afterALostSessionTheGraceBeginsAgain() {
-    List<Process> shards = threeShardsAtRest();
-    // All are cut off and lose their sessions; the first comes back first.
+  void aLostSessionRestartsTheGracePeriod() {
+    List<Process> shards = threeStableShards();
+    // All disconnect and lose their sessions; the first reconnects first.
     shards.forEach(shard -> shard.coordination.suspend());
     shards.forEach(shard -> shard.coordination.expire());
     time.advance(GRACE);
@@ -308,8 +310,8 @@ final class ControllerTest {
   }
 
   @Test
-  void whenAllComeBackWithinTheGraceNothingMoves() {
-    List<Process> shards = threeShardsAtRest();
+  void nothingMovesIfAllShardsRejoinWithinTheGracePeriod() {
+    List<Process> shards = threeStableShards();
     shards.forEach(shard -> shard.coordination.expire());
     time.settle();
     for (Process shard : shards) {
@@ -322,8 +324,8 @@ final class ControllerTest {
   }
 
   @Test
-  void theNextControllerEvictsTheOneBefore() {
-    List<Process> shards = threeShardsAtRest();
+  void aNewControllerEvictsItsDeadPredecessor() {
+    List<Process> shards = threeStableShards();
     shards.get(0).coordination.expire();
     time.settle();
 
@@ -333,9 +335,9 @@ final class ControllerTest {
   }
 
   @Test
-  void twoControllersThatBothBelieveToLeadDoNoHarm() {
+  void splitBrainControllersWriteOneAssignment() {
     cluster.electEverybody();
-    List<Process> shards = threeShardsAtRest();
+    List<Process> shards = threeStableShards();
     List<String> before = owners();
     shards.get(2).coordination.expire();
     time.settle();
@@ -346,19 +348,19 @@ final class ControllerTest {
   }
 
   @Test
-  void aConflictLeadsToANewRoundOnWhatIsStored() {
-    List<Process> shards = threeShardsAtRest();
+  void replansFromTheStoredAssignmentAfterAConflict() {
+    List<Process> shards = threeStableShards();
     InMemoryCoordination leader = shards.get(0).coordination;
     cluster.happensBeforeNextAssignment(
         () -> {
-          // Its view does not show the other's assignment, so that only a read can.
+          // The view hides the concurrent assignment, so only a read can find it.
           leader.holdViews();
           cluster.assign(allTo("shard-2"));
         });
     shards.get(2).coordination.expire();
     time.settle();
 
-    // The other's version 1 gave everything to the second shard, of which half came back.
+    // The concurrent version 1 gave all ranges to shard-2, and half of them moved back.
     assertThat(version()).isEqualTo(2);
     assertThat(cluster.assignment().value().getReason())
         .isEqualTo("32 of 64 ranges move: 32 (to even out the load)");
@@ -368,32 +370,32 @@ final class ControllerTest {
   }
 
   @Test
-  void anUnclearAnswerIsSettledByReading() {
-    for (InjectedFault mishap : InjectedFault.values()) {
+  void resolvesAnAmbiguousWriteByReadingBack() {
+    for (InjectedFault fault : InjectedFault.values()) {
       InMemoryCluster fresh = new InMemoryCluster();
       InMemoryCoordination coordination = fresh.connect(RANGES, time);
       coordination
           .membership()
           .join(Member.newBuilder().setId("shard-1").setIncarnation(1).build());
       controller("shard-1", coordination, 1).start();
-      fresh.nextAssignmentGoesWrong(mishap);
+      fresh.nextAssignmentGoesWrong(fault);
       time.settle();
 
-      assertThat(fresh.assignment().version()).as(mishap.name()).isZero();
+      assertThat(fresh.assignment().version()).as(fault.name()).isZero();
       assertThat(fresh.assignment().value().getOwnersList())
-          .as(mishap.name())
+          .as(fault.name())
           .hasSize(RANGES)
           .containsOnly("shard-1");
     }
   }
 
   @Test
-  void aReadThatFailsIsRepeatedUntilItSucceeds() {
-    List<Process> shards = threeShardsAtRest();
+  void retriesAFailedRead() {
+    List<Process> shards = threeStableShards();
     InMemoryCoordination leader = shards.get(0).coordination;
     cluster.electEverybody();
     List.of(shards.get(1), shards.get(2)).forEach(shard -> shard.coordination.close());
-    // The leader is cut off between its decision and the answer.
+    // The leader disconnects between planning and the response to its write.
     cluster.happensBeforeNextAssignment(leader::suspend);
     cluster.nextAssignmentGoesWrong(InjectedFault.NEITHER_APPLIED_NOR_ANSWERED);
     time.advance(Duration.ofSeconds(5));
@@ -406,7 +408,7 @@ final class ControllerTest {
   }
 
   @Test
-  void whoHasResignedDecidesNothing() {
+  void aClosedControllerDoesNotPlan() {
     Process shard = shard("shard-1");
     Controller controller = shard.control(1);
     Process other = shard("shard-2");
@@ -427,7 +429,7 @@ final class ControllerTest {
   }
 
   @Test
-  void whateverHappensTheLiveShardsEndUpWithFairShares() {
+  void convergesToFairSharesAfterRandomFaults() {
     for (long seed = 0; seed < 40; seed++) {
       Random random = new Random(seed);
       ControllerTest world = new ControllerTest();
@@ -442,19 +444,19 @@ final class ControllerTest {
       shards.forEach(shard -> shard.coordination.resume());
       world.time.advance(GRACE.multipliedBy(2));
 
-      int most = (RANGES * 11 + shards.size() * 10 - 1) / (shards.size() * 10);
+      int maxRanges = (RANGES * 11 + shards.size() * 10 - 1) / (shards.size() * 10);
       assertThat(world.load().keySet())
           .as("seed %d", seed)
           .isEqualTo(Set.copyOf(shards.stream().map(shard -> shard.id).toList()));
       assertThat(world.load().values())
           .as("seed %d", seed)
-          .allSatisfy(ranges -> assertThat(ranges).isBetween(RANGES / shards.size(), most));
+          .allSatisfy(ranges -> assertThat(ranges).isBetween(RANGES / shards.size(), maxRanges));
       assertThat(world.owners()).as("seed %d", seed).doesNotContain("");
     }
   }
 
-  /** So many ranges are served by the shards that they are assigned to; those in first. */
-  private void arrive(int atMost) {
+  /** Completes up to {@code atMost} moves, lowest range id first. */
+  private void completeMoves(int atMost) {
     int left = atMost;
     for (int range = 0; range < RANGES; range++) {
       String owner = owners().get(range);
@@ -476,22 +478,22 @@ final class ControllerTest {
     time.settle();
   }
 
-  /** Three shards that serve what is theirs, of which so many ranges may move at once. */
-  private List<Process> threeShardsServing(int atOnce) {
-    movesAtOnce = atOnce;
-    List<Process> shards = threeShardsAtRest();
-    arrive(RANGES);
+  /** Three shards that serve their ranges, with a limit on concurrent moves. */
+  private List<Process> threeShardsServing(int maxMoves) {
+    movesAtOnce = maxMoves;
+    List<Process> shards = threeStableShards();
+    completeMoves(RANGES);
     return shards;
   }
 
-  private void drain(Process asked, String shard) {
-    CompletableFuture<Integer> wish = new Drains(asked.coordination).add(shard);
+  private void drain(Process via, String shard) {
+    CompletableFuture<Integer> request = new Drains(via.coordination).add(shard);
     time.settle();
-    assertThat(wish).isCompleted();
+    assertThat(request).isCompleted();
   }
 
   @Test
-  void onlySoManyRangesAreOnTheMoveBetweenLiveShards() {
+  void limitsConcurrentMovesBetweenLiveShards() {
     threeShardsServing(4);
     List<String> before = owners();
     shard("shard-4");
@@ -500,20 +502,20 @@ final class ControllerTest {
     assertThat(cluster.assignment().value().getReason())
         .isEqualTo("4 of 64 ranges move: 4 (to even out the load); 12 more will follow");
 
-    arrive(3);
+    completeMoves(3);
     assertThat(moved(before)).hasSize(7);
     time.advance(GRACE);
     assertThat(moved(before)).as("nothing arrives, nothing moves").hasSize(7);
     while (moved(before).size() < RANGES / 4) {
-      arrive(2);
+      completeMoves(2);
     }
-    arrive(RANGES);
+    completeMoves(RANGES);
     assertThat(moved(before)).hasSize(RANGES / 4);
     assertThat(moved(before).values()).containsOnly("shard-4");
   }
 
   @Test
-  void aDeadShardIsEvictedAtOnceWhateverIsOnTheMove() {
+  void evictsADeadShardDespiteTheMoveLimit() {
     List<Process> shards = threeShardsServing(2);
     shard("shard-4");
     time.settle();
@@ -524,15 +526,15 @@ final class ControllerTest {
   }
 
   @Test
-  void aDrainedShardHandsAllItsRangesOnAndIsGivenNone() {
+  void aDrainedShardHandsOffAllRangesAndReceivesNone() {
     List<Process> shards = threeShardsServing(8);
     List<String> before = owners();
     drain(shards.get(2), "shard-2");
     assertThat(moved(before)).hasSize(8);
     while (load().containsKey("shard-2")) {
-      arrive(5);
+      completeMoves(5);
     }
-    arrive(RANGES);
+    completeMoves(RANGES);
 
     assertThat(load()).containsOnly(Map.entry("shard-1", 32), Map.entry("shard-3", 32));
     assertThat(moved(before).keySet()).allMatch(range -> before.get(range).equals("shard-2"));
@@ -547,22 +549,22 @@ final class ControllerTest {
   }
 
   @Test
-  void aControllerThatDiesInTheMiddleOfADrainIsReplacedByOneThatGoesOn() {
+  void aDrainContinuesAfterAControllerFailover() {
     List<Process> shards = threeShardsServing(4);
     Process fourth = shard("shard-4");
     while (view().rangesNaming("shard-4") < RANGES / 4) {
-      arrive(RANGES);
+      completeMoves(RANGES);
     }
     fourth.control(3);
     time.advance(GRACE);
     drain(shards.get(1), "shard-2");
-    arrive(3);
+    completeMoves(3);
     List<String> before = owners();
     shards.get(0).coordination.expire();
     time.settle();
     assertThat(cluster.assignment().value().getDecidedBy()).isEqualTo("shard-2");
     while (load().containsKey("shard-2")) {
-      arrive(4);
+      completeMoves(4);
     }
 
     assertThat(load()).containsOnly(Map.entry("shard-3", 32), Map.entry("shard-4", 32));
@@ -571,11 +573,11 @@ final class ControllerTest {
   }
 
   @Test
-  void aDrainedShardThatIsStartedAgainGetsItsShareBack() {
+  void aDrainedShardRegainsItsShareAfterARestart() {
     List<Process> shards = threeShardsServing(8);
     drain(shards.get(0), "shard-2");
     while (load().containsKey("shard-2")) {
-      arrive(8);
+      completeMoves(8);
     }
     shards.get(1).coordination.close();
     time.advance(GRACE);
@@ -583,7 +585,7 @@ final class ControllerTest {
 
     shard("shard-2");
     for (int i = 0; i < 4; i++) {
-      arrive(RANGES);
+      completeMoves(RANGES);
     }
     assertThat(load()).hasSize(3).containsEntry("shard-2", 21);
     assertThat(cluster.assignment().value().getDrainsList()).isEmpty();
@@ -597,52 +599,52 @@ final class ControllerTest {
     time.settle();
     assertThat(load()).doesNotContainKey("shard-2");
     shards.get(1).coordination.resume();
-    arrive(RANGES);
+    completeMoves(RANGES);
     time.advance(GRACE);
 
     assertThat(load()).doesNotContainKey("shard-2");
   }
 
   @Test
-  void shardsThatWereDrainedAndNeverCameBackAreForgottenInTheEnd() {
+  void boundsTheRetainedDrainRequestsAndDecisions() {
     threeShardsServing(RANGES);
-    for (int i = 0; i < PlanningInput.KEPT_DRAINS + 8; i++) {
+    for (int i = 0; i < PlanningInput.MAX_DEPARTED_DRAINS + 8; i++) {
       Process visitor = shard("visitor-" + i);
       time.settle();
-      arrive(RANGES);
+      completeMoves(RANGES);
       drain(visitor, visitor.id);
-      arrive(RANGES);
+      completeMoves(RANGES);
       visitor.coordination.close();
       time.settle();
     }
     shard("shard-4");
     time.settle();
     assertThat(cluster.assignment().value().getDrainsList())
-        .hasSize(PlanningInput.KEPT_DRAINS)
+        .hasSize(PlanningInput.MAX_DEPARTED_DRAINS)
         .extracting(Drain::getShardId)
         .contains("visitor-39")
         .doesNotContain("visitor-0");
     assertThat(cluster.assignment().value().getDecisionsList())
-        .hasSize(PlanningInput.KEPT_DECISIONS);
+        .hasSize(PlanningInput.MAX_DECISIONS);
   }
 
   @Test
-  void whenTheLastOthersAreDrainedTooNothingMovesBack() {
+  void movesOnlyTheDeadShardsRangesWhenAllOthersAreDraining() {
     List<Process> shards = threeShardsServing(8);
     drain(shards.get(0), "shard-1");
     drain(shards.get(0), "shard-2");
     List<String> before = owners();
-    // What everybody does who is told to stop at the same time: the wish of the last is refused,
-    // but it may die.
+    // All shards are stopped at once: the last one's drain request is rejected, but it can still
+    // die.
     shards.get(2).coordination.close();
-    arrive(RANGES);
+    completeMoves(RANGES);
     time.advance(GRACE);
 
     assertThat(owners()).doesNotContain("shard-3");
     assertThat(moved(before).keySet()).allMatch(range -> before.get(range).equals("shard-3"));
   }
 
-  /** The ranges of one shard have all the traffic. */
+  /** Puts nearly all traffic on the ranges of one shard. */
   private void heat(String shard) {
     long[] rates = new long[RANGES];
     for (int range = 0; range < RANGES; range++) {
@@ -652,7 +654,7 @@ final class ControllerTest {
   }
 
   @Test
-  void heavyRangesAreMovedApartAtRestAFewAtATime() {
+  void spreadsHeavyRangesAFewAtATimeWhenStable() {
     threeShardsServing(4);
     heat("shard-1");
     List<String> before = owners();
@@ -666,7 +668,7 @@ final class ControllerTest {
   }
 
   @Test
-  void withoutKnownLoadsOrWithEvenOnesNothingMoves() {
+  void nothingMovesWhenLoadsAreUnknownOrEven() {
     threeShardsServing(4);
     int before = version();
     time.advance(Duration.ofSeconds(30));
@@ -679,9 +681,9 @@ final class ControllerTest {
   }
 
   private Rebalancing rebalance(Controller controller, boolean dryRun) {
-    CompletableFuture<Rebalancing> answer = controller.rebalance(dryRun);
+    CompletableFuture<Rebalancing> result = controller.rebalance(dryRun);
     time.settle();
-    return answer.join();
+    return result.join();
   }
 
   @Test
@@ -690,7 +692,7 @@ final class ControllerTest {
     Controller controller = shard("shard-1").control(1);
     shard("shard-2");
     time.advance(GRACE);
-    arrive(RANGES);
+    completeMoves(RANGES);
     heat("shard-1");
     int before = version();
 
@@ -718,16 +720,16 @@ final class ControllerTest {
   }
 
   @Test
-  void whoDoesNotLeadRefusesToRebalance() {
+  void aNonLeaderRejectsARebalance() {
     Process first = shard("shard-1");
     first.control(1);
     Controller second = shard("shard-2").control(1);
     time.advance(GRACE);
-    CompletableFuture<Rebalancing> answer = second.rebalance(false);
+    CompletableFuture<Rebalancing> result = second.rebalance(false);
     time.settle();
 
-    assertThat(answer).isCompletedExceptionally();
-    assertThat(answer.handle((done, failure) -> Errors.reasonOf(failure)))
+    assertThat(result).isCompletedExceptionally();
+    assertThat(result.handle((done, failure) -> Errors.reasonOf(failure)))
         .isCompletedWithValue(ErrorReason.ERROR_REASON_NOT_READY);
   }
 

@@ -13,33 +13,33 @@ import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * An executor whose time stands still until the test lets it go on. Tasks run on the test's thread,
- * in order of the time they are due and then of their submission. Not thread-safe.
+ * A scheduled executor in virtual time, which only the test advances. Tasks run on the test's
+ * thread, ordered by due time and then by submission. Not thread-safe.
  */
 public final class ManualTime extends AbstractExecutorService implements ScheduledExecutorService {
 
-  /** So many tasks without any time passing are a loop. */
-  private static final int MAX_TASKS_AT_ONCE = 10_000;
+  /** More tasks than this at one instant indicate an infinite loop. */
+  private static final int MAX_TASKS_PER_INSTANT = 10_000;
 
   private final PriorityQueue<Timer<?>> timers = new PriorityQueue<>();
   private long nowNanos;
   private long lastNumber;
   private boolean shutdown;
 
-  /** Runs what is due now, and what that makes due now. */
+  /** Runs all due tasks, including those that they schedule without a delay. */
   public void settle() {
     advance(Duration.ZERO);
   }
 
-  /** Lets time pass and runs what is due until then. */
+  /** Advances the clock, running tasks as they become due. */
   public void advance(Duration time) {
     long until = nowNanos + time.toNanos();
     int tasksAtOnce = 0;
     while (!timers.isEmpty() && timers.peek().dueNanos <= until) {
       Timer<?> next = timers.remove();
       tasksAtOnce = next.dueNanos > nowNanos ? 0 : tasksAtOnce + 1;
-      if (tasksAtOnce > MAX_TASKS_AT_ONCE) {
-        throw new AssertionError("no end after " + MAX_TASKS_AT_ONCE + " tasks");
+      if (tasksAtOnce > MAX_TASKS_PER_INSTANT) {
+        throw new AssertionError("no end after " + MAX_TASKS_PER_INSTANT + " tasks");
       }
       nowNanos = Math.max(nowNanos, next.dueNanos);
       next.runAndReport();

@@ -23,13 +23,13 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.hash.KeyHash;
 
 /**
- * What every implementation of {@link Coordination} promises of members, views, election and
- * creation. The stores' promises are in {@link StoreContractTest}.
+ * The contract of every {@link Coordination} for membership, views, elections and cluster creation.
+ * {@link StoreContractTest} covers the stores.
  */
 abstract class CoordinationContractTest extends CoordinationFixture {
 
   @Test
-  void membersComeAndGoWithTheirProcesses() {
+  void membersAppearOnJoinAndDisappearOnClose() {
     Coordination first = connect();
     Coordination second = connect();
     Coordination observer = connect();
@@ -57,7 +57,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void aMemberThatJoinsWithOtherValuesIsSeenWithThem() {
+  void joiningAgainUpdatesTheRegistration() {
     Coordination shard = connect();
     Coordination observer = connect();
     Member heavier = member("shard-1", 1).toBuilder().setWeight(2).build();
@@ -69,7 +69,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void anUpdateChangesWhatAMemberSaysWithoutAGapAndOnlyItsOwn() {
+  void anUpdateAppliesWithoutAGapAndOnlyToItsOwnIncarnation() {
     Coordination shard = connect();
     Coordination observer = connect();
     Member heavier = member("shard-1", 1).toBuilder().setWeight(2).build();
@@ -141,7 +141,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void aReplacedProcessIsLostForGood() throws Exception {
+  void aReplacedProcessStaysLostAfterReconnecting() throws Exception {
     Coordination earlier = connect();
     Coordination later = connect();
     List<SessionState> states = statesOf(earlier);
@@ -150,7 +150,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
     until(() -> states.contains(SessionState.LOST));
     endSession(earlier);
     later.membership().join(member("shard-1", 2).toBuilder().setZone("rack-1").build());
-    // It is connected again, and sees what happens.
+    // The replaced process has reconnected, and still receives views.
     until(
         () -> {
           Member seen = earlier.watch().view().members().get("shard-1");
@@ -179,12 +179,12 @@ abstract class CoordinationContractTest extends CoordinationFixture {
 
     until(next::leads);
     assertThat(earlier.leads()).isFalse();
-    assertThat(afterwards.news).isEmpty();
+    assertThat(afterwards.notifications).isEmpty();
     until(() -> next.coordination.watch().view().controller().equals("shard-3"));
   }
 
   @Test
-  void aViewHasEverythingThatIsStored() {
+  void aViewContainsAllStoredState() {
     Coordination shard = connect();
     Coordination observer = connect();
     AssignmentTarget target = AssignmentTarget.newBuilder().addOwners("shard-1").build();
@@ -232,12 +232,12 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void aBurstOfChangesIsOneViewOrFew() throws Exception {
+  void coalescesABurstOfChangesIntoFewViews() throws Exception {
     Coordination writer = connect();
     Coordination observer = connect();
     List<ClusterView> views = viewsOf(observer);
     CountDownLatch burstIsOver = new CountDownLatch(1);
-    // Holds the thread that views come on, which a listener must not do, until all is stored.
+    // Blocks the coordination thread, which a real listener must not do, until all writes are done.
     observer.watch().listen(view -> awaitUninterruptibly(burstIsOver));
     int changes = 100;
     for (int i = 0; i < changes; i++) {
@@ -258,7 +258,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void aListenerThatThrowsCostsTheOthersNothing() throws Exception {
+  void aThrowingListenerDoesNotAffectOtherListeners() throws Exception {
     Coordination shard = connect();
     shard
         .watch()
@@ -289,34 +289,34 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void everythingIsToldOnOneThread() throws Exception {
+  void allCallbacksRunOnOneThread() throws Exception {
     Coordination shard = connect();
     Set<Thread> threads = ConcurrentHashMap.newKeySet();
-    List<Object> news = new CopyOnWriteArrayList<>();
+    List<Object> notifications = new CopyOnWriteArrayList<>();
     List<SessionState> states = statesOf(shard);
-    shard.watch().listen(view -> hear(threads, news, view));
-    shard.listenToSession(state -> hear(threads, news, state));
-    shard.election().campaign("shard-1", elected -> hear(threads, news, elected));
-    CompletableFuture<Void> answered =
-        shard.ranges().read(0).thenAccept(record -> hear(threads, news, record));
-    get(answered);
-    until(() -> news.contains(true));
+    shard.watch().listen(view -> recordCall(threads, notifications, view));
+    shard.listenToSession(state -> recordCall(threads, notifications, state));
+    shard.election().campaign("shard-1", elected -> recordCall(threads, notifications, elected));
+    CompletableFuture<Void> completed =
+        shard.ranges().read(0).thenAccept(record -> recordCall(threads, notifications, record));
+    get(completed);
+    until(() -> notifications.contains(true));
     endSession(shard);
     until(() -> states.contains(SessionState.CONNECTED));
 
-    until(() -> news.contains(SessionState.CONNECTED));
-    // A future that was complete already runs its callback on the caller's thread.
+    until(() -> notifications.contains(SessionState.CONNECTED));
+    // An already completed future runs its callback on the caller's thread.
     threads.remove(Thread.currentThread());
     assertThat(threads).hasSize(1);
   }
 
-  private static void hear(Set<Thread> threads, List<Object> news, Object what) {
+  private static void recordCall(Set<Thread> threads, List<Object> notifications, Object value) {
     threads.add(Thread.currentThread());
-    news.add(what);
+    notifications.add(value);
   }
 
   @Test
-  void oneOfManyCandidatesLeadsAndEachInTurn() {
+  void electsOneLeaderAtATime() {
     List<Candidate> candidates = new ArrayList<>();
     for (int i = 1; i <= 4; i++) {
       candidates.add(candidate("shard-" + i));
@@ -334,14 +334,14 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void whoLosesItsSessionLosesTheElection() throws Exception {
+  void aLeaderStepsDownWhenItsSessionExpires() throws Exception {
     Candidate first = candidate("shard-1");
     until(first::leads);
     Candidate second = candidate("shard-2");
     until(() -> second.coordination.watch().view().controller().equals("shard-1"));
     endSession(first.coordination);
 
-    until(() -> first.news.contains(false));
+    until(() -> first.notifications.contains(false));
     Candidate leader = awaitLeader(List.of(first, second));
     Candidate other = leader == first ? second : first;
     until(() -> other.coordination.watch().view().controller().equals(leader.id));
@@ -350,7 +350,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void aProcessStandsForElectionOnce() {
+  void rejectsASecondCampaign() {
     Candidate once = candidate("shard-1");
 
     assertThatThrownBy(() -> once.coordination.election().campaign("shard-2", elected -> {}))
@@ -359,7 +359,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void aClosedProcessIsNobodyAndItsCallsFail() {
+  void closingDeregistersTheProcessAndFailsItsCalls() {
     Candidate candidate = candidate("shard-1");
     Coordination closed = candidate.coordination;
     closed.membership().join(member("shard-1", 1));
@@ -383,7 +383,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void processesThatComeTogetherCreateOneCluster() throws Exception {
+  void concurrentProcessesCreateOneCluster() throws Exception {
     int processes = 6;
     CyclicBarrier together = new CyclicBarrier(processes);
     List<CompletableFuture<Coordination>> connecting = new ArrayList<>();
@@ -431,7 +431,7 @@ abstract class CoordinationContractTest extends CoordinationFixture {
   }
 
   @Test
-  void aClusterThatHashesOtherwiseIsRefused() throws Exception {
+  void rejectsAClusterWithADifferentKeyHash() throws Exception {
     create(
         cluster,
         ClusterConfig.newBuilder().setRangeCount(RANGES).setHashName("murmur3-32").build());

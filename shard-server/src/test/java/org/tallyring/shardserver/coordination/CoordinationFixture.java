@@ -17,25 +17,25 @@ import org.junit.jupiter.api.AfterEach;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.Member;
 
-/** Processes that share a coordination service, and how to look at what they see. */
+/** Base class for tests with several processes that share a coordination service. */
 abstract class CoordinationFixture {
 
   static final int RANGES = 8;
 
   private static final AtomicInteger CLUSTERS = new AtomicInteger();
 
-  /** A cluster of its own for each test. */
+  /** Each test gets its own cluster. */
   final String cluster = "cluster-" + CLUSTERS.incrementAndGet();
 
   private final List<Coordination> opened = new CopyOnWriteArrayList<>();
 
-  /** A process that joins the cluster of a name, which it creates if it does not exist. */
+  /** Connects a process to the named cluster, creating the cluster if necessary. */
   abstract Coordination connectTo(String clusterName, int rangeCount);
 
-  /** Creates a cluster with a configuration that this process would not choose. */
+  /** Creates a cluster with a custom configuration. */
   abstract void create(String clusterName, ClusterConfig config) throws Exception;
 
-  /** Ends a process's session against its will; it comes back by itself with another. */
+  /** Forcibly expires a process's session; the process reconnects automatically with a new one. */
   abstract void endSession(Coordination coordination) throws Exception;
 
   final Coordination connect() {
@@ -99,20 +99,20 @@ abstract class CoordinationFixture {
     return states;
   }
 
-  /** Whether a candidate leads, by what it hears. */
+  /** An election candidate that records its leadership notifications. */
   static final class Candidate {
     final String id;
     final Coordination coordination;
-    final List<Boolean> news = new CopyOnWriteArrayList<>();
+    final List<Boolean> notifications = new CopyOnWriteArrayList<>();
 
     Candidate(String id, Coordination coordination) {
       this.id = id;
       this.coordination = coordination;
-      coordination.election().campaign(id, news::add);
+      coordination.election().campaign(id, notifications::add);
     }
 
     boolean leads() {
-      return !news.isEmpty() && news.get(news.size() - 1);
+      return !notifications.isEmpty() && notifications.get(notifications.size() - 1);
     }
   }
 

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 final class CoordinationSettingsTest {
 
-  private static void refused(
+  private static void assertRejected(
       String connectString, String clusterName, int timeoutMillis, int ranges, String message) {
     assertThatThrownBy(
             () -> new CoordinationSettings(connectString, clusterName, timeoutMillis, ranges))
@@ -15,11 +15,13 @@ final class CoordinationSettingsTest {
   }
 
   @Test
-  void whatNoClusterCanBeReachedWithIsRefused() {
-    refused(" ", "main", 6000, 64, "connectString: \" \" (expected: host:port,...)");
-    refused("localhost:7090", "", 6000, 64, "clusterName: \"\" (expected: a name without '/')");
-    refused("localhost:7090", "a/b", 6000, 64, "clusterName: \"a/b\"");
-    refused("localhost:7090", "main", 0, 64, "sessionTimeoutMillis: 0 (expected: more than 0)");
-    refused("localhost:7090", "main", 6000, 63, "63");
+  void rejectsInvalidSettings() {
+    assertRejected(" ", "main", 6000, 64, "connectString: \" \" (expected: host:port,...)");
+    assertRejected(
+        "localhost:7090", "", 6000, 64, "clusterName: \"\" (expected: a name without '/')");
+    assertRejected("localhost:7090", "a/b", 6000, 64, "clusterName: \"a/b\"");
+    assertRejected(
+        "localhost:7090", "main", 0, 64, "sessionTimeoutMillis: 0 (expected: more than 0)");
+    assertRejected("localhost:7090", "main", 6000, 63, "63");
   }
 }

@@ -32,13 +32,13 @@ import org.tallyring.proto.internal.v1.ClusterConfig;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** The promises on a real ZooKeeper, and what only it can show. */
+/** Runs the contract against a real ZooKeeper, and adds ZooKeeper-specific tests. */
 final class CuratorCoordinationTest extends CoordinationContractTest {
 
   /** Longer than the pauses of a busy machine; no test waits for it. */
   private static final int SESSION_TIMEOUT_MILLIS = 10_000;
 
-  /** How often the server looks for empty containers, in milliseconds. */
+  /** The property for how often the server deletes empty containers, in milliseconds. */
   private static final String CONTAINER_CHECK = "znode.container.checkIntervalMs";
 
   @TempDir static Path directory;
@@ -76,7 +76,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     }
   }
 
-  /** Ends it on the server: a second connection of the same session closes it. */
+  /** Expires the session on the server, by closing a second connection that shares it. */
   @Override
   void endSession(Coordination coordination) throws Exception {
     ZooKeeper mine = zooKeeper(coordination);
@@ -101,16 +101,16 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     return client(coordination).getZookeeperClient().getZooKeeper();
   }
 
-  /** ZooKeeper collects containers when they are empty; these must not be collected. */
+  /** ZooKeeper deletes empty container nodes, so the parents must not be containers. */
   @Test
-  void parentsAreThereForGood() throws Exception {
+  void parentNodesArePersistent() throws Exception {
     Coordination shard = connect();
     Coordination observer = connect();
     shard.membership().join(member("shard-1", 1));
     until(new Candidate("shard-1", shard)::leads);
     shard.close();
     until(() -> members(observer).isEmpty() && observer.watch().view().controller().isEmpty());
-    // Two rounds of the collector: the first may have begun before.
+    // Wait for two container checks, because the first may have started earlier.
     for (int round = 0; round < 2; round++) {
       String container = "/container-" + round;
       client(observer).create().withMode(CreateMode.CONTAINER).forPath(container);
@@ -139,7 +139,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
   }
 
   @Test
-  void theTreeIsClosedWhenAllShardsLogInAndGoesOn() throws Exception {
+  void restrictsTheAclOnceAllShardsAuthenticate() throws Exception {
     String config = new Paths(cluster).config();
     try (CuratorCoordination before = connectAs(null);
         CuratorCoordination first = connectAs("shards:secret");
@@ -182,7 +182,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     Coordination former = connect();
     Coordination observer = connect();
     shard.membership().join(member("shard-1", 1));
-    // The same process by id and incarnation, in the role of its own former session.
+    // A process with the same id and incarnation simulates the shard's own previous session.
     former.membership().join(member("shard-1", 1));
     until(() -> members(observer).contains("shard-1"));
     List<ClusterView> views = viewsOf(observer);
@@ -198,15 +198,15 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     assertThat(views).allMatch(view -> view.members().containsKey("shard-1"));
   }
 
-  /** The session that a member's node lives in; 0 if there is no such node. */
+  /** The session that owns a member's node; 0 if the node does not exist. */
   private long owner(Coordination coordination, String id) throws Exception {
     Stat stat = client(coordination).checkExists().forPath(new Paths(cluster).member(id));
     return stat == null ? 0 : stat.getEphemeralOwner();
   }
 
-  /** What looked at the node of a member must not change the one that has replaced it since. */
+  /** A process that read a member's node must not be able to modify the node that replaced it. */
   @Test
-  void theVersionsOfAMemberGoOnWhenAnotherProcessReplacesIt() throws Exception {
+  void aMemberNodesVersionIncreasesAcrossReplacements() throws Exception {
     List<Integer> versions = new ArrayList<>();
     Coordination observer = connect();
     for (int process = 1; process <= 3; process++) {
@@ -222,14 +222,14 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
   }
 
   @Test
-  void aNodeThatIsMadeAnewBetweenTheLookAndTheChangeIsNotChanged() throws Exception {
+  void aNodeRecreatedBetweenReadAndWriteCausesAConflict() throws Exception {
     Coordination other = connect();
     Versioned<NamespaceDefinition> former =
         get(other.namespaces().compareAndSet(Versioned.ABSENT, shop(1)));
     ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
     try (ProtoNodes nodes = new ProtoNodes(client(other), thread)) {
       String path = new Paths(cluster).namespace("shop");
-      AtomicBoolean looked = new AtomicBoolean();
+      AtomicBoolean checked = new AtomicBoolean();
       CompletableFuture<Versioned<NamespaceDefinition>> change =
           new DeletableNodes(nodes)
               .compareAndSet(
@@ -242,7 +242,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
                   former.version(),
                   stored -> {
                     boolean isFormer = stored.getUid() == 1;
-                    if (!looked.getAndSet(true)) {
+                    if (!checked.getAndSet(true)) {
                       get(other.namespaces().delete(former));
                       get(other.namespaces().compareAndSet(Versioned.ABSENT, shop(2)));
                     }
@@ -262,7 +262,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
   }
 
   @Test
-  void aConnectionThatIsCutForAMomentCostsNothing() throws Exception {
+  void aBriefDisconnectKeepsTheMembershipAndRestoresLeadership() throws Exception {
     Candidate candidate = candidate("shard-1");
     Coordination shard = candidate.coordination;
     shard.membership().join(member("shard-1", 1));
@@ -274,14 +274,14 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     zooKeeper(shard).getTestable().closeSocket();
     until(() -> states.contains(SessionState.CONNECTED));
 
-    until(() -> candidate.news.size() == 3 && candidate.leads());
+    until(() -> candidate.notifications.size() == 3 && candidate.leads());
     assertThat(states).containsExactly(SessionState.SUSPENDED, SessionState.CONNECTED);
     assertThat(views).allMatch(view -> view.members().containsKey("shard-1"));
-    assertThat(candidate.news).containsExactly(true, false, true);
+    assertThat(candidate.notifications).containsExactly(true, false, true);
   }
 
   @Test
-  void aServerThatRestartsIsFoundAgainWithEverything() throws Exception {
+  void sessionsAndDataSurviveAServerRestart() throws Exception {
     Candidate candidate = candidate("shard-1");
     Coordination shard = candidate.coordination;
     Coordination observer = connect();
@@ -293,16 +293,16 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     List<SessionState> states = statesOf(shard);
     server.stop();
     until(() -> shard.sessionState() == SessionState.SUSPENDED && !candidate.leads());
-    CompletableFuture<Versioned<RangeRecord>> asked =
+    CompletableFuture<Versioned<RangeRecord>> write =
         shard.ranges().compareAndSet(1, -1, RangeRecord.getDefaultInstance());
     server.restart();
 
     until(() -> shard.sessionState() == SessionState.CONNECTED);
     until(candidate::leads);
-    until(asked::isDone);
+    until(write::isDone);
     assertThat(states).doesNotContain(SessionState.LOST);
-    if (!asked.isCompletedExceptionally()) {
-      assertThat(get(shard.ranges().read(1))).isEqualTo(asked.join());
+    if (!write.isCompletedExceptionally()) {
+      assertThat(get(shard.ranges().read(1))).isEqualTo(write.join());
     }
     get(shard.assignment().compareAndSet(0, AssignmentTarget.getDefaultInstance()));
     until(() -> observer.watch().view().assignment().version() == 1);
@@ -310,7 +310,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
   }
 
   @Test
-  void aNodeThatCannotBeReadKeepsItsLastGoodValue() throws Exception {
+  void theViewKeepsTheLastValidValueOfACorruptNode() throws Exception {
     Coordination shard = connect();
     AssignmentTarget good = AssignmentTarget.newBuilder().setReason("good").build();
     get(shard.assignment().compareAndSet(-1, good));

@@ -14,7 +14,7 @@ final class CuratorSessionTest {
   private static final int TIMEOUT_MILLIS = 8_000;
   private static final Duration LEASE = Duration.ofSeconds(7);
 
-  /** Never started: nothing is asked of it. */
+  /** Never started, and never called. */
   private final CuratorFramework client =
       CuratorFrameworkFactory.newClient("127.0.0.1:1", new RetryOneTime(1));
 
@@ -23,7 +23,7 @@ final class CuratorSessionTest {
   private final CuratorSession session = new CuratorSession(Runnable::run, lease);
 
   @Test
-  void aSessionThatCuratorTakesForConnectedIsProvenOnlyWhileTheLeaseHolds() {
+  void aConnectedSessionIsProvenOnlyWhileTheLeaseHolds() {
     session.stateChanged(client, ConnectionState.CONNECTED);
     assertThat(session.provenState()).isEqualTo(SessionState.CONNECTED);
 

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The stores' promises on a real ZooKeeper. */
+/** Runs the store contract against a real ZooKeeper. */
 final class CuratorStoreTest extends StoreContractTest {
 
   @TempDir static Path directory;

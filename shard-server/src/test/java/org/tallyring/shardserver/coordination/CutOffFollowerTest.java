@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * A ZooKeeper server that is cut off from its leader answers reads as if nothing had happened, for
- * longer than a session lasts.
+ * A ZooKeeper follower that is partitioned from its leader keeps serving reads for longer than a
+ * session timeout.
  */
 final class CutOffFollowerTest {
 
@@ -25,8 +25,8 @@ final class CutOffFollowerTest {
         new CoordinationSettings(server, "cut", sessionTimeoutMillis, CoordinationFixture.RANGES));
   }
 
-  /** Creates a namespace, also when sessions this short are lost on a busy machine meanwhile. */
-  private static boolean created(NamespaceStore namespaces, NamespaceDefinition namespace) {
+  /** Tries to create a namespace, tolerating that such short sessions expire on a busy machine. */
+  private static boolean tryCreate(NamespaceStore namespaces, NamespaceDefinition namespace) {
     try {
       get(namespaces.compareAndSet(Versioned.ABSENT, namespace));
       return true;
@@ -38,36 +38,36 @@ final class CutOffFollowerTest {
   }
 
   @Test
-  void itProvesNoSessionAndAnswersNothingOld(@TempDir Path directory) throws Exception {
+  void aPartitionedFollowerRenewsNoLeaseAndServesNoStaleRead(@TempDir Path directory)
+      throws Exception {
     try (LocalEnsemble ensemble = new LocalEnsemble(directory)) {
       String follower = ensemble.follower();
-      try (Coordination observer =
-              connect(ensemble.leader(), LocalEnsemble.LONGEST_SESSION_MILLIS);
-          Coordination shard = connect(follower, LocalEnsemble.LONGEST_SESSION_MILLIS);
-          Coordination demanding = connect(follower, 10 * LocalEnsemble.LONGEST_SESSION_MILLIS);
-          Coordination reader = connect(follower, LocalEnsemble.LONGEST_SESSION_MILLIS)) {
+      try (Coordination observer = connect(ensemble.leader(), LocalEnsemble.MAX_SESSION_MILLIS);
+          Coordination shard = connect(follower, LocalEnsemble.MAX_SESSION_MILLIS);
+          Coordination longTimeout = connect(follower, 10 * LocalEnsemble.MAX_SESSION_MILLIS);
+          Coordination reader = connect(follower, LocalEnsemble.MAX_SESSION_MILLIS)) {
         shard.membership().join(member("shard-1", 1));
-        demanding.membership().join(member("shard-2", 2));
+        longTimeout.membership().join(member("shard-2", 2));
         until(() -> members(observer).equals(Set.of("shard-1", "shard-2")));
         until(
             () ->
-                List.of(shard.provenState(), demanding.provenState())
+                List.of(shard.provenState(), longTimeout.provenState())
                     .equals(List.of(SessionState.CONNECTED, SessionState.CONNECTED)));
         ensemble.cutOff(follower);
         NamespaceDefinition shop =
             NamespaceDefinition.newBuilder().setName("shop").setUid(7).build();
-        until(() -> created(observer.namespaces(), shop));
+        until(() -> tryCreate(observer.namespaces(), shop));
         CompletableFuture<Versioned<NamespaceDefinition>> read = reader.namespaces().read("shop");
 
         until(() -> !members(observer).contains("shard-1"));
         assertThat(shard.provenState()).isNotEqualTo(SessionState.CONNECTED);
         until(() -> !members(observer).contains("shard-2"));
-        assertThat(demanding.provenState())
+        assertThat(longTimeout.provenState())
             .as("a session that is shorter than what was asked for")
             .isNotEqualTo(SessionState.CONNECTED);
         assertThat(read).as("the follower does not know").isNotCompleted();
 
-        ensemble.mend(follower);
+        ensemble.heal(follower);
         until(() -> shard.provenState() == SessionState.CONNECTED);
         assertThat(get(shard.namespaces().read("shop")).value()).isEqualTo(shop);
       }

@@ -11,7 +11,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.AssignmentTarget;
 import org.tallyring.proto.internal.v1.ClusterConfig;
 
-/** The twin for tests keeps the same promises, and fails when it is told to. */
+/** Runs the contract against the in-memory implementation, and tests its fault injection. */
 final class InMemoryCoordinationTest extends CoordinationContractTest {
 
   private final Map<String, InMemoryCluster> clusters = new ConcurrentHashMap<>();
@@ -37,7 +37,7 @@ final class InMemoryCoordinationTest extends CoordinationContractTest {
   }
 
   @Test
-  void aProcessThatIsCutOffKeepsItsSessionAndNothingElse() {
+  void aDisconnectedProcessKeepsItsSessionButLosesLeadershipAndViews() {
     InMemoryCoordination shard = connectTo(cluster, RANGES);
     Candidate candidate = new Candidate("shard-1", shard);
     shard.membership().join(member("shard-1", 1));
@@ -63,7 +63,7 @@ final class InMemoryCoordinationTest extends CoordinationContractTest {
   }
 
   @Test
-  void aProcessWhoseSessionEndedMeanwhileHearsOfItWhenItIsBack() {
+  void aDisconnectedProcessLearnsOfItsExpiryOnReconnect() {
     InMemoryCoordination shard = connectTo(cluster, RANGES);
     List<SessionState> states = statesOf(shard);
     shard.membership().join(member("shard-1", 1));
@@ -81,23 +81,23 @@ final class InMemoryCoordinationTest extends CoordinationContractTest {
   }
 
   @Test
-  void anUnclearAnswerTellsNothingAboutWhatIsStored() {
+  void aWriteWithAnInjectedFaultMayOrMayNotBeApplied() {
     InMemoryCluster service = cluster(cluster);
     AssignmentStore store = connect().assignment();
     int version = Versioned.ABSENT;
-    for (InjectedFault mishap : InjectedFault.values()) {
+    for (InjectedFault fault : InjectedFault.values()) {
       int before = version;
-      service.nextAssignmentGoesWrong(mishap);
+      service.nextAssignmentGoesWrong(fault);
       assertThatThrownBy(
               () -> get(store.compareAndSet(before, AssignmentTarget.getDefaultInstance())))
           .isInstanceOf(
-              mishap == InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT
+              fault == InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT
                   ? ConflictException.class
                   : CoordinationException.class);
       version = get(store.read()).version();
       assertThat(version)
-          .as(mishap.name())
-          .isEqualTo(mishap == InjectedFault.NEITHER_APPLIED_NOR_ANSWERED ? before : before + 1);
+          .as(fault.name())
+          .isEqualTo(fault == InjectedFault.NEITHER_APPLIED_NOR_ANSWERED ? before : before + 1);
     }
   }
 }

@@ -3,7 +3,7 @@ package org.tallyring.shardserver.coordination;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The twin's stores keep the same promises. */
+/** Runs the store contract against the in-memory implementation. */
 final class InMemoryStoreTest extends StoreContractTest {
 
   private final Map<String, InMemoryCluster> clusters = new ConcurrentHashMap<>();

@@ -11,21 +11,21 @@ import org.apache.zookeeper.server.quorum.QuorumPeer;
 import org.apache.zookeeper.server.quorum.QuorumPeerConfig;
 import org.apache.zookeeper.server.quorum.QuorumPeerMain;
 
-/** Three ZooKeeper servers in this process, of which a follower can be cut off from the others. */
+/** An in-process ensemble of three ZooKeeper servers, in which a follower can be partitioned. */
 final class LocalEnsemble implements AutoCloseable {
 
-  /** No session lasts longer, whatever is asked for. */
-  static final int LONGEST_SESSION_MILLIS = 2_000;
+  /** The servers cap session timeouts at this. */
+  static final int MAX_SESSION_MILLIS = 2_000;
 
   private static final int SERVERS = 3;
   private static final int TICK_MILLIS = 200;
 
-  /** So long a follower does not notice that its leader is silent: five times a session. */
-  private static final int PATIENCE_TICKS = 50;
+  /** How long a follower takes to notice a silent leader: five session timeouts. */
+  private static final int SYNC_LIMIT_TICKS = 50;
 
   private record Ports(int client, int quorum, int election) {}
 
-  /** Has its own links to the others, and so its own list of addresses. */
+  /** Reaches its peers through its own proxies, so it has its own list of addresses. */
   private static final class Server extends QuorumPeerMain {
     final int clientPort;
     final List<SilencedLink> links = new ArrayList<>();
@@ -39,11 +39,11 @@ final class LocalEnsemble implements AutoCloseable {
       settings.setProperty("clientPortAddress", "127.0.0.1");
       settings.setProperty("clientPort", Integer.toString(clientPort));
       settings.setProperty("tickTime", Integer.toString(TICK_MILLIS));
-      settings.setProperty("initLimit", Integer.toString(PATIENCE_TICKS));
-      settings.setProperty("syncLimit", Integer.toString(PATIENCE_TICKS));
-      settings.setProperty("maxSessionTimeout", Integer.toString(LONGEST_SESSION_MILLIS));
+      settings.setProperty("initLimit", Integer.toString(SYNC_LIMIT_TICKS));
+      settings.setProperty("syncLimit", Integer.toString(SYNC_LIMIT_TICKS));
+      settings.setProperty("maxSessionTimeout", Integer.toString(MAX_SESSION_MILLIS));
       settings.setProperty("admin.enableServer", "false");
-      // A busy disk must not keep the servers from answering within a session.
+      // A busy disk must not delay responses beyond the session timeout.
       settings.setProperty("forceSync", "no");
       for (int other = 0; other < ports.size(); other++) {
         int quorum = ports.get(other).quorum();
@@ -111,13 +111,13 @@ final class LocalEnsemble implements AutoCloseable {
     return "127.0.0.1:" + first(QuorumPeer.ServerState.FOLLOWING).clientPort;
   }
 
-  /** Cuts a follower off from the others; its clients still reach it. */
+  /** Partitions a follower from its peers; its clients can still reach it. */
   void cutOff(String follower) {
     links(follower).forEach(SilencedLink::cut);
   }
 
-  void mend(String follower) {
-    links(follower).forEach(SilencedLink::mend);
+  void heal(String follower) {
+    links(follower).forEach(SilencedLink::heal);
   }
 
   private List<SilencedLink> links(String follower) {

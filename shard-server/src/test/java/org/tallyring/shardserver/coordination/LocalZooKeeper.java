@@ -12,7 +12,7 @@ public final class LocalZooKeeper {
 
   private LocalZooKeeper() {}
 
-  /** A running server with its data under a directory. */
+  /** Starts a server with its data under the given directory. */
   public static TestingServer start(Path directory) throws Exception {
     InstanceSpec spec =
         new InstanceSpec(

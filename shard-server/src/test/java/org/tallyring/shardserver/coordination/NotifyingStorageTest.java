@@ -14,15 +14,15 @@ final class NotifyingStorageTest {
   private final NotifyingStorage storage =
       new NotifyingStorage(CuratorCacheStorage.standard(), changes::incrementAndGet);
 
-  /** A node as it is after the transaction of a number; of version 0, as a new one is. */
-  private static ChildData node(long transaction) {
+  /** A newly created node (version 0), last modified by the given zxid. */
+  private static ChildData node(long zxid) {
     Stat stat = new Stat();
-    stat.setMzxid(transaction);
+    stat.setMzxid(zxid);
     return new ChildData("/member", stat, new byte[0]);
   }
 
   @Test
-  void aNodeThatWasMadeAnewIsAChangeAlthoughItsVersionIsTheSame() {
+  void reportsARecreatedNodeWithTheSameVersion() {
     storage.put(node(1));
     storage.put(node(2));
 
@@ -31,7 +31,7 @@ final class NotifyingStorageTest {
   }
 
   @Test
-  void aNodeThatIsReadAgainIsNoChange() {
+  void doesNotReportAnUnchangedNode() {
     storage.put(node(1));
     storage.put(node(1));
 
@@ -39,7 +39,7 @@ final class NotifyingStorageTest {
   }
 
   @Test
-  void aNodeThatGoesIsAChangeOnce() {
+  void reportsARemovalOnce() {
     storage.put(node(1));
     storage.remove("/member");
     storage.remove("/member");

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** A running shard whose ZooKeeper comes back with other data. */
+/** Tests a running shard whose ZooKeeper restarts with different data. */
 final class ReconnectGuardTest {
 
   private static final Paths PATHS = new Paths("test");
@@ -75,7 +75,7 @@ final class ReconnectGuardTest {
   }
 
   @Test
-  void aNodeThatWasDeletedMeanwhileIsNoSignOfOlderData() throws Exception {
+  void aDeletedNodeIsNotMistakenForOlderData() throws Exception {
     try (ReplaceableZooKeeper zooKeeper = new ReplaceableZooKeeper(directory);
         CuratorCoordination shard = connect(zooKeeper)) {
       createShop(shard);

@@ -11,28 +11,28 @@ final class SessionLeaseTest {
   private int timeoutMillis = 8_000;
   private final SessionLease lease = new SessionLease(() -> now, () -> timeoutMillis);
 
-  private void pass(Duration time) {
+  private void advance(Duration time) {
     now += time.toNanos();
   }
 
   @Test
-  void itHoldsUntilItsLengthAfterTheQuestionWasSent() {
+  void theLeaseRunsFromWhenTheProbeWasSent() {
     assertThat(lease.holds()).isTrue();
     long sent = now;
-    pass(Duration.ofSeconds(2));
+    advance(Duration.ofSeconds(2));
     lease.proven(sent);
-    pass(Duration.ofMillis(4_999));
+    advance(Duration.ofMillis(4_999));
     assertThat(lease.holds()).isTrue();
 
-    pass(Duration.ofMillis(1));
+    advance(Duration.ofMillis(1));
 
     assertThat(lease.holds()).isFalse();
   }
 
   @Test
-  void aProcessThatWasStoppedKnowsBeforeAnybodyTellsIt() {
+  void theLeaseExpiresDuringAProcessPause() {
     lease.proven(now);
-    pass(Duration.ofSeconds(40));
+    advance(Duration.ofSeconds(40));
     assertThat(lease.holds()).isFalse();
 
     lease.proven(now);
@@ -41,64 +41,64 @@ final class SessionLeaseTest {
   }
 
   @Test
-  void anAnswerThatComesLateDoesNotShortenIt() {
+  void aLateResponseDoesNotShortenTheLease() {
     long early = now;
-    pass(Duration.ofSeconds(1));
+    advance(Duration.ofSeconds(1));
     lease.proven(now);
     lease.proven(early);
-    pass(Duration.ofMillis(6_999));
+    advance(Duration.ofMillis(6_999));
 
     assertThat(lease.holds()).isTrue();
   }
 
   @Test
-  void afterTheEndOfASessionTheNextOneIsNotReliedOnAtOnce() {
+  void theLeaseStaysInvalidForOneDurationAfterALostSession() {
     lease.lost();
-    pass(Duration.ofMillis(6_999));
+    advance(Duration.ofMillis(6_999));
     lease.proven(now);
     assertThat(lease.holds()).isFalse();
 
-    pass(Duration.ofMillis(1));
+    advance(Duration.ofMillis(1));
 
     assertThat(lease.holds()).isTrue();
   }
 
-  /** A question and its answer, half a second later. */
-  private void ask() {
+  /** Simulates a probe through a follower, with a 500 ms round trip. */
+  private void probe() {
     long sent = now;
-    pass(Duration.ofMillis(500));
+    advance(Duration.ofMillis(500));
     lease.provenThroughFollower(sent);
   }
 
   @Test
-  void aFollowersAnswerProvesTheQuestionThatWasAnsweredAQuarterOfTheTimeoutBefore() {
-    pass(Duration.ofSeconds(10));
-    ask();
-    pass(Duration.ofMillis(1_999));
-    ask();
+  void aFollowerResponseConfirmsOnlyProbesAQuarterTimeoutOlder() {
+    advance(Duration.ofSeconds(10));
+    probe();
+    advance(Duration.ofMillis(1_999));
+    probe();
     assertThat(lease.holds()).as("the leader may not have heard of the first").isFalse();
-    ask();
+    probe();
 
     assertThat(lease.holds()).isTrue();
-    // The first question was sent 3,499 ms ago.
-    pass(Duration.ofMillis(3_500));
+    // The first probe was sent 3,499 ms ago.
+    advance(Duration.ofMillis(3_500));
     assertThat(lease.holds()).isTrue();
-    pass(Duration.ofMillis(1));
+    advance(Duration.ofMillis(1));
     assertThat(lease.holds()).isFalse();
   }
 
   @Test
-  void afterAPauseOneAnswerOfAFollowerProvesNothingNew() {
-    ask();
-    pass(Duration.ofMillis(7_500));
-    ask();
+  void oneFollowerResponseAfterAPauseDoesNotRenewTheLease() {
+    probe();
+    advance(Duration.ofMillis(7_500));
+    probe();
 
     assertThat(lease.holds()).isFalse();
   }
 
   @Test
-  void itsLengthFollowsTheTimeoutThatIsGranted() {
-    pass(Duration.ofSeconds(1));
+  void theLeaseDurationFollowsTheNegotiatedTimeout() {
+    advance(Duration.ofSeconds(1));
     timeoutMillis = 1_000;
     assertThat(lease.holds()).isFalse();
 

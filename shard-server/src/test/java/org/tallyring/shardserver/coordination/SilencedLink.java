@@ -10,10 +10,7 @@ import java.net.Socket;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Passes connections on to a port of the loopback interface, until it is cut: from then on nothing
- * arrives on either side, and neither is told.
- */
+/** A TCP proxy to a loopback port. Once cut, it silently drops all traffic in both directions. */
 final class SilencedLink implements AutoCloseable {
 
   private final int target;
@@ -39,8 +36,8 @@ final class SilencedLink implements AutoCloseable {
     silent = true;
   }
 
-  /** Ends the connections that were cut, of which each has lost something, and passes new ones. */
-  void mend() {
+  /** Closes the existing connections, which have lost data, and forwards new ones again. */
+  void heal() {
     silent = false;
     Set.copyOf(open).forEach(this::end);
   }
@@ -53,20 +50,20 @@ final class SilencedLink implements AutoCloseable {
         if (!silent) {
           Socket to = new Socket(InetAddress.getLoopbackAddress(), target);
           open.add(to);
-          start(() -> pass(from, to));
-          start(() -> pass(to, from));
+          start(() -> forward(from, to));
+          start(() -> forward(to, from));
         }
       }
     } catch (IOException closed) {
       if (!listener.isClosed()) {
-        // Nobody listens at the target yet: the caller tries again.
+        // The target is not listening yet; the caller will retry.
         Set.copyOf(open).forEach(this::end);
         accept();
       }
     }
   }
 
-  private void pass(Socket from, Socket to) {
+  private void forward(Socket from, Socket to) {
     byte[] buffer = new byte[8192];
     try {
       from.setTcpNoDelay(true);
@@ -78,7 +75,7 @@ final class SilencedLink implements AutoCloseable {
         }
       }
     } catch (IOException ended) {
-      // Either side has gone.
+      // One side has disconnected.
     }
     end(from);
     end(to);
@@ -102,6 +99,6 @@ final class SilencedLink implements AutoCloseable {
   @Override
   public void close() throws IOException {
     listener.close();
-    mend();
+    heal();
   }
 }

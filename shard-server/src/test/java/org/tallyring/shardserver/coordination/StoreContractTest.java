@@ -21,7 +21,7 @@ import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.proto.internal.v1.WebhookDelivery;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** What the stores of every {@link Coordination} promise. */
+/** The contract of the stores of every {@link Coordination}. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class StoreContractTest {
 
@@ -30,10 +30,10 @@ abstract class StoreContractTest {
 
   private final List<Coordination> opened = new ArrayList<>();
 
-  /** A process that joins the cluster of a name, which it creates if it does not exist. */
+  /** Connects a process to the named cluster, creating the cluster if necessary. */
   abstract Coordination connectTo(String clusterName, int rangeCount);
 
-  /** One value of a store as a process reaches it; its content is a number. */
+  /** Adapts one value of a store to a versioned number. */
   interface Cell {
     CompletableFuture<Versioned<Long>> read();
 
@@ -186,7 +186,7 @@ abstract class StoreContractTest {
 
   @ParameterizedTest
   @EnumSource
-  void oneOfManyThatCreateOrChangeAtOnceWins(Store store) {
+  void exactlyOneConcurrentWriteWins(Store store) {
     List<Coordination> processes = processes(3);
     for (int version = Versioned.ABSENT; version < 2; version++) {
       List<CompletableFuture<Versioned<Long>>> attempts = new ArrayList<>();
@@ -209,7 +209,7 @@ abstract class StoreContractTest {
 
   @ParameterizedTest
   @EnumSource
-  void readAndCompareAndSetInALoopLosesNothing(Store store) {
+  void aCompareAndSetLoopLosesNoUpdates(Store store) {
     List<Coordination> processes = processes(3);
     List<CompletableFuture<Void>> counting = new ArrayList<>();
     for (Coordination process : processes) {
@@ -221,7 +221,7 @@ abstract class StoreContractTest {
         .isEqualTo(new Versioned<>(29, 30L));
   }
 
-  /** Adds one so many times, reading again after each conflict. */
+  /** Increments the cell {@code times} times, reading again after each conflict. */
   private static CompletableFuture<Void> addOne(Cell cell, int times) {
     if (times == 0) {
       return CompletableFuture.allOf();
@@ -247,7 +247,7 @@ abstract class StoreContractTest {
         .build();
   }
 
-  private static void conflicts(CompletableFuture<?> change) {
+  private static void assertConflict(CompletableFuture<?> change) {
     assertThatThrownBy(() -> get(change)).isInstanceOf(ConflictException.class);
   }
 
@@ -258,7 +258,7 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void webhooksAreSignedWithOneKeyWhoeverSends() {
+  void allProcessesReadTheSameSigningKey() {
     List<Coordination> processes = processes(2);
     ByteString key = get(processes.get(0).deliveries().signingKey());
     assertThat(key.size()).isEqualTo(32);
@@ -275,28 +275,29 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void aDeletedNamespaceIsGoneAndCanBeMadeAnew() {
+  void aDeletedNamespaceCanBeRecreated() {
     Coordination process = processes(1).get(0);
     NamespaceStore store = process.namespaces();
     Versioned<NamespaceDefinition> first = get(store.compareAndSet(Versioned.ABSENT, shop(UID, 1)));
     Versioned<NamespaceDefinition> second = get(store.compareAndSet(0, shop(UID, 2)));
     CoordinationFixture.until(() -> process.watch().view().namespaces().containsKey("shop"));
-    conflicts(store.delete(first));
+    assertConflict(store.delete(first));
     assertThat(get(store.read("shop"))).isEqualTo(second);
 
     get(store.delete(second));
     assertThat(get(store.read("shop")).version()).isEqualTo(Versioned.ABSENT);
     CoordinationFixture.until(() -> !process.watch().view().namespaces().containsKey("shop"));
-    conflicts(store.delete(second));
-    conflicts(store.compareAndSet(1, shop(UID, 3)));
-    NamespaceDefinition anew = shop(8, 1);
-    assertThat(get(store.compareAndSet(Versioned.ABSENT, anew)))
-        .isEqualTo(new Versioned<>(0, anew));
-    CoordinationFixture.until(() -> anew.equals(process.watch().view().namespaces().get("shop")));
+    assertConflict(store.delete(second));
+    assertConflict(store.compareAndSet(1, shop(UID, 3)));
+    NamespaceDefinition recreated = shop(8, 1);
+    assertThat(get(store.compareAndSet(Versioned.ABSENT, recreated)))
+        .isEqualTo(new Versioned<>(0, recreated));
+    CoordinationFixture.until(
+        () -> recreated.equals(process.watch().view().namespaces().get("shop")));
   }
 
   @Test
-  void whatIsMeantForADeletedNamespaceDoesNotChangeTheNextOfItsName() {
+  void aStaleWriteDoesNotAffectARecreatedNamespace() {
     NamespaceStore store = processes(1).get(0).namespaces();
     Versioned<NamespaceDefinition> former =
         get(store.compareAndSet(Versioned.ABSENT, shop(UID, 1)));
@@ -304,8 +305,8 @@ abstract class StoreContractTest {
     Versioned<NamespaceDefinition> present = get(store.compareAndSet(Versioned.ABSENT, shop(8, 1)));
 
     assertThat(present.version()).isEqualTo(former.version());
-    conflicts(store.compareAndSet(former.version(), shop(UID, 2)));
-    conflicts(store.delete(former));
+    assertConflict(store.compareAndSet(former.version(), shop(UID, 2)));
+    assertConflict(store.delete(former));
     assertThat(get(store.read("shop"))).isEqualTo(present);
     // A restored snapshot replaces the namespace under another uid.
     NamespaceDefinition restored = shop(9, 2).toBuilder().setReplacesUid(8).build();
@@ -313,7 +314,7 @@ abstract class StoreContractTest {
   }
 
   @Test
-  void whatIsMeantForADeletedSnapshotDoesNotChangeTheNextOfItsName() {
+  void aStaleWriteDoesNotAffectARecreatedSnapshot() {
     SnapshotStore store = processes(1).get(0).snapshots();
     NamedSnapshot claim = NamedSnapshot.newBuilder().setName("monday").setId(1).build();
     Versioned<NamedSnapshot> nothing = get(store.read("monday"));
@@ -323,10 +324,10 @@ abstract class StoreContractTest {
         get(store.compareAndSet(nothing, claim.toBuilder().setId(2).build()));
 
     assertThat(present.version()).isEqualTo(former.version());
-    conflicts(store.compareAndSet(former, claim.toBuilder().setComplete(true).build()));
-    conflicts(store.delete(former));
+    assertConflict(store.compareAndSet(former, claim.toBuilder().setComplete(true).build()));
+    assertConflict(store.delete(former));
     assertThat(get(store.read("monday"))).isEqualTo(present);
-    // An interrupted one is taken over under another id.
+    // An interrupted snapshot is taken over under a new id.
     NamedSnapshot next = claim.toBuilder().setId(3).build();
     assertThat(get(store.compareAndSet(present, next))).isEqualTo(new Versioned<>(1, next));
     assertThat(get(store.names())).containsExactly("monday");

@@ -31,11 +31,11 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.proto.credential.CertificateFiles;
 
-/** How the servers of an ensemble meet, with the sockets that ZooKeeper has for it. */
+/** Tests TLS between the servers of an ensemble, using ZooKeeper's quorum sockets. */
 @Timeout(value = 1, unit = TimeUnit.MINUTES)
 final class ZooKeeperTlsTest {
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   private final QuorumX509Util sockets = new QuorumX509Util();
   private CertificateFiles files;
@@ -46,9 +46,9 @@ final class ZooKeeperTlsTest {
     issue();
     files =
         CertificateFiles.open(
-            folder.resolve("server.pem"),
-            folder.resolve("server.key"),
-            folder.resolve(CertificateAuthority.CERTIFICATE));
+            directory.resolve("server.pem"),
+            directory.resolve("server.key"),
+            directory.resolve(CertificateAuthority.CERTIFICATE));
     ZooKeeperTls.use(files);
     server = new UnifiedServerSocket(sockets, false);
     server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
@@ -66,18 +66,18 @@ final class ZooKeeperTlsTest {
 
   private void issue(String host) throws IOException {
     Instant now = Instant.now();
-    CertificateAuthority.in(folder, now)
+    CertificateAuthority.in(directory, now)
         .issue(
             "server",
             List.of(host),
             now,
-            folder.resolve("server.pem"),
-            folder.resolve("server.key"));
+            directory.resolve("server.pem"),
+            directory.resolve("server.key"));
   }
 
-  /** Returns the number of the certificate that the server showed. */
-  private String meet(Socket caller, String host) throws Exception {
-    CompletableFuture<Integer> heard =
+  /** Exchanges one byte, and returns the certificate that the server presented. */
+  private String handshake(Socket caller, String host) throws Exception {
+    CompletableFuture<Integer> received =
         CompletableFuture.supplyAsync(
             () -> {
               try (Socket accepted = server.accept()) {
@@ -94,26 +94,26 @@ final class ZooKeeperTlsTest {
       assertThat(caller.getInputStream().read()).isEqualTo(7);
       return ((SSLSocket) caller).getSession().getPeerCertificates()[0].toString();
     } finally {
-      assertThat(heard.join()).isIn(7, -1);
+      assertThat(received.join()).isIn(7, -1);
     }
   }
 
   @Test
-  void aNewCertificateIsShownToWhoConnectsNext() throws Exception {
-    String first = meet(sockets.createSSLSocket(), "localhost");
-    assertThat(meet(sockets.createSSLSocket(), "localhost")).isEqualTo(first);
+  void newConnectionsUseARenewedCertificate() throws Exception {
+    String first = handshake(sockets.createSSLSocket(), "localhost");
+    assertThat(handshake(sockets.createSSLSocket(), "localhost")).isEqualTo(first);
 
     issue();
     files.readAgain();
 
     await()
         .atMost(Duration.ofSeconds(10))
-        .until(() -> !meet(sockets.createSSLSocket(), "localhost").equals(first));
+        .until(() -> !handshake(sockets.createSSLSocket(), "localhost").equals(first));
   }
 
   @Test
-  void aServerIsWhatItsCertificateSays() {
-    assertThatThrownBy(() -> meet(sockets.createSSLSocket(), "127.0.0.1"))
+  void rejectsAServerWhoseCertificateLacksItsHost() {
+    assertThatThrownBy(() -> handshake(sockets.createSSLSocket(), "127.0.0.1"))
         .isInstanceOf(SSLException.class)
         .hasMessageContaining("127.0.0.1");
   }
@@ -144,11 +144,11 @@ final class ZooKeeperTlsTest {
   }
 
   @Test
-  void whoShowsNoCertificateIsRefused() throws Exception {
-    SSLContext nobody = SSLContext.getInstance("TLS");
-    nobody.init(null, new TrustManager[] {files.trustManager()}, null);
+  void rejectsAPeerWithoutACertificate() throws Exception {
+    SSLContext anonymous = SSLContext.getInstance("TLS");
+    anonymous.init(null, new TrustManager[] {files.trustManager()}, null);
 
-    assertThatThrownBy(() -> meet(nobody.getSocketFactory().createSocket(), "localhost"))
+    assertThatThrownBy(() -> handshake(anonymous.getSocketFactory().createSocket(), "localhost"))
         .isInstanceOf(IOException.class);
   }
 }

@@ -14,10 +14,10 @@ import java.util.function.IntConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** When tasks of a loop run, and what waits for the end of its turn. */
+/** Tests when a loop runs its tasks and its end-of-turn actions. */
 final class LoopTest {
 
-  private static final int LIGHT = 100;
+  private static final int SMALL = 100;
 
   private final Loop loop = new Loop("test");
   private final List<String> done = Collections.synchronizedList(new ArrayList<>());
@@ -28,7 +28,7 @@ final class LoopTest {
   }
 
   @Test
-  void whatIsForTheEndOfATurnRunsOnceNothingMoreWaits() throws Exception {
+  void endOfTurnActionsRunWhenTheQueueIsEmpty() throws Exception {
     inOneBurst(
         () -> {
           loop.execute(() -> note("first", "end"));
@@ -39,7 +39,7 @@ final class LoopTest {
   }
 
   @Test
-  void aLoopThatIsNeverDoneEndsItsTurnsAllTheSame() throws Exception {
+  void aBusyLoopStillEndsItsTurns() throws Exception {
     inOneBurst(
         () -> {
           loop.execute(() -> note("first", "end"));
@@ -53,7 +53,7 @@ final class LoopTest {
   }
 
   @Test
-  void tasksThatAreBroughtTogetherKeepTheirOrder() throws Exception {
+  void theTasksOfABurstKeepTheirOrder() throws Exception {
     inOneBurst(
         () ->
             Loop.together(
@@ -83,18 +83,18 @@ final class LoopTest {
   }
 
   @Test
-  void withoutALoopThereIsNothingToWaitFor() {
+  void anEndOfTurnActionRunsImmediatelyOutsideATurn() {
     Loop.atEndOfTurn(() -> done.add("at once"));
 
     assertThat(done).containsExactly("at once");
   }
 
   @Test
-  void whoBringsALightBurstRunsItAsOneTurnOfAllLoops() {
+  void aSmallBurstRunsInlineAsOneTurnAcrossLoops() {
     Loop other = new Loop("other");
 
     Loop.together(
-        LIGHT,
+        SMALL,
         () -> {
           loop.execute(() -> note(threadName(), "end"));
           other.execute(() -> done.add(threadName()));
@@ -105,7 +105,7 @@ final class LoopTest {
   }
 
   @Test
-  void aHeavyBurstIsLeftToTheLoopsThread() throws Exception {
+  void aLargeBurstRunsOnTheLoopsThread() throws Exception {
     Loop.together(1 << 20, () -> loop.execute(() -> done.add(threadName())));
     finish();
 
@@ -113,33 +113,34 @@ final class LoopTest {
   }
 
   @Test
-  void aLightBurstWaitsBehindWhatTheLoopHas() throws Exception {
+  void aSmallBurstQueuesBehindPendingTasks() throws Exception {
     inOneBurst(
         () -> {
           loop.execute(() -> done.add("first"));
-          Loop.together(LIGHT, () -> loop.execute(() -> done.add(threadName())));
+          Loop.together(SMALL, () -> loop.execute(() -> done.add(threadName())));
         });
 
     assertThat(done).containsExactly("first", "test");
   }
 
   @Test
-  void aLightBurstOfATaskDoesNotRunInTheMiddleOfIt() throws Exception {
+  void aSmallBurstFromATaskDoesNotRunReentrantly() throws Exception {
     Runnable outer =
         () -> {
-          Loop.together(LIGHT, () -> loop.execute(() -> done.add("inner")));
+          Loop.together(SMALL, () -> loop.execute(() -> done.add("inner")));
           done.add("outer");
         };
 
-    Loop.together(LIGHT, () -> loop.execute(outer));
+    Loop.together(SMALL, () -> loop.execute(outer));
     finish();
 
     assertThat(done).containsExactly("outer", "inner");
   }
 
   @Test
-  @SuppressWarnings("ThreadPriorityCheck") // The yield invites an overlap; nothing relies on it.
-  void tasksOfManyThreadsRunOneAtATimeAndThoseOfEachInOrder() throws Exception {
+  @SuppressWarnings(
+      "ThreadPriorityCheck") // The yield provokes overlaps; correctness does not rely on it.
+  void tasksFromManyThreadsRunSeriallyAndInSubmissionOrder() throws Exception {
     int each = 1_000;
     AtomicInteger inside = new AtomicInteger();
     int[] next = new int[4];
@@ -154,7 +155,7 @@ final class LoopTest {
             Thread.yield();
             inside.decrementAndGet();
           };
-      threads.add(new Thread(() -> bring(each, task, new Random(thread))));
+      threads.add(new Thread(() -> submitBursts(each, task, new Random(thread))));
     }
 
     threads.forEach(Thread::start);
@@ -166,13 +167,13 @@ final class LoopTest {
     assertThat(next).containsOnly(each);
   }
 
-  /** Light and heavy bursts by chance, with breaks in which the loop comes to rest. */
-  private void bring(int count, IntConsumer task, Random random) {
+  /** Submits randomly small or large bursts, with pauses in which the loop goes idle. */
+  private void submitBursts(int count, IntConsumer task, Random random) {
     for (int i = 0; i < count; i++) {
       int number = i;
       CompletableFuture<Void> ran = new CompletableFuture<>();
       Loop.together(
-          random.nextInt(8) == 0 ? 1 << 20 : LIGHT,
+          random.nextInt(8) == 0 ? 1 << 20 : SMALL,
           () ->
               loop.execute(
                   () -> {
@@ -194,19 +195,19 @@ final class LoopTest {
     Loop.atEndOfTurn(() -> done.add(atEnd));
   }
 
-  /** Lets the loop begin when all tasks are there, and waits until it has run them. */
+  /** Blocks the loop until all tasks are queued, then waits until it has run them. */
   private void inOneBurst(Runnable tasks) throws Exception {
-    CountDownLatch there = new CountDownLatch(1);
+    CountDownLatch queued = new CountDownLatch(1);
     loop.execute(
         () -> {
           try {
-            there.await();
+            queued.await();
           } catch (InterruptedException stopped) {
             Thread.currentThread().interrupt();
           }
         });
     tasks.run();
-    there.countDown();
+    queued.countDown();
     finish();
   }
 

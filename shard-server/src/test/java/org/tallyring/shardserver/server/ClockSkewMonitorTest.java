@@ -6,27 +6,27 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Whose clock is wrong. Each number is how far ours is ahead of another. */
+/** Tests the skew calculation. Each offset is how far this clock is ahead of another. */
 final class ClockSkewMonitorTest {
 
   private static final long OFF = 600_000;
 
   @Test
-  void aloneItIsRight() {
+  void aSingleShardHasNoSkew() {
     assertThat(ClockSkewMonitor.median(0, List.of())).isZero();
   }
 
   @Test
-  void ofTwoTheControllersIsRight() {
+  void theControllersClockBreaksATie() {
     assertThat(ClockSkewMonitor.median(OFF, List.of(OFF))).isEqualTo(OFF);
     assertThat(ClockSkewMonitor.median(0, List.of(-OFF))).as("the controller's own").isZero();
   }
 
   @Test
-  void anAnswerAfterALongSleepSaysNothing() {
+  void rejectsAProbeThatSpansAPauseOrAClockChange() {
     assertThat(ClockSkewMonitor.ahead(1_000, 1_010, 1_020)).isZero();
     assertThat(ClockSkewMonitor.ahead(1_000, 1_500, 1_000)).isEqualTo(-500);
-    // A laptop was closed between the question and the answer.
+    // The machine was suspended during the probe.
     assertThatThrownBy(() -> ClockSkewMonitor.ahead(1_000, 1_010, OFF))
         .hasMessageContaining("expected: 0-1000");
     assertThatThrownBy(() -> ClockSkewMonitor.ahead(OFF, OFF, 1_000))
@@ -34,7 +34,7 @@ final class ClockSkewMonitorTest {
   }
 
   @Test
-  void ofSeveralMostAreRight() {
+  void theMajorityOfClocksDeterminesTheSkew() {
     assertThat(ClockSkewMonitor.median(OFF, List.of(OFF, OFF + 3)))
         .as("ours is wrong")
         .isEqualTo(OFF);

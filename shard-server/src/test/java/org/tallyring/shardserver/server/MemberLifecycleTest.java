@@ -13,7 +13,7 @@ import org.tallyring.shardserver.coordination.InMemoryCoordination;
 import org.tallyring.shardserver.coordination.SessionState;
 import org.tallyring.topology.assignment.MemberState;
 
-/** What a shard's registration says while the cluster around it changes. */
+/** Tests the state that a shard publishes as the cluster changes. */
 final class MemberLifecycleTest {
 
   private static final Member SHARD =
@@ -21,13 +21,14 @@ final class MemberLifecycleTest {
 
   private final InMemoryCluster cluster = new InMemoryCluster();
   private final InMemoryCoordination coordination = cluster.connect(2, Runnable::run);
-  private final MemberLifecycle life = new MemberLifecycle(coordination, SHARD, member -> member);
+  private final MemberLifecycle lifecycle =
+      new MemberLifecycle(coordination, SHARD, member -> member);
 
   private ClusterView view() {
     return coordination.view();
   }
 
-  private String said() {
+  private String publishedState() {
     Member member = view().members().get("shard-1");
     return member == null ? "nothing" : member.getState().name();
   }
@@ -49,66 +50,66 @@ final class MemberLifecycleTest {
   }
 
   @Test
-  void aShardIsActiveWhenItServesItsShareAndDrainsWhenItIsWished() {
-    life.join();
-    life.follow(view());
-    assertThat(said()).isEqualTo("MEMBER_STATE_JOINING");
+  void becomesActiveWhenServingItsShareAndDrainsOnRequest() {
+    lifecycle.join();
+    lifecycle.follow(view());
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_JOINING");
     assign(4);
-    life.follow(view());
-    assertThat(said())
+    lifecycle.follow(view());
+    assertThat(publishedState())
         .as("assigned, not served; an earlier process drained")
         .isEqualTo("MEMBER_STATE_JOINING");
     serve();
-    life.follow(view());
-    assertThat(said()).isEqualTo("MEMBER_STATE_ACTIVE");
+    lifecycle.follow(view());
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_ACTIVE");
 
     assign(5);
-    life.follow(view());
-    assertThat(said()).isEqualTo("MEMBER_STATE_DRAINING");
-    life.follow(view());
-    life.leave();
-    assertThat(said()).isEqualTo("nothing");
-    assertThat(life.state()).isEqualTo(MemberState.LEFT);
-    life.follow(view());
-    assertThat(life.state()).isEqualTo(MemberState.LEFT);
+    lifecycle.follow(view());
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_DRAINING");
+    lifecycle.follow(view());
+    lifecycle.leave();
+    assertThat(publishedState()).isEqualTo("nothing");
+    assertThat(lifecycle.state()).isEqualTo(MemberState.LEFT);
+    lifecycle.follow(view());
+    assertThat(lifecycle.state()).isEqualTo(MemberState.LEFT);
   }
 
   @Test
-  void whatWasNotHeardIsSaidAgain() {
+  void republishesALostUpdate() {
     assign(4);
     serve();
-    life.join();
-    life.follow(view());
+    lifecycle.join();
+    lifecycle.follow(view());
     coordination.update(
         SHARD.toBuilder()
             .setState(org.tallyring.proto.v1.MemberState.MEMBER_STATE_JOINING)
             .build());
-    assertThat(said()).isEqualTo("MEMBER_STATE_JOINING");
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_JOINING");
 
-    life.follow(view());
+    lifecycle.follow(view());
 
-    assertThat(said()).isEqualTo("MEMBER_STATE_ACTIVE");
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_ACTIVE");
   }
 
   @Test
-  void aShardWhoseSessionEndedJoinsAnew() {
+  void rejoinsAfterALostSession() {
     assign(4);
     serve();
-    life.join();
-    life.follow(view());
-    life.onSession(SessionState.SUSPENDED);
-    life.onSession(SessionState.CONNECTED);
-    assertThat(life.state()).isEqualTo(MemberState.ACTIVE);
+    lifecycle.join();
+    lifecycle.follow(view());
+    lifecycle.onSession(SessionState.SUSPENDED);
+    lifecycle.onSession(SessionState.CONNECTED);
+    assertThat(lifecycle.state()).isEqualTo(MemberState.ACTIVE);
 
-    life.onSession(SessionState.LOST);
-    life.follow(view());
-    assertThat(life.state()).isEqualTo(MemberState.DEAD);
-    life.onSession(SessionState.CONNECTED);
-    assertThat(said()).isEqualTo("MEMBER_STATE_JOINING");
-    life.follow(view());
-    assertThat(said()).isEqualTo("MEMBER_STATE_ACTIVE");
-    life.onSession(SessionState.LOST);
-    life.leave();
-    assertThat(life.state()).as("it went without a word").isEqualTo(MemberState.DEAD);
+    lifecycle.onSession(SessionState.LOST);
+    lifecycle.follow(view());
+    assertThat(lifecycle.state()).isEqualTo(MemberState.DEAD);
+    lifecycle.onSession(SessionState.CONNECTED);
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_JOINING");
+    lifecycle.follow(view());
+    assertThat(publishedState()).isEqualTo("MEMBER_STATE_ACTIVE");
+    lifecycle.onSession(SessionState.LOST);
+    lifecycle.leave();
+    assertThat(lifecycle.state()).as("it went without a word").isEqualTo(MemberState.DEAD);
   }
 }

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a shard answers over HTTP. */
+/** Tests the HTTP endpoints for metrics and probes. */
 final class MetricsServerTest {
 
   private final PrometheusMeterRegistry registry =
@@ -52,7 +52,7 @@ final class MetricsServerTest {
   }
 
   @Test
-  void metricsAreThoseOfTheRegistryInPrometheusText() throws Exception {
+  void servesTheRegistryInPrometheusTextFormat() throws Exception {
     Counter.builder("tallyring.increments").tag("shard", "shard-1").register(registry).increment(3);
     HttpResponse<String> response = send("GET", "/metrics");
 
@@ -78,7 +78,7 @@ final class MetricsServerTest {
   }
 
   @Test
-  void aProcessThatAnswersIsAliveHoweverItIs() throws Exception {
+  void livezReturns200RegardlessOfHealth() throws Exception {
     health = ShardHealth.NOT_SERVING;
     ready = false;
     assertThat(send("GET", "/livez").statusCode()).isEqualTo(200);
@@ -86,7 +86,7 @@ final class MetricsServerTest {
 
   @ParameterizedTest
   @EnumSource(names = {"FEWER_COPIES", "OUT_OF_TOUCH"})
-  void aDegradedShardSaysSoAndIsNotToBeRestarted(ShardHealth degraded) throws Exception {
+  void healthzReturns200WithTheReasonWhenDegraded(ShardHealth degraded) throws Exception {
     health = degraded;
     HttpResponse<String> response = send("GET", "/healthz");
 
@@ -101,7 +101,7 @@ final class MetricsServerTest {
   }
 
   @Test
-  void onlyGetIsTaken() throws Exception {
+  void rejectsMethodsOtherThanGet() throws Exception {
     HttpResponse<String> response = send("POST", "/metrics");
 
     assertThat(response.statusCode()).isEqualTo(405);

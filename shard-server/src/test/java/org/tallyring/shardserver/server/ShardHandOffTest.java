@@ -42,7 +42,7 @@ import org.tallyring.shardserver.ownership.RangeSettings;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
-/** Shards that join others, on a real journal. */
+/** Tests shards that join a running cluster, with a real journal. */
 final class ShardHandOffTest {
 
   private static final RangeTable TABLE = new RangeTable(8);
@@ -51,22 +51,23 @@ final class ShardHandOffTest {
   private static final String HOST = "127.0.0.1";
 
   @TempDir Path directory;
-  private final List<AutoCloseable> parts = new ArrayList<>();
+  private final List<AutoCloseable> resources = new ArrayList<>();
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private String zooKeeper = "";
 
   @BeforeEach
-  void startWhatShardsNeed() throws Exception {
+  void startZooKeeperAndBookie() throws Exception {
     TestingServer server = LocalZooKeeper.start(directory);
-    parts.add(server);
+    resources.add(server);
     zooKeeper = server.getConnectString();
-    parts.add(JournalBookie.start(BookieSettings.embedded(directory.resolve("bookie"), zooKeeper)));
+    resources.add(
+        JournalBookie.start(BookieSettings.embedded(directory.resolve("bookie"), zooKeeper)));
   }
 
   @AfterEach
   void stop() throws Exception {
-    for (int i = parts.size() - 1; i >= 0; i--) {
-      parts.get(i).close();
+    for (int i = resources.size() - 1; i >= 0; i--) {
+      resources.get(i).close();
     }
   }
 
@@ -78,12 +79,12 @@ final class ShardHandOffTest {
     Coordination coordination =
         CuratorCoordination.connect(
             new CoordinationSettings(zooKeeper, "test", 4_000, TABLE.rangeCount()));
-    parts.add(coordination);
+    resources.add(coordination);
     BookKeeperJournals journals =
         BookKeeperJournals.connect(
             JournalSettings.defaults("test", zooKeeper).withSingleMachine(true),
             coordination.ranges());
-    parts.add(journals);
+    resources.add(journals);
     ShardServer shard =
         ShardServer.start(
             new ShardServerSettings(
@@ -93,12 +94,12 @@ final class ShardHandOffTest {
             journals.archive(),
             clock,
             registry);
-    parts.add(shard);
+    resources.add(shard);
     return shard;
   }
 
   @Test
-  void aSecondShardOfOneIdIsRefusedAndTheFirstGoesOn() throws Exception {
+  void rejectsADuplicateShardIdAndKeepsTheFirstShardServing() throws Exception {
     ShardServer first = start("shard-1");
     await().atMost(Duration.ofSeconds(30)).until(() -> first.health() == ShardHealth.SERVING);
 
@@ -114,7 +115,7 @@ final class ShardHandOffTest {
   }
 
   @Test
-  void aShardWhoseClockIsMinutesOffIsRefusedAndOneWhoseClockIsSecondsOffSaysSo() throws Exception {
+  void rejectsLargeClockSkewAndReportsSmallSkew() throws Exception {
     ShardServer first = start("shard-1");
     await().atMost(Duration.ofSeconds(30)).until(() -> first.health() == ShardHealth.SERVING);
 
@@ -130,13 +131,13 @@ final class ShardHandOffTest {
         .isBetween(4.5, 5.5);
   }
 
-  /** Writes to one range, one batch at a time, each until it is known to be applied. */
+  /** Writes to one range, one batch at a time, retrying each until it is acknowledged. */
   private static final class Writer implements StreamObserver<RecordStreamResponse> {
     private final int rangeId;
     private final List<String> keys;
     private final StreamObserver<RecordStreamRequest> stream;
     private long sequence;
-    private long answeredAt = System.nanoTime();
+    private long lastAckAt = System.nanoTime();
     private long longestGap;
     private boolean stopped;
     private final CompletableFuture<Long> done = new CompletableFuture<>();
@@ -180,12 +181,12 @@ final class ShardHandOffTest {
     }
 
     @Override
-    public synchronized void onNext(RecordStreamResponse answer) {
-      if (answer.getOutcome() == Outcome.OUTCOME_APPLIED
-          || answer.getOutcome() == Outcome.OUTCOME_DUPLICATE) {
+    public synchronized void onNext(RecordStreamResponse response) {
+      if (response.getOutcome() == Outcome.OUTCOME_APPLIED
+          || response.getOutcome() == Outcome.OUTCOME_DUPLICATE) {
         long now = System.nanoTime();
-        longestGap = Math.max(longestGap, now - answeredAt);
-        answeredAt = now;
+        longestGap = Math.max(longestGap, now - lastAckAt);
+        lastAckAt = now;
         next();
       } else {
         CompletableFuture.delayedExecutor(5, TimeUnit.MILLISECONDS).execute(this::send);
@@ -227,13 +228,13 @@ final class ShardHandOffTest {
   }
 
   @Test
-  void aShardThatJoinsTakesItsShareWhileItIsWrittenToAndNothingIsLost() throws Exception {
+  void aJoiningShardTakesItsShareUnderLoadWithoutLosingIncrements() throws Exception {
     ShardServer first = start("shard-1");
     await().atMost(Duration.ofSeconds(30)).until(() -> first.health().isServing());
     ManagedChannel channel =
         Grpc.newChannelBuilder(HOST + ":" + first.port(), InsecureChannelCredentials.create())
             .build();
-    parts.add(channel::shutdownNow);
+    resources.add(channel::shutdownNow);
     List<List<String>> keys = keysOfEachRange();
     List<Writer> writers = new ArrayList<>();
     for (int rangeId = 0; rangeId < TABLE.rangeCount(); rangeId++) {

@@ -20,7 +20,7 @@ final class WriteOutagesTest {
   private final Set<Integer> failing = new HashSet<>();
   private final WriteOutages outages = new WriteOutages("a", range -> !failing.contains(range));
 
-  /** Shard a owns the ranges 0 and 1, and shard b the range 2. */
+  /** Shard a owns ranges 0 and 1, and shard b owns range 2. */
   private static ClusterView view(Member other) {
     return view(other, servedBy("a"));
   }
@@ -55,7 +55,7 @@ final class WriteOutagesTest {
   }
 
   @Test
-  void aRecoveringRangeIsUnservedButNoOutage() {
+  void aRecoveringRangeIsUnservedButNotAnOutage() {
     ClusterView view =
         view(Member.getDefaultInstance(), RangeRecord.newBuilder().setOwner("a").build());
     failing.add(0);

@@ -10,25 +10,25 @@ import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * Which events a watcher wants.
+ * Selects the events that a watcher receives.
  *
- * @param namespace the only namespace; empty for all
- * @param kinds the kinds; never empty
- * @param hitRate which share of the increments is told as hits, 0 to 1
- * @param kept how many of the newest events that each range keeps a new watcher is told first
+ * @param namespace empty for all namespaces
+ * @param kinds never empty
+ * @param hitRate the fraction of increments that are sampled as hits, 0 to 1
+ * @param kept how many of each range's most recent retained events a new watcher receives first
  */
 public record EventFilter(String namespace, Set<EventKind> kinds, double hitRate, int kept) {
 
-  /** How many events a message carries at most. */
-  private static final int MESSAGE_EVENTS = 256;
+  /** The maximum number of events per message. */
+  private static final int MAX_EVENTS_PER_MESSAGE = 256;
 
   private static final int MAX_KEPT = 1_000;
 
   /**
-   * Reads what a request says.
+   * Builds a filter from the fields of a request.
    *
    * @param kinds empty for all
-   * @throws io.grpc.StatusRuntimeException if it makes no sense
+   * @throws io.grpc.StatusRuntimeException if a field is invalid
    */
   public static EventFilter of(String namespace, List<EventKind> kinds, double hitRate, int kept) {
     String violation = namespace.isEmpty() ? null : NameRules.violation("namespace", namespace);
@@ -43,7 +43,7 @@ public record EventFilter(String namespace, Set<EventKind> kinds, double hitRate
             "kinds: " + kind + " (expected: an EventKind)");
       }
     }
-    // Not a number is in no order.
+    // Negated, so that NaN is rejected too.
     if (!(hitRate >= 0 && hitRate <= 1)) {
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -65,9 +65,9 @@ public record EventFilter(String namespace, Set<EventKind> kinds, double hitRate
         namespace, wanted, wanted.contains(EventKind.EVENT_KIND_HIT_RECORDED) ? hitRate : 0, kept);
   }
 
-  /** Asks a range for what comes after an event, of which the sampled hits only from now on. */
+  /** The query for a range's events after the given number. Sampled hits start from now. */
   EventQuery after(long number) {
     return new EventQuery(
-        number, EventQuery.NEWEST, namespace, kinds, hitRate, MESSAGE_EVENTS, kept);
+        number, EventQuery.NEWEST, namespace, kinds, hitRate, MAX_EVENTS_PER_MESSAGE, kept);
   }
 }

@@ -28,16 +28,16 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 
 /**
- * One watcher of all ranges: a stream to each owner, this shard among them, put together.
+ * Serves one cluster-wide watch by merging a stream from each range owner, including this shard.
  *
- * <p><b>Positions.</b> For each range the number of the last event that was handed to the watcher.
- * A stream that ends, or whose shard got other ranges, is opened anew with them; what was on its
- * way in the old one is dropped and comes again. So the watcher gets each event once.
+ * <p><b>Positions.</b> The watch tracks the number of the last event sent for each range. A stream
+ * that ends, or whose shard's ranges change, is reopened from those positions. Messages in flight
+ * on the old stream are dropped and sent again, so the watcher receives each event once.
  *
- * <p><b>Flow control.</b> An owner is asked for one message at a time, and for the next when the
- * watcher took it. So a message per owner is all that waits here.
+ * <p><b>Flow control.</b> The next message is requested from an owner only after the previous one
+ * has been sent to the watcher, so at most one message per owner is buffered.
  *
- * <p>Everything runs on one executor that does one thing at a time.
+ * <p>Confined to one serial executor.
  */
 final class EventWatch {
 
@@ -53,21 +53,21 @@ final class EventWatch {
 
   private final Map<Integer, Long> positions;
 
-  /** Ranges whose position is the token's word so far. */
+  /** Ranges whose position comes from the resume token and has not been confirmed by an owner. */
   private final Set<Integer> unconfirmed;
 
   private final Map<String, OwnerStream> streams = new HashMap<>();
   private Map<String, Set<Integer>> owned = Map.of();
   private boolean reopening;
-  private boolean tokenTold;
+  private boolean tokenSent;
   private boolean ended;
 
   /**
-   * A watch that tells nothing before it is told a view, see {@link #follow}.
+   * Sends nothing before the first {@link #follow}.
    *
-   * @param positions where to go on; a range that is not in it is watched from now on
-   * @param peers calls to a shard, by address
-   * @param onEnd told when it ended, at least once
+   * @param positions where to resume; a range without one is watched from now on
+   * @param peers returns a stub for a shard's address
+   * @param onEnd called at least once when the watch ends
    */
   EventWatch(
       String cluster,
@@ -87,11 +87,11 @@ final class EventWatch {
     this.peers = peers;
     this.executor = executor;
     this.onEnd = onEnd;
-    call.setOnReadyHandler(() -> run(this::handOver));
+    call.setOnReadyHandler(() -> run(this::flush));
     call.setOnCancelHandler(() -> run(this::end));
   }
 
-  /** A step that fails is a defect, and must not leave a watcher waiting for ever. */
+  /** Fails the watch if a step throws, so that a bug does not leave the watcher waiting forever. */
   private void run(Runnable step) {
     executor.execute(
         () -> {
@@ -103,7 +103,7 @@ final class EventWatch {
         });
   }
 
-  /** Follows the ranges to their owners in a view. */
+  /** Reopens streams to match the range owners in a view. */
   void follow(ClusterView view) {
     Map<String, Set<Integer>> byAddress = new TreeMap<>();
     for (int rangeId = 0; rangeId < rangeCount; rangeId++) {
@@ -122,15 +122,15 @@ final class EventWatch {
         });
   }
 
-  /** Ends the watch from this side. */
-  void fail(Throwable why) {
-    run(() -> failNow(why));
+  /** Ends the watch with an error. */
+  void fail(Throwable error) {
+    run(() -> failNow(error));
   }
 
-  private void failNow(Throwable why) {
+  private void failNow(Throwable error) {
     if (!ended) {
       end();
-      call.onError(why);
+      call.onError(error);
     }
   }
 
@@ -145,7 +145,7 @@ final class EventWatch {
 
   private void reconcile() {
     if (ended) {
-      // Before it was begun, perhaps.
+      // The watch may have ended before it was registered.
       onEnd.accept(this);
       return;
     }
@@ -153,11 +153,11 @@ final class EventWatch {
         .values()
         .removeIf(
             stream -> {
-              boolean wrong = !stream.ranges.equals(owned.get(stream.address));
-              if (wrong) {
+              boolean stale = !stream.ranges.equals(owned.get(stream.address));
+              if (stale) {
                 stream.cancel();
               }
-              return wrong;
+              return stale;
             });
     owned.forEach(
         (address, ranges) -> {
@@ -186,7 +186,7 @@ final class EventWatch {
     peers.apply(address).watchRangeEvents(request.build(), stream);
   }
 
-  private void closed(OwnerStream stream, @Nullable Throwable failure) {
+  private void onStreamClosed(OwnerStream stream, @Nullable Throwable failure) {
     if (ended || !streams.remove(stream.address, stream)) {
       return;
     }
@@ -208,11 +208,11 @@ final class EventWatch {
     }
   }
 
-  private void handOver() {
-    List.copyOf(streams.values()).forEach(OwnerStream::handOver);
+  private void flush() {
+    List.copyOf(streams.values()).forEach(OwnerStream::flush);
   }
 
-  private void hand(WatchRangeEventsResponse message) {
+  private void forward(WatchRangeEventsResponse message) {
     int rangeId = message.getPosition().getRangeId();
     long number = message.getPosition().getNumber();
     unconfirmed.remove(rangeId);
@@ -221,7 +221,7 @@ final class EventWatch {
     boolean complete = positions.size() == rangeCount;
     if (message.getEventsCount() == 0
         && !message.hasGap()
-        && !(complete && (moved || !tokenTold))) {
+        && !(complete && (moved || !tokenSent))) {
       return;
     }
     WatchEventsResponse.Builder response =
@@ -230,13 +230,13 @@ final class EventWatch {
       response.addGaps(message.getGap());
     }
     if (complete) {
-      tokenTold = true;
+      tokenSent = true;
       response.setResumeToken(ResumeToken.of(cluster, positions));
     }
     call.onNext(response.build());
   }
 
-  /** The error of a shard that stops; the watch goes on at another one. */
+  /** The error that a stopping shard sends; the watcher resumes at another shard. */
   static Throwable stopping() {
     return Errors.of(
         Code.UNAVAILABLE,
@@ -244,14 +244,14 @@ final class EventWatch {
         "this shard is stopping. Reconnect to another shard with the resume token");
   }
 
-  /** What one owner tells of its ranges. */
+  /** The event stream from one owner. */
   private final class OwnerStream
       implements ClientResponseObserver<WatchRangeEventsRequest, WatchRangeEventsResponse> {
 
     final String address;
     final Set<Integer> ranges;
     private @Nullable ClientCallStreamObserver<WatchRangeEventsRequest> owner;
-    private @Nullable WatchRangeEventsResponse held;
+    private @Nullable WatchRangeEventsResponse buffered;
 
     OwnerStream(String address, Set<Integer> ranges) {
       this.address = address;
@@ -268,28 +268,28 @@ final class EventWatch {
     public void onNext(WatchRangeEventsResponse message) {
       run(
           () -> {
-            held = message;
-            handOver();
+            buffered = message;
+            flush();
           });
     }
 
-    void handOver() {
-      if (held != null && owner != null && streams.get(address) == this && call.isReady()) {
-        WatchRangeEventsResponse message = held;
-        held = null;
-        hand(message);
+    void flush() {
+      if (buffered != null && owner != null && streams.get(address) == this && call.isReady()) {
+        WatchRangeEventsResponse message = buffered;
+        buffered = null;
+        forward(message);
         owner.request(1);
       }
     }
 
     @Override
     public void onError(Throwable failure) {
-      run(() -> closed(this, failure));
+      run(() -> onStreamClosed(this, failure));
     }
 
     @Override
     public void onCompleted() {
-      run(() -> closed(this, null));
+      run(() -> onStreamClosed(this, null));
     }
 
     void cancel() {

@@ -19,14 +19,14 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.ownership.quota.Quota;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 
-/** The watchers of all ranges that came to this shard. Thread-safe. */
+/** Tracks the cluster-wide watches that this shard serves. Thread-safe. */
 public final class EventWatches {
 
-  /** When to try again while too many watch a namespace. */
-  private static final Duration FULL_DELAY = Duration.ofSeconds(5);
+  /** The retry delay when a namespace has reached its watcher limit. */
+  private static final Duration LIMIT_RETRY_DELAY = Duration.ofSeconds(5);
 
-  /** The uid of no namespace. */
-  private static final long OF_ALL = 0;
+  /** The quota key for watches of all namespaces. No namespace has this uid. */
+  private static final long ALL_NAMESPACES = 0;
 
   private final String cluster;
   private final ClusterWatch watch;
@@ -35,15 +35,15 @@ public final class EventWatches {
   private final ScheduledExecutorService executor;
   private final Quotas quotas;
 
-  /** With what each is counted in. */
+  /** Each watch, with the quota that it is charged to. */
   private final Map<EventWatch, Quota> watches = new ConcurrentHashMap<>();
 
   /**
-   * No watchers yet.
+   * Starts following the cluster.
    *
-   * @param peers calls to a shard, by address; this shard among them
-   * @param executor does one thing at a time
-   * @param quotas how many may watch a namespace
+   * @param peers returns a stub for a shard's address, including this shard's
+   * @param executor must run tasks serially
+   * @param quotas limits the watchers per namespace
    */
   public EventWatches(
       String cluster,
@@ -62,9 +62,9 @@ public final class EventWatches {
   }
 
   /**
-   * Takes a watcher. To be called while its call is being accepted.
+   * Starts a watch. Must be called from the gRPC method, before it returns.
    *
-   * @throws io.grpc.StatusRuntimeException if the request makes no sense
+   * @throws io.grpc.StatusRuntimeException if the request is invalid
    */
   public void begin(
       WatchEventsRequest request, ServerCallStreamObserver<WatchEventsResponse> call) {
@@ -79,10 +79,11 @@ public final class EventWatches {
         request.getResumeToken().isEmpty()
             ? new HashMap<>()
             : ResumeToken.positions(cluster, rangeCount, request.getResumeToken());
-    EventWatch begun =
-        new EventWatch(cluster, rangeCount, filter, positions, call, peers, executor, this::ended);
+    EventWatch eventWatch =
+        new EventWatch(
+            cluster, rangeCount, filter, positions, call, peers, executor, this::onEnded);
     if (filter.namespace().isEmpty()) {
-      follow(begun, quotas.of(OF_ALL));
+      follow(eventWatch, quotas.of(ALL_NAMESPACES));
       return;
     }
     namespaces
@@ -90,31 +91,32 @@ public final class EventWatches {
         .whenComplete(
             (found, failure) -> {
               if (failure != null) {
-                begun.fail(Calls.toStatus(failure));
+                eventWatch.fail(Calls.toStatus(failure));
                 return;
               }
               Quota quota = quotas.of(found);
               if (quota.takeWatcher(found.getLimits())) {
-                follow(begun, quota);
+                follow(eventWatch, quota);
               } else {
-                begun.fail(LimitErrors.busy(found, NamespaceLimit.MAX_WATCHERS, FULL_DELAY));
+                eventWatch.fail(
+                    LimitErrors.busy(found, NamespaceLimit.MAX_WATCHERS, LIMIT_RETRY_DELAY));
               }
             });
   }
 
-  private void follow(EventWatch begun, Quota quota) {
-    watches.put(begun, quota);
-    begun.follow(watch.view());
+  private void follow(EventWatch eventWatch, Quota quota) {
+    watches.put(eventWatch, quota);
+    eventWatch.follow(watch.view());
   }
 
-  private void ended(EventWatch watcher) {
+  private void onEnded(EventWatch watcher) {
     Quota quota = watches.remove(watcher);
     if (quota != null) {
       quota.giveBackWatcher();
     }
   }
 
-  /** Ends all watches, so that watchers turn to another shard while this one stops. */
+  /** Ends all watches, so that watchers reconnect to another shard while this one stops. */
   public void close() {
     watches.keySet().forEach(each -> each.fail(EventWatch.stopping()));
   }

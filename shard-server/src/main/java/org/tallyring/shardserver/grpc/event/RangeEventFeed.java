@@ -22,31 +22,34 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.ownership.EventSource;
 
 /**
- * One watcher of ranges held here.
+ * Streams the events of this shard's ranges to one watcher.
  *
- * <p><b>Flow control.</b> Events wait in their range until the call can take a message; one page is
- * on its way at a time. A watcher that stops reading costs one page and a few numbers, the range
- * forgets its oldest events as ever, and the next page says how many those were.
+ * <p><b>Flow control.</b> Events stay in their range until the call is ready, and one page is in
+ * flight at a time. A stalled watcher costs one page and its cursors. The range evicts its oldest
+ * events as usual, and the next page reports how many were missed.
  *
- * <p>Everything here runs on one executor that does one thing at a time. Ranges take turns.
+ * <p>Confined to one serial executor. Ranges are read round-robin.
  */
 public final class RangeEventFeed {
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
-  /** A position is told without events when it moved this far: well within what a range keeps. */
-  private static final int SILENT_EVENTS = 1024;
+  /**
+   * A position is sent without events once it has advanced this far, well within a range's
+   * retention.
+   */
+  private static final int POSITION_UPDATE_INTERVAL = 1024;
 
   private final IntFunction<Optional<EventSource>> sources;
   private final EventFilter filter;
   private final ServerCallStreamObserver<WatchRangeEventsResponse> call;
   private final Executor executor;
-  private final List<Place> places = new ArrayList<>();
-  private final ArrayDeque<Place> waiting = new ArrayDeque<>();
+  private final List<Cursor> cursors = new ArrayList<>();
+  private final ArrayDeque<Cursor> readQueue = new ArrayDeque<>();
   private boolean reading;
   private boolean ended;
 
-  /** A feed that tells nothing before {@link #begin}. */
+  /** Sends nothing before {@link #begin}. */
   public RangeEventFeed(
       IntFunction<Optional<EventSource>> sources,
       EventFilter filter,
@@ -58,18 +61,18 @@ public final class RangeEventFeed {
     this.executor = executor;
   }
 
-  /** Where the watcher is in one range. */
-  private final class Place {
+  /** The watcher's position in one range. */
+  private final class Cursor {
     final int rangeId;
     final EventSource source;
     final Runnable listener = this::wake;
-    final AtomicBoolean waking = new AtomicBoolean();
+    final AtomicBoolean wakeScheduled = new AtomicBoolean();
     EventQuery next;
-    boolean begun;
-    boolean isWaiting;
-    long toldNumber;
+    boolean positionSent;
+    boolean queued;
+    long lastSentNumber;
 
-    Place(EventPosition position, EventSource source) {
+    Cursor(EventPosition position, EventSource source) {
       rangeId = position.getRangeId();
       this.source = source;
       next = filter.after(position.hasNumber() ? position.getNumber() : EventQuery.NEWEST);
@@ -77,18 +80,18 @@ public final class RangeEventFeed {
 
     /** Called on the range's loop. */
     private void wake() {
-      if (waking.compareAndSet(false, true)) {
+      if (wakeScheduled.compareAndSet(false, true)) {
         run(
             () -> {
-              waking.set(false);
-              await(this);
+              wakeScheduled.set(false);
+              enqueue(this);
               pump();
             });
       }
     }
   }
 
-  /** A step that fails is a defect, and must not leave a watcher waiting for ever. */
+  /** Fails the feed if a step throws, so that a bug does not leave the watcher waiting forever. */
   private void run(Runnable step) {
     executor.execute(
         () -> {
@@ -100,7 +103,7 @@ public final class RangeEventFeed {
         });
   }
 
-  /** Begins. To be called while the call is being accepted. */
+  /** Starts the feed. Must be called from the gRPC method, before it returns. */
   public void begin(List<EventPosition> positions) {
     call.setOnReadyHandler(() -> run(this::pump));
     call.setOnCancelHandler(() -> run(this::end));
@@ -114,35 +117,35 @@ public final class RangeEventFeed {
         fail(notServed(position.getRangeId()));
         return;
       }
-      Place place = new Place(position, source.get());
-      places.add(place);
-      await(place);
-      place.source.listen(place.listener, filter.hitRate());
+      Cursor cursor = new Cursor(position, source.get());
+      cursors.add(cursor);
+      enqueue(cursor);
+      cursor.source.listen(cursor.listener, filter.hitRate());
     }
     pump();
   }
 
-  private void await(Place place) {
-    if (!place.isWaiting) {
-      place.isWaiting = true;
-      waiting.add(place);
+  private void enqueue(Cursor cursor) {
+    if (!cursor.queued) {
+      cursor.queued = true;
+      readQueue.add(cursor);
     }
   }
 
   private void pump() {
-    if (ended || reading || waiting.isEmpty() || !call.isReady()) {
+    if (ended || reading || readQueue.isEmpty() || !call.isReady()) {
       return;
     }
-    Place place = waiting.remove();
-    place.isWaiting = false;
+    Cursor cursor = readQueue.remove();
+    cursor.queued = false;
     reading = true;
-    place
+    cursor
         .source
-        .events(place.next)
-        .whenComplete((page, failure) -> run(() -> took(place, page, failure)));
+        .events(cursor.next)
+        .whenComplete((page, failure) -> run(() -> onPage(cursor, page, failure)));
   }
 
-  private void took(Place place, @Nullable EventPage page, @Nullable Throwable failure) {
+  private void onPage(Cursor cursor, @Nullable EventPage page, @Nullable Throwable failure) {
     reading = false;
     if (ended) {
       return;
@@ -150,57 +153,57 @@ public final class RangeEventFeed {
     if (failure != null) {
       fail(Calls.toStatus(failure));
     } else if (page == null) {
-      fail(notServed(place.rangeId));
+      fail(notServed(cursor.rangeId));
     } else {
-      send(place, page);
+      send(cursor, page);
       pump();
     }
   }
 
-  private void send(Place place, EventPage page) {
-    long asked = place.next.afterNumber();
-    if (asked != EventQuery.NEWEST && asked > page.number()) {
-      fail(ResumeToken.tooFar(place.rangeId));
+  private void send(Cursor cursor, EventPage page) {
+    long requested = cursor.next.afterNumber();
+    if (requested != EventQuery.NEWEST && requested > page.number()) {
+      fail(ResumeToken.aheadOfRange(cursor.rangeId));
       return;
     }
-    place.next = place.next.after(page.number(), page.hit());
+    cursor.next = cursor.next.after(page.number(), page.hit());
     if (page.more()) {
-      await(place);
+      enqueue(cursor);
     }
     WatchRangeEventsResponse.Builder message = WatchRangeEventsResponse.newBuilder();
     if (page.missed() > 0 || page.missedHits() > 0) {
       message.setGap(
           EventGap.newBuilder()
-              .setRangeId(place.rangeId)
+              .setRangeId(cursor.rangeId)
               .setMissed(page.missed())
               .setMissedHits(page.missedHits()));
     }
     message.addAllEvents(page.events());
-    if (place.begun
+    if (cursor.positionSent
         && !message.hasGap()
         && message.getEventsCount() == 0
-        && page.number() - place.toldNumber < SILENT_EVENTS) {
+        && page.number() - cursor.lastSentNumber < POSITION_UPDATE_INTERVAL) {
       return;
     }
-    place.begun = true;
-    place.toldNumber = page.number();
+    cursor.positionSent = true;
+    cursor.lastSentNumber = page.number();
     call.onNext(
         message
             .setPosition(
-                EventPosition.newBuilder().setRangeId(place.rangeId).setNumber(page.number()))
+                EventPosition.newBuilder().setRangeId(cursor.rangeId).setNumber(page.number()))
             .build());
   }
 
-  private void fail(Throwable why) {
+  private void fail(Throwable error) {
     if (!ended) {
       end();
-      call.onError(why);
+      call.onError(error);
     }
   }
 
   private void end() {
     ended = true;
-    places.forEach(place -> place.source.unlisten(place.listener));
+    cursors.forEach(cursor -> cursor.source.unlisten(cursor.listener));
   }
 
   private static Throwable notServed(int rangeId) {

@@ -14,8 +14,8 @@ import org.tallyring.proto.internal.v1.EventPositions;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * What a watcher of all ranges shows to go on where it was: the number of the last event of each
- * range, with the cluster's name and a checksum, as text that needs no quoting anywhere.
+ * Encodes where a cluster-wide watch resumes: the last event number of each range, the cluster name
+ * and a checksum, in URL-safe Base64.
  */
 public final class ResumeToken {
 
@@ -23,7 +23,7 @@ public final class ResumeToken {
 
   private ResumeToken() {}
 
-  /** The token of these positions: by range, the number of the last event seen. */
+  /** Encodes the number of the last event seen in each range. */
   public static String of(String cluster, Map<Integer, Long> positions) {
     EventPositions.Builder content = EventPositions.newBuilder().setCluster(cluster);
     new TreeMap<>(positions)
@@ -42,9 +42,9 @@ public final class ResumeToken {
   }
 
   /**
-   * The positions in a token.
+   * Decodes a token.
    *
-   * @throws StatusRuntimeException if it is not one of this cluster
+   * @throws StatusRuntimeException if it is malformed or from another cluster
    */
   static Map<Integer, Long> positions(String cluster, int rangeCount, String token) {
     EventPositions content = content(token);
@@ -88,14 +88,14 @@ public final class ResumeToken {
     return bad("malformed (expected: the token exactly as received)");
   }
 
-  /** The range never had as many events as the token says. */
-  static StatusRuntimeException tooFar(int rangeId) {
+  /** The error for a position beyond the range's last event. */
+  static StatusRuntimeException aheadOfRange(int rangeId) {
     return bad(
         "ahead of the last event of range " + rangeId + " (expected: a token of this cluster)");
   }
 
-  private static StatusRuntimeException bad(String what) {
-    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_RESUME_TOKEN, FIELD, FIELD + ": " + what);
+  private static StatusRuntimeException bad(String problem) {
+    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_RESUME_TOKEN, FIELD, FIELD + ": " + problem);
   }
 
   private static int checksum(byte[] bytes) {

@@ -16,7 +16,7 @@ public final class DefinitionEdits {
 
   private DefinitionEdits() {}
 
-  /** Sets the durations that a request has. */
+  /** Sets the durations that are present in a request. */
   public static NamespaceDefinition update(
       NamespaceDefinition stored, UpdateNamespaceRequest request) {
     NamespaceDefinition.Builder next = stored.toBuilder();
@@ -25,7 +25,6 @@ public final class DefinitionEdits {
     return next.build();
   }
 
-  /** Removes a metric. */
   public static NamespaceDefinition deleteMetric(NamespaceDefinition stored, String metric) {
     int index = indexOf(stored, metric);
     List<String> rules =
@@ -47,11 +46,11 @@ public final class DefinitionEdits {
         .build();
   }
 
-  private static RuntimeException inUse(String metric, String why) {
+  private static RuntimeException inUse(String metric, String reason) {
     return Errors.of(
         Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_METRIC_IN_USE,
-        "cannot delete metric " + metric + ": " + why);
+        "cannot delete metric " + metric + ": " + reason);
   }
 
   /** Appends a label to a metric that lacks it. */
@@ -69,7 +68,7 @@ public final class DefinitionEdits {
 
   private static int indexOf(NamespaceDefinition stored, String metric) {
     NameChecks.check("metric", metric);
-    int index = NamespaceEditor.placeOf(stored, metric);
+    int index = NamespaceEditor.metricIndex(stored, metric);
     if (index < 0) {
       throw NamespaceDirectory.metricNotFound(stored, metric);
     }

@@ -7,7 +7,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** Refuses to wait for increments, or to keep what they did, for too short or too long a time. */
+/** Validates a namespace's lateness, retention, deduplication window and key TTL. */
 final class DurationChecks {
 
   private static final long HOUR_MILLIS = 3_600_000L;
@@ -25,7 +25,7 @@ final class DurationChecks {
 
   private DurationChecks() {}
 
-  /** Checks the durations of a definition, those left unsaid by their defaults. */
+  /** Validates the effective durations, using defaults for those that are unset. */
   static void check(NamespaceDefinition definition) {
     checkMillis("lateness_millis", Namespaces.latenessMillis(definition), 0, MAX_LATENESS_MILLIS);
     checkRetention(definition);
@@ -37,7 +37,7 @@ final class DurationChecks {
     checkKeyTtl(definition);
   }
 
-  /** Stock that is not sold for a while must not vanish, so a TTL excludes a minimum. */
+  /** A TTL cannot be combined with a minimum: unsold stock, for example, must not expire. */
   static void checkKeyTtl(NamespaceDefinition definition) {
     if (!definition.hasKeyTtlMillis()) {
       return;
@@ -56,7 +56,7 @@ final class DurationChecks {
     }
   }
 
-  /** A finer level must not outlive a coarser one: spans are answered from both together. */
+  /** A finer resolution must not outlive a coarser one, because span queries combine both. */
   private static void checkRetention(NamespaceDefinition definition) {
     long minute = Namespaces.minuteRetentionMillis(definition);
     long hour = Namespaces.hourRetentionMillis(definition);
@@ -68,9 +68,9 @@ final class DurationChecks {
     checkOrder("retention.day_millis", day, "hour_millis", hour);
   }
 
-  private static void checkMillis(String field, long millis, long lowest, long highest) {
-    if (millis < lowest || millis > highest) {
-      throw badParameter(field, millis, lowest + ".." + highest);
+  private static void checkMillis(String field, long millis, long min, long max) {
+    if (millis < min || millis > max) {
+      throw badParameter(field, millis, min + ".." + max);
     }
   }
 

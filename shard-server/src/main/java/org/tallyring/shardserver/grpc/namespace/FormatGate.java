@@ -11,20 +11,20 @@ import org.tallyring.shardserver.history.StorageFormat;
 
 /**
  * Rejects definitions that need storage format 3 while some live shard cannot read it. Such a shard
- * would replay the journal to another state: without sketches by label, and with unfiltered rules.
- * It would also ignore a scale and a minimum.
+ * would replay the journal to a different state: without sketches by label, and with unfiltered
+ * rules. It would also ignore a scale and a minimum.
  */
 public final class FormatGate {
 
   private final IntSupplier readableFormat;
 
-  /** A gate that follows the newest storage format that every live shard reads. */
+  /** Creates a gate from a supplier of the newest storage format that every live shard reads. */
   public FormatGate(IntSupplier readableFormat) {
     this.readableFormat = readableFormat;
   }
 
   /**
-   * Checks what a change adds.
+   * Checks the features that a change adds.
    *
    * @param stored the default instance for a new namespace
    */
@@ -40,7 +40,7 @@ public final class FormatGate {
       require("deleting a metric");
     }
     for (MetricDefinition metric : changed.getMetricsList()) {
-      int index = NamespaceEditor.placeOf(stored, metric.getName());
+      int index = NamespaceEditor.metricIndex(stored, metric.getName());
       if (index >= 0 && stored.getMetrics(index).getLabelsCount() < metric.getLabelsCount()) {
         require("adding a label");
       }
@@ -84,11 +84,11 @@ public final class FormatGate {
     }
   }
 
-  private static RuntimeException rejection(ErrorReason reason, String what) {
+  private static RuntimeException rejection(ErrorReason reason, String feature) {
     return Errors.of(
         Code.FAILED_PRECONDITION,
         reason,
-        what
+        feature
             + " need storage format 3, which some live shard cannot read. Upgrade every shard, then retry");
   }
 }

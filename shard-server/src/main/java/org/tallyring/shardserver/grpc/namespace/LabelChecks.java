@@ -13,12 +13,11 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.name.NameRules;
 
-/** Refuses labels that metrics cannot have. */
+/** Validates the labels of metrics. */
 final class LabelChecks {
 
   private LabelChecks() {}
 
-  /** Checks the labels of all metrics of a namespace. */
   static void check(List<MetricDefinition> metrics) {
     Set<String> names = metrics.stream().map(MetricDefinition::getName).collect(Collectors.toSet());
     metrics.forEach(metric -> check(metric, names));
@@ -45,7 +44,7 @@ final class LabelChecks {
         throw Errors.invalid(ErrorReason.ERROR_REASON_BAD_LABEL, "metrics.labels", violation);
       }
       if (metrics.contains(label)) {
-        // A condition on a label and one on a metric look alike.
+        // A filter on a label has the same syntax as a filter on a metric.
         throw bad(label + " is a metric (expected: a name that no metric of the namespace has)");
       }
       if (!seen.add(label)) {
@@ -54,7 +53,9 @@ final class LabelChecks {
     }
   }
 
-  /** Rejects other labels for an existing metric. It may have got more since the caller made it. */
+  /**
+   * Rejects different labels for an existing metric. Labels that were appended later are allowed.
+   */
   static void checkSame(MetricDefinition stored, MetricDefinition wanted) {
     if (Collections.indexOfSubList(stored.getLabelsList(), wanted.getLabelsList()) != 0) {
       throw Errors.of(
@@ -84,7 +85,8 @@ final class LabelChecks {
     }
   }
 
-  private static RuntimeException bad(String what) {
-    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_LABEL, "metrics.labels", "labels: " + what);
+  private static RuntimeException bad(String problem) {
+    return Errors.invalid(
+        ErrorReason.ERROR_REASON_BAD_LABEL, "metrics.labels", "labels: " + problem);
   }
 }

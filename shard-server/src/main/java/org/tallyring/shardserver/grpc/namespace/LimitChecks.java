@@ -9,15 +9,15 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 
-/** Refuses limits that a namespace cannot have, and what its limits leave no room for. */
+/** Validates namespace limits, and enforces the limit on metrics. */
 final class LimitChecks {
 
-  /** JSON has every whole number up to here, and nobody comes near. */
+  /** JSON numbers represent every integer up to this exactly, and no real limit comes close. */
   private static final long MAX_LIMIT = 1_000_000_000_000_000L;
 
   private LimitChecks() {}
 
-  /** Checks those that are set. */
+  /** Validates the limits that are set. */
   static void check(NamespaceLimits limits) {
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       long value = limit.of(limits);
@@ -29,7 +29,7 @@ final class LimitChecks {
       }
     }
     if (!limits.getUnknownFields().asMap().isEmpty()) {
-      // One of a later version; to store it and not to hold anybody to it would be a trap.
+      // A limit from a later release. Storing it without enforcing it would mislead the operator.
       throw Errors.invalid(
           ErrorReason.ERROR_REASON_BAD_PARAMETER,
           "limits",
@@ -37,7 +37,7 @@ final class LimitChecks {
     }
   }
 
-  /** The limit of a name that a user gave, to be taken away. */
+  /** Looks up a limit that a request removes; rejects an unknown name. */
   static NamespaceLimit named(String name) {
     return NamespaceLimit.named(name)
         .orElseThrow(
@@ -54,8 +54,11 @@ final class LimitChecks {
         .collect(Collectors.joining(", "));
   }
 
-  /** Refuses a further metric; a limit that came later leaves those that are there. */
-  static void checkRoom(NamespaceDefinition definition) {
+  /**
+   * Rejects a new metric that exceeds the limit. Lowering the limit does not affect existing
+   * metrics.
+   */
+  static void checkMetricLimit(NamespaceDefinition definition) {
     NamespaceLimits limits = definition.getLimits();
     if (limits.hasMaxMetrics() && definition.getMetricsCount() > limits.getMaxMetrics()) {
       throw LimitErrors.full(

@@ -10,14 +10,13 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
-/** Refuses metrics that a namespace cannot have. */
+/** Validates metric definitions. */
 final class MetricChecks {
 
   private static final int MAX_METRICS = 64;
 
   private MetricChecks() {}
 
-  /** Checks all metrics of a namespace. */
   static void check(List<MetricDefinition> metrics) {
     Set<String> names = new HashSet<>();
     for (MetricDefinition metric : metrics) {
@@ -40,10 +39,11 @@ final class MetricChecks {
     }
   }
 
-  /** Refuses a way of counting that there is not, or not here. */
+  /** Rejects a strategy that is invalid or unknown to this release. */
   static void checkStrategy(MetricDefinition metric) {
     if (!metric.getUnknownFields().asMap().isEmpty()) {
-      // A strategy of a later version is such a field; counting by another one would be no answer.
+      // A later release's strategy arrives as an unknown field, and must not fall back to the
+      // default.
       throw badStrategy(
           "strategy: unknown (expected: a strategy that this server version supports)");
     }
@@ -53,16 +53,17 @@ final class MetricChecks {
     }
   }
 
-  /** Says what is wrong with a strategy. */
+  /** Converts a {@code field: problem} violation into a BAD_STRATEGY error. */
   static StatusRuntimeException badStrategy(String violation) {
     String field = "metrics." + violation.substring(0, violation.indexOf(':'));
     return Errors.invalid(ErrorReason.ERROR_REASON_BAD_STRATEGY, field, violation);
   }
 
-  /** Refuses another strategy, or other labels, for a metric that is there. */
+  /** Rejects a different strategy, labels, scale or minimum for an existing metric. */
   static void checkSame(MetricDefinition stored, MetricDefinition wanted) {
-    boolean unsaid = wanted.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET;
-    if (!unsaid && !Strategy.of(stored).equals(Strategy.of(wanted))) {
+    boolean strategyOmitted =
+        wanted.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET;
+    if (!strategyOmitted && !Strategy.of(stored).equals(Strategy.of(wanted))) {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,

@@ -4,7 +4,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.NameRules;
 
-/** Refuses what cannot be the name of anything. */
+/** Rejects names that violate {@link NameRules}. */
 final class NameChecks {
 
   private NameChecks() {}

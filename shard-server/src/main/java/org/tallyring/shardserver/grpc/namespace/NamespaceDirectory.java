@@ -21,29 +21,28 @@ import org.tallyring.topology.name.NameRules;
 import org.tallyring.topology.window.BucketWidth;
 
 /**
- * Finds namespaces and metrics by name: in the newest view, and where that does not know them, in
- * the store itself, so that what was created a moment ago through another shard is found.
+ * Looks up namespaces and metrics by name. On a miss in the latest view it reads the store, so it
+ * also finds definitions that were just created through another shard.
  */
 public final class NamespaceDirectory {
 
   private final ClusterWatch watch;
   private final NamespaceStore store;
 
-  /** Of the namespace asked for last, as each batch of a producer asks for the same one. */
+  /** Caches the last namespace, because a producer's batches all name the same one. */
   private volatile Metrics last = Metrics.of(NamespaceDefinition.getDefaultInstance());
 
-  /** Knows what the newest view has, and looks up in the store what it has not yet. */
   public NamespaceDirectory(ClusterWatch watch, NamespaceStore store) {
     this.watch = watch;
     this.store = store;
   }
 
   /**
-   * The definition of a namespace, new enough to have the metrics if they exist.
+   * Returns a definition that is recent enough to include the metrics, if they exist. The caller
+   * must check whether they do.
    *
-   * @param name the name; empty means "default"
-   * @return fails with NAMESPACE_NOT_FOUND, BAD_NAME or, when the store cannot be asked,
-   *     NO_SESSION; whether the metrics exist is for the caller to see
+   * @param name empty means "default"
+   * @return fails with NAMESPACE_NOT_FOUND, BAD_NAME or, if the store is unreachable, NO_SESSION
    */
   public CompletableFuture<NamespaceDefinition> find(String name, Collection<String> metrics) {
     String wanted = name.isEmpty() ? Namespaces.DEFAULT : name;
@@ -66,7 +65,7 @@ public final class NamespaceDirectory {
             });
   }
 
-  /** A definition as it is stored at this moment; fails as {@link #find}. */
+  /** Reads a definition from the store, bypassing the view; fails like {@link #find}. */
   public CompletableFuture<Versioned<NamespaceDefinition>> findStored(String name) {
     String violation = NameRules.violation("namespace", name);
     if (violation != null) {
@@ -83,14 +82,14 @@ public final class NamespaceDirectory {
             });
   }
 
-  /** Whether {@link #find} would answer at once, from the newest view. */
+  /** Whether {@link #find} would complete immediately from the latest view. */
   public boolean isKnown(String name, Collection<String> metrics) {
     @Nullable NamespaceDefinition seen =
         watch.view().namespaces().get(name.isEmpty() ? Namespaces.DEFAULT : name);
     return seen != null && metricsOf(seen).containsAll(metrics);
   }
 
-  /** Like {@link #find}, and fails with METRIC_NOT_FOUND. */
+  /** Like {@link #find}, but also fails with METRIC_NOT_FOUND. */
   public CompletableFuture<NamespaceDefinition> findWithMetric(String name, String metric) {
     return find(name, Set.of(metric))
         .thenApply(
@@ -102,7 +101,7 @@ public final class NamespaceDirectory {
             });
   }
 
-  /** How long the finest buckets of a metric that the namespace has are, and its calendar. */
+  /** The base resolution of an existing metric, in the namespace's calendar. */
   public static BucketWidth bucketWidth(NamespaceDefinition namespace, String metric) {
     return namespace.getMetricsList().stream()
         .filter(each -> each.getName().equals(metric))
@@ -124,7 +123,7 @@ public final class NamespaceDirectory {
     }
   }
 
-  @SuppressWarnings("ReferenceEquality") // A view hands out the same object until it changes.
+  @SuppressWarnings("ReferenceEquality") // Views reuse the object until it changes.
   private Set<String> metricsOf(NamespaceDefinition namespace) {
     Metrics known = last;
     if (known.namespace() != namespace) {

@@ -23,8 +23,8 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.grpc.peer.Calls;
 
 /**
- * Changes namespace definitions: read, check, compare-and-set, and from the start again when
- * another change came between.
+ * Changes namespace definitions optimistically: read, validate, compare-and-set, and retry on a
+ * conflict.
  */
 public final class NamespaceEditor {
 
@@ -34,13 +34,12 @@ public final class NamespaceEditor {
   private final FormatGate formats;
   private final Random random = new SecureRandom();
 
-  /** Changes what the store has. */
   public NamespaceEditor(NamespaceStore store, FormatGate formats) {
     this.store = store;
     this.formats = formats;
   }
 
-  /** Stores a new namespace, or answers with the stored one if it was created the same before. */
+  /** Creates a namespace. Idempotent: returns the stored definition if it matches the request. */
   public CompletableFuture<NamespaceDefinition> create(NamespaceDefinition wanted) {
     NameChecks.check("namespace.name", wanted.getName());
     NamespaceDefinition.Builder definition =
@@ -58,7 +57,7 @@ public final class NamespaceEditor {
       definition.setEventIdHorizonMillis(Namespaces.NEW_EVENT_ID_HORIZON_MILLIS);
     }
     check(definition.build());
-    LimitChecks.checkRoom(definition.build());
+    LimitChecks.checkMetricLimit(definition.build());
     formats.check(NamespaceDefinition.getDefaultInstance(), definition.build());
     return Calls.reaching(store.compareAndSet(Versioned.ABSENT, definition.build()))
         .thenApply(Versioned::value)
@@ -69,7 +68,7 @@ public final class NamespaceEditor {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Refuses a definition that no namespace can have. */
+  /** Validates a complete definition. */
   public static void check(NamespaceDefinition definition) {
     NameChecks.check("namespace.name", definition.getName());
     MetricChecks.check(definition.getMetricsList());
@@ -85,12 +84,13 @@ public final class NamespaceEditor {
         .thenCompose(
             stored -> {
               if (stored.version() == Versioned.ABSENT) {
-                // Deleted since.
+                // Deleted since the conflict.
                 return create(wanted);
               }
-              NamespaceDefinition present = withoutUnsaid(stored.value(), wanted, completed);
-              present = withoutAdditions(TimeZones.inZoneOf(present, completed), completed);
-              if (!written(present).equals(written(completed))) {
+              NamespaceDefinition comparable =
+                  withoutOmittedSettings(stored.value(), wanted, completed);
+              comparable = withoutAdditions(TimeZones.inZoneOf(comparable, completed), completed);
+              if (!userFields(comparable).equals(userFields(completed))) {
                 throw Errors.of(
                     Code.ALREADY_EXISTS,
                     ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
@@ -104,40 +104,40 @@ public final class NamespaceEditor {
   }
 
   /**
-   * A stored definition without the settings that a creation omits. Operators change those, and a
-   * service that creates its namespace at every start must still start afterwards.
+   * Strips the settings that the create request omits from a stored definition. Operators change
+   * those, and a service that creates its namespace at every start must still start afterwards.
    */
-  private static NamespaceDefinition withoutUnsaid(
+  private static NamespaceDefinition withoutOmittedSettings(
       NamespaceDefinition stored, NamespaceDefinition wanted, NamespaceDefinition completed) {
-    NamespaceDefinition.Builder said = stored.toBuilder();
+    NamespaceDefinition.Builder stripped = stored.toBuilder();
     if (!wanted.hasEventIdHorizonMillis()) {
-      said.setEventIdHorizonMillis(completed.getEventIdHorizonMillis());
+      stripped.setEventIdHorizonMillis(completed.getEventIdHorizonMillis());
     }
     if (!wanted.hasLatenessMillis()) {
-      said.clearLatenessMillis();
+      stripped.clearLatenessMillis();
     }
     if (!wanted.hasRetention()) {
-      said.clearRetention();
+      stripped.clearRetention();
     }
     if (!wanted.hasKeyTtlMillis()) {
-      said.clearKeyTtlMillis();
+      stripped.clearKeyTtlMillis();
     }
     if (!wanted.hasLimits()) {
-      said.clearLimits();
+      stripped.clearLimits();
     }
-    return said.build();
+    return stripped.build();
   }
 
   /**
-   * A stored definition without what it was given since it was created: further metrics, rules and
-   * webhooks. A service creates what it counts in whenever it starts, and would not start any more
-   * once somebody had set a threshold.
+   * Strips metrics, rules and webhooks that were added after creation from a stored definition.
+   * Otherwise a service that creates its namespace at every start would fail once an operator had
+   * added a threshold rule.
    */
   private static NamespaceDefinition withoutAdditions(
       NamespaceDefinition stored, NamespaceDefinition wanted) {
     for (MetricDefinition metric : wanted.getMetricsList()) {
-      int place = placeOf(stored, metric.getName());
-      if (place < 0) {
+      int index = metricIndex(stored, metric.getName());
+      if (index < 0) {
         throw Errors.of(
             Code.ALREADY_EXISTS,
             ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
@@ -147,7 +147,7 @@ public final class NamespaceEditor {
                 + metric.getName()
                 + ". Use another name, or add the metric with `tally metric create`");
       }
-      MetricChecks.checkSame(stored.getMetrics(place), metric);
+      MetricChecks.checkSame(stored.getMetrics(index), metric);
     }
     NamespaceDefinition.Builder rest =
         stored.toBuilder().clearMetrics().addAllMetrics(wanted.getMetricsList());
@@ -160,19 +160,19 @@ public final class NamespaceEditor {
     return rest.build();
   }
 
-  /** What a user wrote of a definition. */
-  private static NamespaceDefinition written(NamespaceDefinition definition) {
+  /** Clears the server-managed fields, leaving those that users set. */
+  private static NamespaceDefinition userFields(NamespaceDefinition definition) {
     return definition.toBuilder()
         .clearUid()
         .clearRevision()
         .clearReplacesUid()
         .clearDeletedMetrics()
         .clearWebhooks()
-        .addAllWebhooks(WebhookVersions.written(definition.getWebhooksList()))
+        .addAllWebhooks(WebhookVersions.userFields(definition.getWebhooksList()))
         .build();
   }
 
-  /** Deletes a namespace; its counts are dropped by the owners of the ranges. */
+  /** Deletes a namespace. The range owners then drop its counts. */
   public CompletableFuture<Void> delete(String name) {
     NameChecks.check("name", name);
     if (name.equals(Namespaces.DEFAULT)) {
@@ -196,7 +196,7 @@ public final class NamespaceEditor {
                     : CompletableFuture.failedFuture(failure));
   }
 
-  /** Adds a metric unless the namespace has it. */
+  /** Adds a metric unless it already exists. */
   public CompletableFuture<NamespaceDefinition> addMetric(String name, MetricDefinition metric) {
     String namespace = checkedOrDefault(name);
     NameChecks.check("metric.name", metric.getName());
@@ -204,46 +204,46 @@ public final class NamespaceEditor {
     return change(
         namespace,
         stored -> {
-          int place = placeOf(stored, metric.getName());
-          if (place >= 0) {
-            MetricChecks.checkSame(stored.getMetrics(place), metric);
+          int index = metricIndex(stored, metric.getName());
+          if (index >= 0) {
+            MetricChecks.checkSame(stored.getMetrics(index), metric);
             return stored;
           }
           NamespaceDefinition changed = stored.toBuilder().addMetrics(metric).build();
           MetricChecks.check(changed.getMetricsList());
           DurationChecks.checkKeyTtl(changed);
-          LimitChecks.checkRoom(changed);
+          LimitChecks.checkMetricLimit(changed);
           return changed;
         });
   }
 
-  /** Gives a metric another strategy, unless it has that one. */
+  /** Changes a metric's strategy; does nothing if it already has that strategy. */
   public CompletableFuture<NamespaceDefinition> swapMetric(String name, MetricDefinition metric) {
     String namespace = checkedOrDefault(name);
     NameChecks.check("metric.name", metric.getName());
     MetricChecks.checkStrategy(metric);
     if (metric.getStrategyCase() == MetricDefinition.StrategyCase.STRATEGY_NOT_SET) {
-      // Not taken for the default: a swap that forgot to say its strategy would drop counts.
+      // No default here: a swap that omitted its strategy by mistake would drop counts.
       throw MetricChecks.badStrategy("strategy: none (expected: the strategy to swap to)");
     }
     return change(
         namespace,
         stored -> {
-          int place = placeOf(stored, metric.getName());
-          if (place < 0) {
+          int index = metricIndex(stored, metric.getName());
+          if (index < 0) {
             throw NamespaceDirectory.metricNotFound(stored, metric.getName());
           }
-          if (Strategy.of(stored.getMetrics(place)).equals(Strategy.of(metric))) {
+          if (Strategy.of(stored.getMetrics(index)).equals(Strategy.of(metric))) {
             return stored;
           }
           MetricDefinition swapped =
-              AmountChecks.carryOver(stored.getMetrics(place), metric).toBuilder()
+              AmountChecks.carryOver(stored.getMetrics(index), metric).toBuilder()
                   .clearLabels()
-                  .addAllLabels(stored.getMetrics(place).getLabelsList())
+                  .addAllLabels(stored.getMetrics(index).getLabelsList())
                   .build();
-          NamespaceDefinition changed = stored.toBuilder().setMetrics(place, swapped).build();
+          NamespaceDefinition changed = stored.toBuilder().setMetrics(index, swapped).build();
           LabelChecks.check(changed.getMetricsList());
-          LabelChecks.checkSwap(stored.getMetrics(place), swapped);
+          LabelChecks.checkSwap(stored.getMetrics(index), swapped);
           RuleChecks.check(changed);
           return changed;
         });
@@ -270,21 +270,21 @@ public final class NamespaceEditor {
   }
 
   /**
-   * Sets limits, or takes them away. One below what is used already is taken, too.
+   * Sets or removes limits. A limit below the current usage is accepted.
    *
-   * @param limits those to set
-   * @param removed the names of those to take away
+   * @param limits the limits to set
+   * @param removed the names of the limits to remove
    */
   public CompletableFuture<NamespaceDefinition> setLimits(
       String name, NamespaceLimits limits, List<String> removed) {
     String namespace = checkedOrDefault(name);
     LimitChecks.check(limits);
-    List<NamespaceLimit> ended = removed.stream().map(LimitChecks::named).toList();
+    List<NamespaceLimit> toRemove = removed.stream().map(LimitChecks::named).toList();
     return change(
         namespace,
         stored -> {
           NamespaceLimits.Builder changed = stored.getLimits().toBuilder().mergeFrom(limits);
-          ended.forEach(limit -> limit.remove(changed));
+          toRemove.forEach(limit -> limit.remove(changed));
           NamespaceDefinition.Builder next = stored.toBuilder().clearLimits();
           if (!changed.build().equals(NamespaceLimits.getDefaultInstance())) {
             next.setLimits(changed);
@@ -293,7 +293,7 @@ public final class NamespaceEditor {
         });
   }
 
-  /** Adds a threshold rule, or replaces the one of its name. */
+  /** Adds a threshold rule, or replaces the rule with the same name. */
   public CompletableFuture<NamespaceDefinition> setRule(String name, ThresholdRule rule) {
     return changeRules(
         name,
@@ -309,7 +309,6 @@ public final class NamespaceEditor {
         });
   }
 
-  /** Removes a threshold rule. */
   public CompletableFuture<NamespaceDefinition> deleteRule(String name, String rule) {
     NameChecks.check("name", rule);
     return changeRules(
@@ -348,11 +347,9 @@ public final class NamespaceEditor {
   }
 
   /**
-   * Stores what a change makes of a definition, under the next revision; nothing if that is what is
-   * stored.
+   * Applies a change and stores the result with the next revision, unless nothing has changed.
    *
-   * @param change throws what the caller is told when it cannot be made; may be called several
-   *     times
+   * @param change may throw an error for the client; is called again after a conflict
    */
   CompletableFuture<NamespaceDefinition> change(
       String name, UnaryOperator<NamespaceDefinition> change) {
@@ -386,7 +383,7 @@ public final class NamespaceEditor {
   }
 
   /** The index of a metric in a definition, or -1. */
-  static int placeOf(NamespaceDefinition namespace, String metric) {
+  static int metricIndex(NamespaceDefinition namespace, String metric) {
     for (int i = 0; i < namespace.getMetricsCount(); i++) {
       if (namespace.getMetrics(i).getName().equals(metric)) {
         return i;

@@ -18,10 +18,10 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/** What namespaces ask for and hold, on this shard and on the others. */
+/** Collects the quota usage of namespaces from this shard and its peers. */
 public final class NamespaceUsageReader {
 
-  private static final long PEER_SECONDS = 2;
+  private static final long PEER_TIMEOUT_SECONDS = 2;
 
   private final String shardId;
   private final ClusterWatch watch;
@@ -29,7 +29,6 @@ public final class NamespaceUsageReader {
   private final ShardRanges ranges;
   private final PeerChannels peers;
 
-  /** Asks the others through {@code peers}. */
   public NamespaceUsageReader(
       String shardId,
       ClusterWatch watch,
@@ -43,61 +42,61 @@ public final class NamespaceUsageReader {
     this.peers = peers;
   }
 
-  /** What namespaces ask of this shard and hold here; the keys as each range counts them. */
+  /** The usage of namespaces on this shard, with the key counts read from each range. */
   public static CompletableFuture<TellUseResponse> here(ShardRanges ranges, List<Long> uids) {
-    List<CompletableFuture<long @Nullable []>> looks = new ArrayList<>();
+    List<CompletableFuture<long @Nullable []>> reads = new ArrayList<>();
     for (OwnedRange range : ranges.all()) {
-      looks.add(
+      reads.add(
           range.read(engine -> uids.stream().mapToLong(uid -> engine.keys((long) uid)).toArray()));
     }
-    return CompletableFuture.allOf(looks.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(reads.toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
-              TellUseResponse.Builder told = TellUseResponse.newBuilder();
+              TellUseResponse.Builder usage = TellUseResponse.newBuilder();
               for (int i = 0; i < uids.size(); i++) {
                 long keys = 0;
-                for (CompletableFuture<long @Nullable []> look : looks) {
-                  long[] held = look.join();
-                  keys += held == null ? 0 : held[i];
+                for (CompletableFuture<long @Nullable []> read : reads) {
+                  long[] keyCounts = read.join();
+                  keys += keyCounts == null ? 0 : keyCounts[i];
                 }
-                told.addUses(ranges.quotas().of(uids.get(i)).use().setKeys(keys));
+                usage.addUses(ranges.quotas().of(uids.get(i)).use().setKeys(keys));
               }
-              return told.build();
+              return usage.build();
             });
   }
 
-  /** What namespaces ask of each other shard and hold there; who does not answer is left out. */
-  static CompletableFuture<Map<String, TellUseResponse>> elsewhere(
+  /** The usage of namespaces on each other shard. Shards that do not respond are omitted. */
+  static CompletableFuture<Map<String, TellUseResponse>> fromPeers(
       String shardId, ClusterWatch watch, PeerChannels peers, List<Long> uids) {
     TellUseRequest request = TellUseRequest.newBuilder().addAllNamespaceUids(uids).build();
-    Map<String, CompletableFuture<TellUseResponse>> asked = new LinkedHashMap<>();
+    Map<String, CompletableFuture<TellUseResponse>> requests = new LinkedHashMap<>();
     for (Member member : watch.view().members().values()) {
       if (!member.getId().equals(shardId)) {
-        asked.put(
+        requests.put(
             member.getId(),
             Calls.toFuture(
                     peers
                         .ranges(member.getAddress())
-                        .withDeadlineAfter(PEER_SECONDS, TimeUnit.SECONDS)
+                        .withDeadlineAfter(PEER_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                         .tellUse(request))
-                .exceptionally(noAnswer -> TellUseResponse.getDefaultInstance()));
+                .exceptionally(failure -> TellUseResponse.getDefaultInstance()));
       }
     }
-    return CompletableFuture.allOf(asked.values().toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(requests.values().toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
-              Map<String, TellUseResponse> told = new LinkedHashMap<>();
-              asked.forEach(
-                  (id, answer) -> {
-                    if (answer.join().getUsesCount() == uids.size()) {
-                      told.put(id, answer.join());
+              Map<String, TellUseResponse> usage = new LinkedHashMap<>();
+              requests.forEach(
+                  (id, response) -> {
+                    if (response.join().getUsesCount() == uids.size()) {
+                      usage.put(id, response.join());
                     }
                   });
-              return told;
+              return usage;
             });
   }
 
-  /** What a namespace asks for and holds in the whole cluster; fails if there is none. */
+  /** The cluster-wide usage of a namespace; fails if it does not exist. */
   public CompletableFuture<GetNamespaceUseResponse> of(String name) {
     return namespaces
         .find(name, List.of())
@@ -106,14 +105,14 @@ public final class NamespaceUsageReader {
               List<Long> uid = List.of(namespace.getUid());
               return here(ranges, uid)
                   .thenCombine(
-                      elsewhere(shardId, watch, peers, uid),
+                      fromPeers(shardId, watch, peers, uid),
                       (own, others) -> {
                         GetNamespaceUseResponse.Builder sum =
                             GetNamespaceUseResponse.newBuilder()
                                 .setMetrics(namespace.getMetricsCount())
                                 .setShardsTotal(watch.view().members().size());
                         add(sum, own.getUses(0));
-                        others.values().forEach(told -> add(sum, told.getUses(0)));
+                        others.values().forEach(usage -> add(sum, usage.getUses(0)));
                         return sum.build();
                       });
             });

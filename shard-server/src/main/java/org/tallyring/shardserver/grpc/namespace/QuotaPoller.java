@@ -17,10 +17,10 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 
 /**
- * Asks the other shards once a second what namespaces with limits ask of them, so that all shards
- * together keep to each limit. Without such namespaces nobody is asked anything.
+ * Polls the other shards once a second for the usage of namespaces that have limits, so that the
+ * limits hold cluster-wide. Sends no requests if no namespace has limits.
  *
- * <p>The word of a shard that does not answer counts until it is a member no more.
+ * <p>The last report of an unresponsive shard counts until that shard leaves the cluster.
  */
 public final class QuotaPoller {
 
@@ -33,10 +33,9 @@ public final class QuotaPoller {
   private final Quotas quotas;
   private final PeerChannels peers;
 
-  /** By shard, then by the uid of the namespace. */
-  private final Map<String, Map<Long, NamespaceUse>> told = new ConcurrentHashMap<>();
+  /** The last reports, by shard id and then by namespace uid. */
+  private final Map<String, Map<Long, NamespaceUse>> reports = new ConcurrentHashMap<>();
 
-  /** Nobody was asked yet. */
   public QuotaPoller(String shardId, ClusterWatch watch, Quotas quotas, PeerChannels peers) {
     this.shardId = shardId;
     this.watch = watch;
@@ -44,15 +43,14 @@ public final class QuotaPoller {
     this.peers = peers;
   }
 
-  /** Asks from now on, until the scheduler ends. */
+  /** Polls until the scheduler shuts down. */
   public void start(ScheduledExecutorService scheduler) {
     var unused =
         scheduler.scheduleWithFixedDelay(
-            this::round, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
+            this::poll, PERIOD_MILLIS, PERIOD_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Asks once. */
-  void round() {
+  void poll() {
     try {
       ClusterView view = watch.view();
       List<Long> limited = new ArrayList<>();
@@ -61,30 +59,30 @@ public final class QuotaPoller {
           limited.add(namespace.getUid());
         }
       }
-      told.keySet().retainAll(view.members().keySet());
+      reports.keySet().retainAll(view.members().keySet());
       if (!limited.isEmpty()) {
         var unused =
-            NamespaceUsageReader.elsewhere(shardId, watch, peers, limited)
-                .thenAccept(answers -> hear(limited, answers));
+            NamespaceUsageReader.fromPeers(shardId, watch, peers, limited)
+                .thenAccept(responses -> hear(limited, responses));
       }
-    } catch (RuntimeException defect) {
-      // The scheduler would not call again.
-      log.error("Cannot poll the other shards for namespace quota usage", defect);
+    } catch (RuntimeException e) {
+      // An exception would cancel the periodic task.
+      log.error("Cannot poll the other shards for namespace quota usage", e);
     }
   }
 
-  private void hear(List<Long> limited, Map<String, TellUseResponse> answers) {
-    answers.forEach(
-        (shard, answer) -> {
+  private void hear(List<Long> limited, Map<String, TellUseResponse> responses) {
+    responses.forEach(
+        (shard, response) -> {
           Map<Long, NamespaceUse> uses = new ConcurrentHashMap<>();
           for (int i = 0; i < limited.size(); i++) {
-            uses.put(limited.get(i), answer.getUses(i));
+            uses.put(limited.get(i), response.getUses(i));
           }
-          told.put(shard, uses);
+          reports.put(shard, uses);
         });
     for (long uid : limited) {
       List<NamespaceUse> others = new ArrayList<>();
-      for (Map<Long, NamespaceUse> uses : told.values()) {
+      for (Map<Long, NamespaceUse> uses : reports.values()) {
         others.add(uses.getOrDefault(uid, NamespaceUse.getDefaultInstance()));
       }
       quotas.of(uid).hear(others);

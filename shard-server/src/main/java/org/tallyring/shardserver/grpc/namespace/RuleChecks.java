@@ -18,7 +18,7 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
 
-/** Whether threshold rules make sense. All methods fail with a status that says what does not. */
+/** Validates threshold rules. Every check throws a status that names the invalid field. */
 final class RuleChecks {
 
   private static final int MAX_RULES = 64;
@@ -33,7 +33,6 @@ final class RuleChecks {
 
   private RuleChecks() {}
 
-  /** Checks all rules of a definition. */
   static void check(NamespaceDefinition definition) {
     Set<String> names = new HashSet<>();
     for (ThresholdRule rule : definition.getRulesList()) {
@@ -133,7 +132,7 @@ final class RuleChecks {
       }
       return;
     }
-    // Not a number is in no order.
+    // Negated, so that NaN is rejected too.
     if (!(rule.getAboveUsual() >= 1 && rule.getAboveUsual() <= 100)) {
       throw bad("above_usual", rule.getAboveUsual(), "1 to 100 standard deviations");
     }
@@ -143,12 +142,13 @@ final class RuleChecks {
           rule.getAboveUsual(),
           "a rule with window hour, on a metric that retains hourly buckets");
     }
-    long kept = retention / WEEK_MILLIS;
-    if (rule.hasWeeks() && (rule.getWeeks() < 2 || rule.getWeeks() > Math.min(kept, MAX_WEEKS))) {
+    long retainedWeeks = retention / WEEK_MILLIS;
+    if (rule.hasWeeks()
+        && (rule.getWeeks() < 2 || rule.getWeeks() > Math.min(retainedWeeks, MAX_WEEKS))) {
       throw bad(
           "weeks",
           Integer.toUnsignedString(rule.getWeeks()),
-          "2.." + Math.min(kept, MAX_WEEKS) + ", within the retention of hourly buckets");
+          "2.." + Math.min(retainedWeeks, MAX_WEEKS) + ", within the retention of hourly buckets");
     }
   }
 
@@ -157,10 +157,12 @@ final class RuleChecks {
       case WINDOW_HOUR, WINDOW_DAY, WINDOW_MONTH, WINDOW_ALL -> {}
       default -> throw bad("window", rule.getWindow(), "hour, day, month or all, or a span");
     }
-    boolean isWhole =
+    boolean horizonCoversWindow =
         rule.getWindow() == Window.WINDOW_HOUR
             && metric.getSlidingWindow().getHorizonMillis() >= HOUR_MILLIS;
-    if (metric.hasSlidingWindow() && rule.getWindow() != Window.WINDOW_ALL && !isWhole) {
+    if (metric.hasSlidingWindow()
+        && rule.getWindow() != Window.WINDOW_ALL
+        && !horizonCoversWindow) {
       throw bad(
           "window",
           rule.getWindow(),
@@ -178,21 +180,20 @@ final class RuleChecks {
           rule.getSpanMillis(),
           "a window instead of a span, because the metric counts distinct users");
     }
-    // Each increment costs a look at every bucket of the span.
+    // Each increment reads every bucket of the span, so their number is limited.
     long bucket = Namespaces.bucketWidth(metric).millis();
-    long longest =
+    long maxSpan =
         metric.hasSlidingWindow()
             ? metric.getSlidingWindow().getHorizonMillis()
             : Math.min(Math.min(MAX_SPAN_MILLIS, retention), MAX_SPAN_BUCKETS * bucket);
-    if (rule.getSpanMillis() < bucket || rule.getSpanMillis() > longest) {
-      throw bad("span_millis", rule.getSpanMillis(), bucket + ".." + longest + ", for this metric");
+    if (rule.getSpanMillis() < bucket || rule.getSpanMillis() > maxSpan) {
+      throw bad("span_millis", rule.getSpanMillis(), bucket + ".." + maxSpan + ", for this metric");
     }
     if (rule.hasRearmBelow() && rule.getRearmBelow() < 1) {
       throw bad("rearm_below", rule.getRearmBelow(), "at least 1 for a span");
     }
   }
 
-  /** No rule has the name. */
   static RuntimeException notFound(String name) {
     return Errors.of(
         Code.NOT_FOUND,

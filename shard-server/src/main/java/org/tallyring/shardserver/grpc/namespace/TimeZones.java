@@ -12,20 +12,20 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TimeZone;
 
 /**
- * The time zone of a new namespace. This is the one place that asks the JVM for the rules of a
- * zone: what they say now goes into the definition, and counts are cut by that for ever.
+ * Resolves the time zone of a new namespace. This is the only place that reads the JVM's zone
+ * rules: they are copied into the definition, and determine its bucket boundaries permanently.
  */
 final class TimeZones {
 
-  /** Up to where the changes of a clock are written down; after that it is not moved any more. */
+  /** Offset transitions are stored up to this instant; the last offset applies after it. */
   private static final Instant END = Instant.parse("2100-01-01T00:00:00Z");
 
   private TimeZones() {}
 
   /**
-   * A definition with the whole clock of the zone that it names, if it names one.
+   * Adds the offset transitions of a definition's time zone, if it names one.
    *
-   * @throws StatusRuntimeException INVALID_ARGUMENT, if there is no such zone
+   * @throws StatusRuntimeException INVALID_ARGUMENT if the zone does not exist
    */
   static NamespaceDefinition complete(NamespaceDefinition wanted) {
     if (!wanted.hasTimeZone()) {
@@ -38,40 +38,40 @@ final class TimeZones {
           "namespace.time_zone",
           "time_zone: " + name + " (expected: the name of a time zone, such as Asia/Kolkata)");
     }
-    return wanted.toBuilder().setTimeZone(clock(name, ZoneId.of(name).getRules())).build();
+    return wanted.toBuilder().setTimeZone(toProto(name, ZoneId.of(name).getRules())).build();
   }
 
-  private static TimeZone clock(String name, ZoneRules rules) {
+  private static TimeZone toProto(String name, ZoneRules rules) {
     TimeZone.Builder zone =
         TimeZone.newBuilder()
             .setName(name)
             .addOffsetSeconds(rules.getOffset(Instant.MIN).getTotalSeconds());
-    ZoneOffsetTransition change = rules.nextTransition(Instant.MIN);
-    while (change != null && change.getInstant().isBefore(END)) {
-      zone.addChangeSeconds(change.toEpochSecond())
-          .addOffsetSeconds(change.getOffsetAfter().getTotalSeconds());
-      change = rules.nextTransition(change.getInstant());
+    ZoneOffsetTransition transition = rules.nextTransition(Instant.MIN);
+    while (transition != null && transition.getInstant().isBefore(END)) {
+      zone.addChangeSeconds(transition.toEpochSecond())
+          .addOffsetSeconds(transition.getOffsetAfter().getTotalSeconds());
+      transition = rules.nextTransition(transition.getInstant());
     }
     return zone.build();
   }
 
   /**
-   * A stored definition as if its zone was the wanted one: rules may have changed since, and who
-   * names no zone takes that of the namespace.
+   * Gives a stored definition the requested zone, so that the two can be compared. The JVM's rules
+   * may have changed since creation, and a request without a zone accepts the stored one.
    *
-   * @throws StatusRuntimeException ALREADY_EXISTS, if another zone is named
+   * @throws StatusRuntimeException ALREADY_EXISTS if the request names a different zone
    */
   static NamespaceDefinition inZoneOf(NamespaceDefinition stored, NamespaceDefinition wanted) {
-    String present = stored.getTimeZone().getName();
+    String storedName = stored.getTimeZone().getName();
     String name = wanted.getTimeZone().getName();
-    if (wanted.hasTimeZone() && !name.equals(present)) {
+    if (wanted.hasTimeZone() && !name.equals(storedName)) {
       throw Errors.of(
           Code.ALREADY_EXISTS,
           ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
           "namespace "
               + stored.getName()
               + " already exists with "
-              + (stored.hasTimeZone() ? "time zone " + present : "no time zone")
+              + (stored.hasTimeZone() ? "time zone " + storedName : "no time zone")
               + ", which cannot be changed to "
               + name
               + ". Use another name");

@@ -12,7 +12,7 @@ import org.tallyring.proto.v1.SetWebhookRequest;
 import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookFormat;
 
-/** Whether webhooks make sense. All methods fail with a status that says what does not. */
+/** Validates webhooks. Every check throws a status that names the invalid field. */
 final class WebhookChecks {
 
   private static final int MAX_WEBHOOKS = 16;
@@ -22,7 +22,6 @@ final class WebhookChecks {
 
   private WebhookChecks() {}
 
-  /** Checks all webhooks of a definition. */
   static void check(NamespaceDefinition definition) {
     Set<String> names = new HashSet<>();
     for (Webhook webhook : definition.getWebhooksList()) {
@@ -30,7 +29,7 @@ final class WebhookChecks {
       if (!names.add(webhook.getName())) {
         throw bad("webhook.name", webhook.getName() + " twice", "distinct names");
       }
-      if (!isAddress(webhook.getUrl())) {
+      if (!isValidUrl(webhook.getUrl())) {
         throw bad(
             "webhook.url",
             webhook.getUrl(),
@@ -59,7 +58,7 @@ final class WebhookChecks {
     }
   }
 
-  private static boolean isAddress(String url) {
+  private static boolean isValidUrl(String url) {
     try {
       URI address = new URI(url);
       return url.length() <= MAX_URL_LENGTH
@@ -67,7 +66,7 @@ final class WebhookChecks {
           && SCHEMES.contains(address.getScheme())
           && address.getHost() != null
           && address.getUserInfo() == null;
-    } catch (URISyntaxException notAnAddress) {
+    } catch (URISyntaxException malformed) {
       return false;
     }
   }

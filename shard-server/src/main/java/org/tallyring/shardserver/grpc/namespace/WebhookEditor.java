@@ -22,7 +22,7 @@ import org.tallyring.shardserver.alert.WebhookVersions;
 import org.tallyring.shardserver.coordination.DeliveryStore;
 import org.tallyring.shardserver.grpc.peer.Calls;
 
-/** Sets, removes and shows the webhooks of namespaces. */
+/** Sets, deletes and lists the webhooks of namespaces. */
 public final class WebhookEditor {
 
   private final NamespaceEditor namespaces;
@@ -30,7 +30,6 @@ public final class WebhookEditor {
   private final DeliveryStore deliveries;
   private final InstantSource clock;
 
-  /** Changes definitions through an editor. */
   public WebhookEditor(
       NamespaceEditor namespaces,
       NamespaceDirectory directory,
@@ -42,7 +41,7 @@ public final class WebhookEditor {
     this.clock = clock;
   }
 
-  /** Adds a webhook, or replaces the one of its name. */
+  /** Adds a webhook, or replaces the webhook with the same name. */
   public CompletableFuture<SetWebhookResponse> set(SetWebhookRequest request) {
     Webhook wanted = request.getWebhook();
     WebhookChecks.checkOverlap(request);
@@ -77,7 +76,6 @@ public final class WebhookEditor {
                     .build());
   }
 
-  /** Removes a webhook. */
   public CompletableFuture<DeleteWebhookResponse> delete(String namespace, String name) {
     return namespaces
         .change(
@@ -95,7 +93,7 @@ public final class WebhookEditor {
         .thenApply(stored -> DeleteWebhookResponse.newBuilder().setNamespace(stored).build());
   }
 
-  /** The webhooks of a namespace, and how they do. */
+  /** Lists a namespace's webhooks with their delivery status. */
   public CompletableFuture<ListWebhooksResponse> list(String namespace) {
     return directory
         .find(namespace, List.of())

@@ -20,9 +20,8 @@ import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.shardserver.ownership.Submission;
 
 /**
- * Brings a batch to the owner of its range: into a range held here or by a neighbour, which is a
- * shard of the same process, or over the network to the shard that holds it. The answer is always a
- * response; the future fails only on a defect.
+ * Routes a batch to its range's owner: this shard, a neighbour (another shard in the same process)
+ * or a remote shard. Rejections are returned as responses; a future fails only on a bug.
  */
 public final class BatchRouter {
 
@@ -33,7 +32,6 @@ public final class BatchRouter {
   private final NamespaceDirectory namespaces;
   private volatile List<BatchRouter> neighbours = List.of();
 
-  /** Routes to the ranges held here, and to other shards through {@code forwarding}. */
   public BatchRouter(
       int rangeCount,
       ShardRanges ranges,
@@ -47,19 +45,19 @@ public final class BatchRouter {
     this.namespaces = namespaces;
   }
 
-  /** From now on hands batches straight to the ranges of these, which are of this process. */
+  /** Sets the other shards in this process, whose ranges then receive batches directly. */
   public void meet(List<BatchRouter> neighbours) {
     this.neighbours = List.copyOf(neighbours);
   }
 
   /**
-   * A batch that came on a stream.
+   * Parses a batch from a stream.
    *
-   * @param bytes a RecordBatch
-   * @throws io.grpc.StatusRuntimeException if it is none, which ends the stream: whose answer it
-   *     would be is not known
+   * @param bytes a serialized RecordBatch
+   * @throws io.grpc.StatusRuntimeException if it is malformed. This ends the stream, because no
+   *     response could identify the batch
    */
-  static ReceivedBatch received(ByteString bytes) {
+  static ReceivedBatch parse(ByteString bytes) {
     try {
       return ReceivedBatch.read(bytes);
     } catch (InvalidProtocolBufferException malformed) {
@@ -75,21 +73,21 @@ public final class BatchRouter {
   }
 
   /**
-   * Whether a batch is on its range's loop when {@link #route} returns, so that batches routed one
-   * after the other arrive there in that order. Forwarding takes a call, and a namespace that the
-   * newest view does not know is looked up first.
+   * Whether {@link #route} queues the batch on its range's loop before it returns, which preserves
+   * order. It does not if the batch must be forwarded, or its namespace is missing from the latest
+   * view and must be looked up.
    */
-  boolean goesStraight(ReceivedBatch batch) {
+  boolean routesSynchronously(ReceivedBatch batch) {
     return find(batch.rangeId()).isPresent()
         && namespaces.isKnown(batch.namespace(), batch.metrics());
   }
 
-  /** Routes a batch that a producer sent here. */
+  /** Routes a batch from a producer. */
   CompletableFuture<RecordStreamResponse> route(ByteString session, ReceivedBatch batch) {
     return route(session, batch, true);
   }
 
-  /** Takes a batch that another shard sent here; it is not sent on. */
+  /** Routes a batch from another shard, without forwarding it again. */
   CompletableFuture<RecordStreamResponse> receiveForwarded(
       ByteString session, ReceivedBatch batch) {
     return route(session, batch, false);
@@ -117,7 +115,7 @@ public final class BatchRouter {
         .orElseGet(() -> refused(session, batch, RangeOwners.unavailable(rangeId)));
   }
 
-  /** While a range moves two shards hold it, of which at most one serves it. */
+  /** During a hand-off two shards hold a range, and at most one of them serves it. */
   private Optional<OwnedRange> find(int rangeId) {
     for (BatchRouter neighbour : neighbours) {
       Optional<OwnedRange> held = neighbour.ranges.find(rangeId);
@@ -130,26 +128,26 @@ public final class BatchRouter {
 
   private static CompletableFuture<RecordStreamResponse> submit(
       OwnedRange range, ByteString session, ReceivedBatch batch, NamespaceDefinition namespace) {
-    CompletableFuture<RecordStreamResponse> answer = new CompletableFuture<>();
-    range.submit(new Submission(session, batch, namespace, answer::complete));
-    return answer;
+    CompletableFuture<RecordStreamResponse> response = new CompletableFuture<>();
+    range.submit(new Submission(session, batch, namespace, response::complete));
+    return response;
   }
 
   private CompletableFuture<RecordStreamResponse> forward(
       Member owner, ByteString session, ReceivedBatch batch) {
     return forwarding
         .send(owner.getAddress(), session, batch)
-        .thenApply(answer -> addressed(session, batch, answer));
+        .thenApply(response -> withBatchId(session, batch, response));
   }
 
-  /** The answer to a batch that changes nothing. */
+  /** The response that rejects a batch without applying any of it. */
   static CompletableFuture<RecordStreamResponse> refused(
       ByteString session, ReceivedBatch batch, Throwable error) {
     return CompletableFuture.completedFuture(
-        addressed(session, batch, BatchResponses.refused(error)));
+        withBatchId(session, batch, BatchResponses.refused(error)));
   }
 
-  private static RecordStreamResponse addressed(
+  private static RecordStreamResponse withBatchId(
       ByteString session, ReceivedBatch batch, RecordStreamResponse.Builder response) {
     return response
         .setSessionId(session)

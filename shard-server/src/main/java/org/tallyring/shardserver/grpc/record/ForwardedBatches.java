@@ -14,44 +14,44 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.peer.Calls;
 
 /**
- * The batches that one other shard forwards here. They are answered as they are done, in any order.
- * What is inside is bounded by what the other shard sends unanswered, and by the shard's budget.
+ * Handles the stream of batches that one peer forwards to this shard. Responses are sent in
+ * completion order. The batches in flight are bounded by the peer's limit and by this shard's
+ * in-flight budget.
  */
 public final class ForwardedBatches implements StreamObserver<RecordForwardedRequest> {
 
   private static final Logger log = LoggerFactory.getLogger(ForwardedBatches.class);
 
   private final BatchRouter router;
-  private final ServerCallStreamObserver<RecordForwardedResponse> answers;
+  private final ServerCallStreamObserver<RecordForwardedResponse> responses;
 
-  /** Answers come from the loops of several ranges, and a stream is written by one at a time. */
+  /** Serializes writes to the stream, because responses come from several loops. */
   private final SynchronizationContext context =
       new SynchronizationContext(
-          (thread, defect) ->
-              log.error("Unexpected error while handling forwarded batches", defect));
+          (thread, e) -> log.error("Unexpected error while handling forwarded batches", e));
 
-  private int unanswered;
+  private int inFlight;
   private boolean ending;
   private boolean ended;
 
   /**
-   * A stream.
+   * Attaches to a stream.
    *
-   * @param onEnd told of it when the stream is over
+   * @param onEnd called when the stream is closed or cancelled
    */
   public ForwardedBatches(
       BatchRouter router,
-      ServerCallStreamObserver<RecordForwardedResponse> answers,
+      ServerCallStreamObserver<RecordForwardedResponse> responses,
       Consumer<ForwardedBatches> onEnd) {
     this.router = router;
-    this.answers = answers;
-    answers.setOnCancelHandler(() -> onEnd.accept(this));
-    answers.setOnCloseHandler(() -> onEnd.accept(this));
+    this.responses = responses;
+    responses.setOnCancelHandler(() -> onEnd.accept(this));
+    responses.setOnCloseHandler(() -> onEnd.accept(this));
   }
 
   @Override
   public void onNext(RecordForwardedRequest request) {
-    ReceivedBatch batch = BatchRouter.received(request.getBatch());
+    ReceivedBatch batch = BatchRouter.parse(request.getBatch());
     context.execute(() -> receive(request, batch));
   }
 
@@ -59,29 +59,29 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
     if (ending || ended) {
       return;
     }
-    unanswered++;
+    inFlight++;
     router
         .receiveForwarded(request.getSessionId(), batch)
         .whenComplete(
             (response, failure) ->
-                context.execute(() -> answer(request.getNumber(), response, failure)));
+                context.execute(() -> respond(request.getNumber(), response, failure)));
   }
 
-  private void answer(
+  private void respond(
       long number, @Nullable RecordStreamResponse response, @Nullable Throwable failure) {
-    unanswered--;
-    if (ended || answers.isCancelled()) {
+    inFlight--;
+    if (ended || responses.isCancelled()) {
       return;
     }
     if (failure != null || response == null) {
       ended = true;
-      answers.onError(
+      responses.onError(
           Calls.toStatus(failure == null ? new IllegalStateException("no response") : failure));
       return;
     }
-    answers.onNext(
+    responses.onNext(
         RecordForwardedResponse.newBuilder().setNumber(number).setResponse(response).build());
-    endWhenAnswered();
+    endIfDrained();
   }
 
   @Override
@@ -94,19 +94,19 @@ public final class ForwardedBatches implements StreamObserver<RecordForwardedReq
     end();
   }
 
-  /** Ends it in good order: what is inside is answered, what comes later is not looked at. */
+  /** Closes the stream gracefully: batches in flight get responses, and later ones are ignored. */
   public void end() {
     context.execute(
         () -> {
           ending = true;
-          endWhenAnswered();
+          endIfDrained();
         });
   }
 
-  private void endWhenAnswered() {
-    if (ending && !ended && unanswered == 0) {
+  private void endIfDrained() {
+    if (ending && !ended && inFlight == 0) {
       ended = true;
-      answers.onCompleted();
+      responses.onCompleted();
     }
   }
 }

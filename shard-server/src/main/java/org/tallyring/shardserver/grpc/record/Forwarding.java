@@ -14,31 +14,31 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 /** Forwards batches to the shards that own their ranges. Thread-safe. */
 public final class Forwarding {
 
-  private static final long LOOK_SECONDS = 1;
+  private static final long TIMEOUT_CHECK_SECONDS = 1;
 
   private final Map<String, ForwardingStream> streams = new ConcurrentHashMap<>();
   private final PeerChannels peers;
   private final ScheduledExecutorService scheduler;
-  private final AtomicBoolean looking = new AtomicBoolean();
+  private final AtomicBoolean timeoutChecksStarted = new AtomicBoolean();
 
   /**
-   * Nothing is under way.
+   * Opens streams on demand.
    *
-   * @param scheduler looks after answers that do not come
+   * @param scheduler runs the timeout checks
    */
   public Forwarding(PeerChannels peers, ScheduledExecutorService scheduler) {
     this.peers = peers;
     this.scheduler = scheduler;
   }
 
-  /** Most shards never forward anything, and need not wake for it. */
-  private void beginLooking() {
-    if (!looking.get() && looking.compareAndSet(false, true)) {
+  /** Started lazily, because most shards never forward anything. */
+  private void startTimeoutChecks() {
+    if (!timeoutChecksStarted.get() && timeoutChecksStarted.compareAndSet(false, true)) {
       var unused =
           scheduler.scheduleWithFixedDelay(
-              () -> streams.values().forEach(ForwardingStream::giveUpLateOnes),
-              LOOK_SECONDS,
-              LOOK_SECONDS,
+              () -> streams.values().forEach(ForwardingStream::checkTimeouts),
+              TIMEOUT_CHECK_SECONDS,
+              TIMEOUT_CHECK_SECONDS,
               TimeUnit.SECONDS);
     }
   }
@@ -46,11 +46,11 @@ public final class Forwarding {
   /** Forwards a batch to the shard at an address; the future never fails. */
   CompletableFuture<RecordStreamResponse.Builder> send(
       String address, ByteString session, ReceivedBatch batch) {
-    beginLooking();
+    startTimeoutChecks();
     return streams
         .computeIfAbsent(
             address,
-            // What comes back is only handed on, so no other thread is needed for it.
+            // Responses are only relayed, so a direct executor is enough.
             to ->
                 new ForwardingStream(
                     to, () -> peers.rangeStreams(to).withExecutor(Runnable::run), System::nanoTime))

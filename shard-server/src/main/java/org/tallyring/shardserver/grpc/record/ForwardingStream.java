@@ -30,28 +30,27 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.ownership.BatchResponses;
 
 /**
- * The batches that this shard forwards to one other, all on one stream: a call for each would cost
- * more than the batch, since most forwarded batches are of one increment.
+ * Forwards batches to one peer over a single stream. A call per batch would cost more than the
+ * batch itself, because most forwarded batches hold one increment.
  *
- * <p><b>Outcome.</b> A batch has an outcome when the other shard says so. When the stream breaks,
- * or an answer takes longer than {@value #ANSWER_SECONDS} s, the batch is in doubt. When the other
- * shard ends the stream in good order, it has not looked at what is unanswered, and when there was
- * no connection to it, it has seen nothing: that is refused and may be sent again. The next batch
- * after the end of a stream opens another.
+ * <p><b>Outcomes.</b> The peer's response decides a batch's outcome. If the stream breaks, or the
+ * response takes longer than {@value #TIMEOUT_SECONDS} s, the batch is in doubt. If the peer closes
+ * the stream gracefully, or there never was a connection, it has not processed the pending batches:
+ * they are rejected and safe to retry. The next batch opens a new stream.
  *
- * <p><b>Bound.</b> At most {@value #MAX_BYTES} bytes of batches are unanswered; more are refused
- * with a delay after which to try again. Nothing else holds them back, because one range that
- * stands still must not hold up the others.
+ * <p><b>Backpressure.</b> At most {@value #MAX_BYTES} bytes are in flight; further batches are
+ * rejected with a retry delay. There is no other flow control, because one stalled range must not
+ * block the others.
  *
- * <p><b>Threads.</b> Everything happens in a synchronization context, on whichever thread brings
- * something, with no lock held.
+ * <p><b>Threading.</b> All work runs in a synchronization context, on the calling thread, with no
+ * lock held.
  */
 final class ForwardingStream {
 
   private static final Logger log = LoggerFactory.getLogger(ForwardingStream.class);
 
-  private static final long ANSWER_SECONDS = 10;
-  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(ANSWER_SECONDS);
+  private static final long TIMEOUT_SECONDS = 10;
+  private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
   private static final int MAX_BYTES = 16 << 20;
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
@@ -60,23 +59,23 @@ final class ForwardingStream {
   private final LongSupplier ticker;
   private final SynchronizationContext context =
       new SynchronizationContext(
-          (thread, defect) -> log.error("Unexpected error while forwarding batches", defect));
+          (thread, e) -> log.error("Unexpected error while forwarding batches", e));
 
-  /** By number, which is also the order of their deadlines. */
-  private final TreeMap<Long, Unanswered> unanswered = new TreeMap<>();
+  /** Sorted by number, which is also deadline order. */
+  private final TreeMap<Long, PendingBatch> pending = new TreeMap<>();
 
-  private int unansweredBytes;
+  private int pendingBytes;
   private long lastNumber;
   private @Nullable Outgoing stream;
 
-  private record Unanswered(
-      CompletableFuture<RecordStreamResponse.Builder> answer, int bytes, long deadlineNanos) {}
+  private record PendingBatch(
+      CompletableFuture<RecordStreamResponse.Builder> result, int bytes, long deadlineNanos) {}
 
   /**
-   * No stream yet.
+   * Opens no stream before the first batch.
    *
-   * @param stubs gives for each stream what calls the other shard, since the channel of an earlier
-   *     one may be closed; what comes back is taken on the thread that brings it
+   * @param stubs called for each new stream, because an earlier channel may be closed; the stub
+   *     should use a direct executor
    * @param ticker a monotonic clock, in nanoseconds
    */
   ForwardingStream(String address, Supplier<RangeServiceStub> stubs, LongSupplier ticker) {
@@ -87,19 +86,19 @@ final class ForwardingStream {
 
   /** Forwards a batch; the future never fails. */
   CompletableFuture<RecordStreamResponse.Builder> send(ByteString session, ReceivedBatch batch) {
-    CompletableFuture<RecordStreamResponse.Builder> answer = new CompletableFuture<>();
+    CompletableFuture<RecordStreamResponse.Builder> result = new CompletableFuture<>();
     int bytes = batch.bytes().size();
-    context.execute(() -> send(session, batch, bytes, answer));
-    return answer;
+    context.execute(() -> send(session, batch, bytes, result));
+    return result;
   }
 
   private void send(
       ByteString session,
       ReceivedBatch batch,
       int bytes,
-      CompletableFuture<RecordStreamResponse.Builder> answer) {
-    if (unansweredBytes > 0 && unansweredBytes + bytes > MAX_BYTES) {
-      answer.complete(
+      CompletableFuture<RecordStreamResponse.Builder> result) {
+    if (pendingBytes > 0 && pendingBytes + bytes > MAX_BYTES) {
+      result.complete(
           BatchResponses.refused(
               Errors.retryable(
                   Code.RESOURCE_EXHAUSTED,
@@ -109,8 +108,8 @@ final class ForwardingStream {
       return;
     }
     long number = ++lastNumber;
-    unanswered.put(number, new Unanswered(answer, bytes, ticker.getAsLong() + ANSWER_NANOS));
-    unansweredBytes += bytes;
+    pending.put(number, new PendingBatch(result, bytes, ticker.getAsLong() + TIMEOUT_NANOS));
+    pendingBytes += bytes;
     Outgoing open = stream;
     if (open == null) {
       open = new Outgoing();
@@ -125,7 +124,7 @@ final class ForwardingStream {
             .build());
   }
 
-  /** The stream outlives the call whose batch is the first on it, so it must not end with that. */
+  /** Uses the root context, so that the stream is not cancelled with the call that opened it. */
   private void open(Outgoing opening) {
     Context.ROOT.run(
         () -> {
@@ -139,67 +138,67 @@ final class ForwardingStream {
         });
   }
 
-  private void answered(RecordForwardedResponse response) {
-    Unanswered sent = unanswered.remove(response.getNumber());
-    // One that is in doubt already may still be answered; nobody waits for that any more.
+  private void onResponse(RecordForwardedResponse response) {
+    PendingBatch sent = pending.remove(response.getNumber());
+    // A late response to a batch that has already timed out is ignored.
     if (sent != null) {
-      unansweredBytes -= sent.bytes();
-      sent.answer().complete(response.getResponse().toBuilder());
+      pendingBytes -= sent.bytes();
+      sent.result().complete(response.getResponse().toBuilder());
     }
   }
 
-  private void ended(Outgoing which, RecordStreamResponse.Builder outcome) {
-    if (stream != which) {
+  private void onStreamEnded(Outgoing endedStream, RecordStreamResponse.Builder outcome) {
+    if (stream != endedStream) {
       return;
     }
     stream = null;
-    List<Unanswered> left = List.copyOf(unanswered.values());
-    unanswered.clear();
-    unansweredBytes = 0;
-    left.forEach(sent -> sent.answer().complete(outcome.clone()));
+    List<PendingBatch> remaining = List.copyOf(pending.values());
+    pending.clear();
+    pendingBytes = 0;
+    remaining.forEach(sent -> sent.result().complete(outcome.clone()));
   }
 
-  /** Gives up what has waited too long. To be called every now and then. */
-  void giveUpLateOnes() {
-    context.execute(this::giveUpLate);
+  /** Completes timed-out batches as in doubt. Call periodically. */
+  void checkTimeouts() {
+    context.execute(this::expirePending);
   }
 
-  private void giveUpLate() {
+  private void expirePending() {
     long now = ticker.getAsLong();
-    boolean late = false;
-    for (Iterator<Unanswered> oldest = unanswered.values().iterator(); oldest.hasNext(); ) {
-      Unanswered sent = oldest.next();
+    boolean timedOut = false;
+    for (Iterator<PendingBatch> oldest = pending.values().iterator(); oldest.hasNext(); ) {
+      PendingBatch sent = oldest.next();
       if (sent.deadlineNanos() - now > 0) {
         break;
       }
-      late = true;
+      timedOut = true;
       oldest.remove();
-      unansweredBytes -= sent.bytes();
-      sent.answer().complete(noAnswer("timed out after " + ANSWER_SECONDS + " s"));
+      pendingBytes -= sent.bytes();
+      sent.result().complete(noResponse("timed out after " + TIMEOUT_SECONDS + " s"));
     }
-    // What the other shard does not even read would pile up here.
+    // Cancel the stream if the peer is not reading, or batches would pile up in its send buffer.
     Outgoing open = stream;
-    if (late && open != null && !open.call.isReady()) {
-      String why = "it is not reading batches";
-      open.call.cancel(why, null);
-      ended(open, noAnswer(why));
+    if (timedOut && open != null && !open.call.isReady()) {
+      String reason = "it is not reading batches";
+      open.call.cancel(reason, null);
+      onStreamEnded(open, noResponse(reason));
     }
   }
 
-  private RecordStreamResponse.Builder noAnswer(String why) {
-    return BatchResponses.inDoubt("shard at " + address + " did not respond (" + why + ")");
+  private RecordStreamResponse.Builder noResponse(String reason) {
+    return BatchResponses.inDoubt("shard at " + address + " did not respond (" + reason + ")");
   }
 
-  private RecordStreamResponse.Builder notThere(String why) {
+  private RecordStreamResponse.Builder unreachable(String reason) {
     return BatchResponses.refused(
         Errors.retryable(
             Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
-            "shard at " + address + " cannot be reached: " + why + ". Retry",
+            "shard at " + address + " cannot be reached: " + reason + ". Retry",
             RETRY_DELAY));
   }
 
-  /** One stream, from its opening to its end. */
+  /** One gRPC call to the peer. */
   private final class Outgoing
       implements ClientResponseObserver<RecordForwardedRequest, RecordForwardedResponse> {
 
@@ -215,20 +214,23 @@ final class ForwardingStream {
 
     @Override
     public void onNext(RecordForwardedResponse response) {
-      context.execute(() -> answered(response));
+      context.execute(() -> onResponse(response));
     }
 
     @Override
     public void onError(Throwable failure) {
-      String why = String.valueOf(failure.getMessage());
-      context.execute(() -> ended(this, departure.wasPossible() ? noAnswer(why) : notThere(why)));
+      String reason = String.valueOf(failure.getMessage());
+      context.execute(
+          () ->
+              onStreamEnded(
+                  this, departure.wasPossible() ? noResponse(reason) : unreachable(reason)));
     }
 
     @Override
     public void onCompleted() {
       context.execute(
           () ->
-              ended(
+              onStreamEnded(
                   this,
                   BatchResponses.refused(
                       Errors.retryable(

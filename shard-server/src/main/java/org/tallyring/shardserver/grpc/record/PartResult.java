@@ -17,16 +17,16 @@ import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
 
 /**
- * The last word of a range about a part of a request, and what it means for the increments.
+ * The final result of one part of a request, and its mapping to row outcomes.
  *
- * @param response the answer to the last attempt
- * @param wasInDoubt whether an earlier attempt of the same call ended without a definite answer
- * @param sent whether the part was sent; otherwise the response is about the part before it, which
- *     does not count and without which this one has no place in the session
+ * @param response the response to the last attempt
+ * @param wasInDoubt whether an earlier attempt of the same call ended in doubt
+ * @param sent false if the part was skipped because the range's previous part did not count, which
+ *     would leave a gap in the sequence; the response is then that of the previous part
  */
 record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sent) {
 
-  /** The answer to a part that was sent. */
+  /** The result of a part that was sent. */
   static PartResult of(RangeBatch part, RecordStreamResponse response, boolean wasInDoubt) {
     if (response.getInvalidRowsCount() == 0) {
       return new PartResult(response, wasInDoubt, true);
@@ -39,7 +39,7 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
         true);
   }
 
-  /** Of a part of which nobody knows what became of it. */
+  /** The result of a part whose outcome is unknown. */
   static PartResult unknown(Throwable failure) {
     return new PartResult(
         RecordStreamResponse.newBuilder()
@@ -50,24 +50,24 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
         true);
   }
 
-  /** Whether the part is applied, now or earlier. */
+  /** Whether the part was applied, by this attempt or an earlier one. */
   boolean counts() {
     return sent
         && (response.getOutcome() == Outcome.OUTCOME_APPLIED
             || response.getOutcome() == Outcome.OUTCOME_DUPLICATE);
   }
 
-  /** What this means for the next part of the range. */
-  PartResult forTheNext() {
+  /** The result of the range's next part, which is skipped because this one did not count. */
+  PartResult skipNext() {
     return new PartResult(response, wasInDoubt, false);
   }
 
-  /** Says what became of the increments of the part. */
+  /** Records the outcome of each of the part's increments. */
   void writeTo(RangeBatch part, RecordRequest request, RowOutcomes outcomes) {
     List<Integer> rows = part.rows();
     if (!sent) {
       if (response.getInvalidRowsCount() > 0) {
-        leaveOut(rows, outcomes);
+        skip(rows, outcomes);
       } else if (Errors.reasonOf(response.getError())
           == ErrorReason.ERROR_REASON_REQUEST_ID_CONFLICT) {
         outcomes.settle(rows, RowOutcome.ROW_OUTCOME_REJECTED, response.getError());
@@ -83,13 +83,14 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       }
       case OUTCOME_DUPLICATE -> {
         for (int row : rows) {
-          // After an attempt in doubt it is that one which was applied. Whether an event id had
-          // counted even before, nobody can say any more.
-          boolean isOurs = wasInDoubt && request.getIncrements(row).getEventId().isEmpty();
-          outcomes.count(row, !isOurs);
+          // After an attempt in doubt, that attempt is the one that was applied. For a row with an
+          // event id, it is no longer known whether the id had been counted before.
+          boolean appliedByThisCall =
+              wasInDoubt && request.getIncrements(row).getEventId().isEmpty();
+          outcomes.count(row, !appliedByThisCall);
         }
       }
-      case OUTCOME_REFUSED -> writeRefusal(part, request, outcomes);
+      case OUTCOME_REFUSED -> writeRejection(part, request, outcomes);
       default -> {
         outcomes.fail(response.getError());
         outcomes.settle(rows, RowOutcome.ROW_OUTCOME_IN_DOUBT, response.getError());
@@ -97,11 +98,11 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
     }
   }
 
-  private void writeRefusal(RangeBatch part, RecordRequest request, RowOutcomes outcomes) {
+  private void writeRejection(RangeBatch part, RecordRequest request, RowOutcomes outcomes) {
     Status error = response.getError();
     if (response.getInvalidRowsCount() == 0) {
       outcomes.fail(error);
-      outcomes.settle(part.rows(), outcomeOfRefused(error, request), error);
+      outcomes.settle(part.rows(), outcomeOfRejection(error, request), error);
       return;
     }
     outcomes.fail(
@@ -120,11 +121,11 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       String message = messages.getOrDefault(row, error.getMessage());
       outcomes.reject(part.rows().get(row), reason, part.inRequest(message, row));
     }
-    leaveOut(part.rows(), outcomes);
+    skip(part.rows(), outcomes);
   }
 
-  /** Of increments that go together with a refused one. */
-  private void leaveOut(List<Integer> rows, RowOutcomes outcomes) {
+  /** Marks increments as skipped because another one was rejected. */
+  private void skip(List<Integer> rows, RowOutcomes outcomes) {
     Status error = response.getError();
     outcomes.settle(
         rows,
@@ -134,8 +135,8 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
             .build());
   }
 
-  /** What becomes of increments that are refused together, for a reason that none has by itself. */
-  static RowOutcome outcomeOfRefused(Status error, RecordRequest request) {
+  /** The outcome of increments whose batch was rejected as a whole, with no single row at fault. */
+  static RowOutcome outcomeOfRejection(Status error, RecordRequest request) {
     return switch (io.grpc.Status.fromCodeValue(error.getCode()).getCode()) {
       case UNAVAILABLE, RESOURCE_EXHAUSTED, ABORTED, DEADLINE_EXCEEDED, INTERNAL, UNKNOWN ->
           notRecorded(request);
@@ -144,8 +145,8 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
   }
 
   /**
-   * Of increments that this call did not record. An earlier call of the same request may have, and
-   * nobody was asked: to send them again in another request might count them twice.
+   * The outcome of increments that this call did not record. With a request id, an earlier call may
+   * have recorded them, so resending them in a new request could count them twice.
    */
   private static RowOutcome notRecorded(RecordRequest request) {
     return request.getRequestId().isEmpty()
@@ -153,7 +154,7 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
         : RowOutcome.ROW_OUTCOME_IN_DOUBT;
   }
 
-  /** The descriptions of violations of fields like {@code rows[17].delta}, by row. */
+  /** Maps rows to the descriptions of violations of fields such as {@code rows[17].delta}. */
   private Map<Integer, String> messages(Status error) {
     Map<Integer, String> messages = new HashMap<>();
     for (Any detail : error.getDetailsList()) {
@@ -162,7 +163,7 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
       }
       try {
         List<FieldViolation> violations = detail.unpack(BadRequest.class).getFieldViolationsList();
-        // The first rows at fault are described, in their order.
+        // The violations describe the first invalid rows, in order.
         for (int i = 0; i < Math.min(violations.size(), response.getInvalidRowsCount()); i++) {
           int row = response.getInvalidRows(i);
           if (violations.get(i).getField().startsWith("rows[" + row + "]")) {
@@ -170,7 +171,7 @@ record PartResult(RecordStreamResponse response, boolean wasInDoubt, boolean sen
           }
         }
       } catch (InvalidProtocolBufferException damaged) {
-        // Sent by another shard; the increments are then told the message of the whole part.
+        // Malformed details from another shard: the rows get the message of the whole part.
         continue;
       }
     }

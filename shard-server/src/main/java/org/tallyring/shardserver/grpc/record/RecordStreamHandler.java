@@ -23,158 +23,161 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.loop.Loop;
 
 /**
- * One producer's stream.
+ * Handles one producer's stream.
  *
- * <p><b>Flow control.</b> The stream asks the transport for as many more messages as are answered,
- * so at most {@value #UNANSWERED} messages of a stream are inside the shard; a slow disk stops the
- * producer through HTTP/2, not through memory. Answers are small and bounded by the same number, so
- * they are not held back when the producer reads slowly.
+ * <p><b>Flow control.</b> Messages are requested from the transport only as earlier ones are
+ * acknowledged, so at most {@value #MAX_IN_FLIGHT_MESSAGES} per stream are in the shard. A slow
+ * disk applies backpressure through HTTP/2 instead of filling the heap. Responses are small and
+ * bounded by the same limit, so they are sent even if the producer reads slowly.
  *
- * <p><b>Together.</b> A message may hold batches of many ranges. So may an answer: what the loops
- * have to say at the end of a turn, so that none waits for a range that is in trouble.
+ * <p><b>Coalescing.</b> A message may hold batches for many ranges. Responses are coalesced too,
+ * but only within one loop turn, so that none waits for a slow range.
  *
- * <p><b>Order.</b> Batches of a range held in this process queue on its loop in the order of
- * arrival. Batches that must be forwarded, or whose namespace must be looked up first, go one at a
- * time per range, since calls between shards and look-ups could overtake each other.
+ * <p><b>Ordering.</b> Batches for a range in this process queue on its loop in arrival order.
+ * Batches that need forwarding or a namespace lookup are sent one at a time per range, because
+ * those calls could overtake each other.
  */
 public final class RecordStreamHandler implements StreamObserver<EncodedStreamRequest> {
 
   private static final Logger log = LoggerFactory.getLogger(RecordStreamHandler.class);
 
-  private static final int UNANSWERED = 128;
+  private static final int MAX_IN_FLIGHT_MESSAGES = 128;
 
-  /** To ask wakes the thread of the connection. */
-  private static final int ASKED_AT_ONCE = 16;
+  /** Messages are requested in bulk, because each request wakes the connection's thread. */
+  private static final int REQUEST_INCREMENT = 16;
 
   private final BatchRouter router;
-  private final ServerCallStreamObserver<RecordStreamResponse> answers;
+  private final ServerCallStreamObserver<RecordStreamResponse> responses;
 
-  /** What the producer may record into; null for everything. */
-  private final @Nullable AuthorizationContext passage = AuthorizationContext.current();
+  /** Limits the namespaces that the producer may write to; null allows all. */
+  private final @Nullable AuthorizationContext authorization = AuthorizationContext.current();
 
-  private final Map<Integer, CompletableFuture<RecordStreamResponse>> oneByOne = new HashMap<>();
+  private final Map<Integer, CompletableFuture<RecordStreamResponse>> sequentialTails =
+      new HashMap<>();
 
-  /** Answers come from the loops of several ranges, and a stream is written by one at a time. */
+  /** Serializes writes to the stream, because responses come from several loops. */
   private final SynchronizationContext context =
       new SynchronizationContext(
-          (thread, defect) -> log.error("Unexpected error in a producer stream", defect));
+          (thread, e) -> log.error("Unexpected error in a producer stream", e));
 
-  private final List<RecordStreamResponse> leaving = new ArrayList<>();
-  private boolean saidTogether;
-  private boolean answersTogether;
-  private int unanswered;
+  private final List<RecordStreamResponse> outbound = new ArrayList<>();
+  private boolean advertisedCoalescing;
+  private boolean coalesceResponses;
+  private int inFlightBatches;
 
-  /** Those in whose place no others were asked for yet. */
-  private int answeredMessages;
+  /** Messages completed since the last request to the transport. */
+  private int completedMessages;
 
   private boolean inputEnded;
   private boolean ended;
 
-  /** Begins to take batches. */
+  /** Starts requesting messages. */
   public RecordStreamHandler(
-      BatchRouter router, ServerCallStreamObserver<RecordStreamResponse> answers) {
+      BatchRouter router, ServerCallStreamObserver<RecordStreamResponse> responses) {
     this.router = router;
-    this.answers = answers;
-    answers.disableAutoRequest();
-    answers.setOnCancelHandler(this::end);
-    answers.request(UNANSWERED);
+    this.responses = responses;
+    responses.disableAutoRequest();
+    responses.setOnCancelHandler(this::end);
+    responses.request(MAX_IN_FLIGHT_MESSAGES);
   }
 
   @Override
   public void onNext(EncodedStreamRequest request) {
     int batches = 1 + request.getTogetherCount();
-    AtomicInteger open = new AtomicInteger(batches);
+    AtomicInteger remaining = new AtomicInteger(batches);
     context.execute(
         () -> {
-          unanswered += batches;
-          answersTogether |= batches > 1;
+          inFlightBatches += batches;
+          coalesceResponses |= batches > 1;
         });
     Loop.together(
         request.getSerializedSize(),
         () -> {
-          receive(request, open);
-          request.getTogetherList().forEach(each -> receive(each, open));
+          receive(request, remaining);
+          request.getTogetherList().forEach(each -> receive(each, remaining));
         });
   }
 
-  private void receive(EncodedStreamRequest request, AtomicInteger open) {
-    send(request.getSessionId(), BatchRouter.received(request.getBatch()))
+  private void receive(EncodedStreamRequest request, AtomicInteger remaining) {
+    send(request.getSessionId(), BatchRouter.parse(request.getBatch()))
         .whenComplete(
             (response, failure) ->
-                context.execute(() -> answer(response, failure, open.decrementAndGet() == 0)));
+                context.execute(
+                    () -> respond(response, failure, remaining.decrementAndGet() == 0)));
   }
 
   private CompletableFuture<RecordStreamResponse> send(ByteString session, ReceivedBatch batch) {
-    if (passage != null) {
+    if (authorization != null) {
       try {
-        passage.require(batch.namespace().isEmpty() ? Namespaces.DEFAULT : batch.namespace());
+        authorization.require(batch.namespace().isEmpty() ? Namespaces.DEFAULT : batch.namespace());
       } catch (StatusRuntimeException notPermitted) {
         return BatchRouter.refused(session, batch, notPermitted);
       }
     }
     int rangeId = batch.rangeId();
-    CompletableFuture<RecordStreamResponse> before = oneByOne.get(rangeId);
+    CompletableFuture<RecordStreamResponse> before = sequentialTails.get(rangeId);
     if (before != null && before.isDone()) {
-      oneByOne.remove(rangeId);
+      sequentialTails.remove(rangeId);
       before = null;
     }
-    if (before == null && router.goesStraight(batch)) {
+    if (before == null && router.routesSynchronously(batch)) {
       return router.route(session, batch);
     }
     CompletableFuture<RecordStreamResponse> after =
         before == null
             ? router.route(session, batch)
             : before.thenCompose(done -> router.route(session, batch));
-    oneByOne.put(rangeId, after);
+    sequentialTails.put(rangeId, after);
     return after;
   }
 
   /**
-   * Answers a batch.
+   * Sends or queues the response to a batch.
    *
-   * @param last whether it was the last unanswered one of its message
+   * @param last whether the batch was the last pending one of its message
    */
-  private void answer(
+  private void respond(
       @Nullable RecordStreamResponse response, @Nullable Throwable failure, boolean last) {
-    unanswered--;
-    if (ended || answers.isCancelled()) {
+    inFlightBatches--;
+    if (ended || responses.isCancelled()) {
       return;
     }
     if (failure != null || response == null) {
       ended = true;
-      answers.onError(
+      responses.onError(
           Calls.toStatus(failure == null ? new IllegalStateException("no response") : failure));
       return;
     }
-    if (answersTogether) {
-      if (leaving.isEmpty()) {
-        Loop.atEndOfTurn(() -> context.execute(this::leave));
+    if (coalesceResponses) {
+      if (outbound.isEmpty()) {
+        Loop.atEndOfTurn(() -> context.execute(this::flush));
       }
-      leaving.add(response);
+      outbound.add(response);
     } else {
-      answers.onNext(saidTogether ? response : response.toBuilder().setTakesTogether(true).build());
-      saidTogether = true;
+      responses.onNext(
+          advertisedCoalescing ? response : response.toBuilder().setTakesTogether(true).build());
+      advertisedCoalescing = true;
     }
-    if (inputEnded && unanswered == 0) {
-      leave();
+    if (inputEnded && inFlightBatches == 0) {
+      flush();
       ended = true;
-      answers.onCompleted();
-    } else if (last && ++answeredMessages == ASKED_AT_ONCE) {
-      answeredMessages = 0;
-      answers.request(ASKED_AT_ONCE);
+      responses.onCompleted();
+    } else if (last && ++completedMessages == REQUEST_INCREMENT) {
+      completedMessages = 0;
+      responses.request(REQUEST_INCREMENT);
     }
   }
 
-  private void leave() {
-    if (leaving.isEmpty() || ended || answers.isCancelled()) {
+  private void flush() {
+    if (outbound.isEmpty() || ended || responses.isCancelled()) {
       return;
     }
-    RecordStreamResponse first = leaving.get(0);
-    answers.onNext(
-        leaving.size() == 1
+    RecordStreamResponse first = outbound.get(0);
+    responses.onNext(
+        outbound.size() == 1
             ? first
-            : first.toBuilder().addAllTogether(leaving.subList(1, leaving.size())).build());
-    leaving.clear();
+            : first.toBuilder().addAllTogether(outbound.subList(1, outbound.size())).build());
+    outbound.clear();
   }
 
   @Override
@@ -187,9 +190,9 @@ public final class RecordStreamHandler implements StreamObserver<EncodedStreamRe
     context.execute(
         () -> {
           inputEnded = true;
-          if (unanswered == 0 && !ended) {
+          if (inFlightBatches == 0 && !ended) {
             ended = true;
-            answers.onCompleted();
+            responses.onCompleted();
           }
         });
   }

@@ -14,22 +14,22 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Turns increments given row by row into columnar batches: one per range, or two where some of its
- * increments have an event time and some have none. The latter get the clock of the shard that
- * accepts them, which this shard cannot know, and an event id must not be tied to a time that
- * another send of the event would not have.
+ * Converts row-wise increments into columnar batches: one per range, or two if only some of the
+ * range's increments have an event time. Those without one are timestamped by the accepting shard,
+ * whose clock is unknown here. An event id must also not be tied to a time that a retry would not
+ * have.
  */
 final class RowBatches {
 
   /**
-   * Increments of one range.
+   * The increments for one range.
    *
-   * @param batch column-wise, as if it had come so; the batches of a range are numbered from 1
+   * @param batch its sequence starts at 1 for each range
    * @param rows for each row of the batch, the index of its increment in the request
    */
   record RangeBatch(ReceivedBatch batch, List<Integer> rows) {
 
-    /** A text about a row of the batch, as one about the increment of the request. */
+    /** Rewrites a message about a row of the batch to name the request's increment instead. */
     String inRequest(String text, int row) {
       return text.replace("rows[" + row + "]", "increments[" + rows.get(row) + "]");
     }
@@ -81,7 +81,7 @@ final class RowBatches {
     private final List<ByteString> users = new ArrayList<>();
     private final List<ByteString> eventIds = new ArrayList<>();
 
-    /** The different sets of labels, numbered from 1; 0 is none. */
+    /** The distinct label sets, numbered from 1; 0 means no labels. */
     private final Map<Map<String, String>, Integer> labelSets =
         new LinkedHashMap<>(Map.of(Map.of(), 0));
 

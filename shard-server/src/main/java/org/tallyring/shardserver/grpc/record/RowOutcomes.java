@@ -22,21 +22,21 @@ import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
 
 /**
- * What became of each increment of a request, and how its caller is told: as an answer, or as an
- * error that also says what counts. Not thread-safe.
+ * Collects the outcome of each increment of a request, and reports them as a response or as an
+ * error with a summary of the counted rows. Not thread-safe.
  */
 final class RowOutcomes {
 
-  /** How many failures an answer describes. */
-  private static final int MOST_DESCRIBED = 100;
+  /** The maximum number of failures that a response describes. */
+  private static final int MAX_DESCRIBED_FAILURES = 100;
 
   /**
-   * The most that an error's details and message may take on the wire. gRPC clients take 8 KiB of
-   * headers unless told otherwise; the rest is room for the other headers.
+   * The limit on an error's message and details on the wire. gRPC clients accept 8 KiB of headers
+   * by default; the rest is left for other headers.
    */
   private static final int MAX_ERROR_BYTES = 7 << 10;
 
-  /** What is left of a message that leaves no room for what counts. */
+  /** A message that leaves no room for the summary is truncated to this length. */
   private static final int SHORT_MESSAGE_CHARS = 100;
 
   private final RowOutcome[] outcomes;
@@ -44,7 +44,6 @@ final class RowOutcomes {
   private final Map<Integer, String> messages = new HashMap<>();
   private @Nullable Status error;
 
-  /** Of so many increments, of which nothing is known. */
   RowOutcomes(int rows) {
     outcomes = new RowOutcome[rows];
     reasons = new ErrorReason[rows];
@@ -52,12 +51,12 @@ final class RowOutcomes {
     Arrays.fill(reasons, ErrorReason.ERROR_REASON_UNSPECIFIED);
   }
 
-  /** An increment that counts. */
+  /** Marks an increment as counted. */
   void count(int row, boolean duplicate) {
     outcomes[row] = duplicate ? RowOutcome.ROW_OUTCOME_DUPLICATE : RowOutcome.ROW_OUTCOME_APPLIED;
   }
 
-  /** An increment that was refused for a reason of its own. */
+  /** Marks an increment as rejected for a reason of its own. */
   void reject(int row, ErrorReason reason, @Nullable String message) {
     outcomes[row] = RowOutcome.ROW_OUTCOME_REJECTED;
     reasons[row] = reason;
@@ -66,7 +65,7 @@ final class RowOutcomes {
     }
   }
 
-  /** Increments that share a fate; those whose own is known keep it. */
+  /** Sets the outcome of those given rows that have none yet. */
   void settle(Collection<Integer> rows, RowOutcome outcome, Status cause) {
     ErrorReason reason = Errors.reasonOf(cause);
     for (int row : rows) {
@@ -78,62 +77,62 @@ final class RowOutcomes {
     }
   }
 
-  /** Increments of which nothing is known yet. */
+  /** Sets the outcome of all rows that have none yet. */
   void settleOthers(RowOutcome outcome, Status cause) {
     settle(IntStream.range(0, outcomes.length).boxed().toList(), outcome, cause);
   }
 
-  /** With what the call as a whole fails; the first one stays. */
+  /** Sets the error of the whole call. The first error wins. */
   void fail(Status cause) {
     if (error == null) {
       error = cause;
     }
   }
 
-  /** With what the call as a whole fails; null if all increments count. */
+  /** The error of the whole call; null if all increments count. */
   @Nullable Status error() {
     return error;
   }
 
-  /** Whether it is known what became of an increment. */
   boolean isKnown(int row) {
     return outcomes[row] != RowOutcome.ROW_OUTCOME_UNSPECIFIED;
   }
 
   /**
-   * The answer.
+   * Builds the response.
    *
-   * @param byRow whether the caller wants to know about each increment
-   * @throws StatusRuntimeException if some do not count, or may not, and the caller does not
+   * @param byRow whether the client requested per-row outcomes
+   * @throws StatusRuntimeException if {@code byRow} is false and some increments do not count or
+   *     are in doubt
    */
-  RecordResponse answer(boolean byRow) {
+  RecordResponse response(boolean byRow) {
     Status failure = error;
     if (failure != null && !byRow) {
       throw failure(failure);
     }
-    RecordResponse.Builder answer =
+    RecordResponse.Builder response =
         RecordResponse.newBuilder()
-            .setApplied(number(RowOutcome.ROW_OUTCOME_APPLIED))
-            .setDuplicate(number(RowOutcome.ROW_OUTCOME_DUPLICATE));
+            .setApplied(countOf(RowOutcome.ROW_OUTCOME_APPLIED))
+            .setDuplicate(countOf(RowOutcome.ROW_OUTCOME_DUPLICATE));
     if (!byRow) {
-      return answer.build();
+      return response.build();
     }
-    answer
-        .setRejected(number(RowOutcome.ROW_OUTCOME_REJECTED))
-        .setLeftOut(number(RowOutcome.ROW_OUTCOME_LEFT_OUT))
-        .setInDoubt(number(RowOutcome.ROW_OUTCOME_IN_DOUBT))
+    response
+        .setRejected(countOf(RowOutcome.ROW_OUTCOME_REJECTED))
+        .setLeftOut(countOf(RowOutcome.ROW_OUTCOME_LEFT_OUT))
+        .setInDoubt(countOf(RowOutcome.ROW_OUTCOME_IN_DOUBT))
         .addAllOutcomes(List.of(outcomes));
     if (failure != null) {
-      answer.addAllReasons(List.of(reasons)).addAllFailures(failures()).setError(failure);
+      response.addAllReasons(List.of(reasons)).addAllFailures(failures()).setError(failure);
     }
-    return answer.build();
+    return response.build();
   }
 
-  private int number(RowOutcome outcome) {
+  private int countOf(RowOutcome outcome) {
     return (int) Arrays.stream(outcomes).filter(outcome::equals).count();
   }
 
-  /** Those refused first, since they are what the caller must do something about. */
+  /** Lists rejected rows first, because the client must act on them. */
   private List<RowFailure> failures() {
     List<RowFailure> failures = new ArrayList<>();
     for (RowOutcome outcome :
@@ -141,7 +140,7 @@ final class RowOutcomes {
             RowOutcome.ROW_OUTCOME_REJECTED,
             RowOutcome.ROW_OUTCOME_IN_DOUBT,
             RowOutcome.ROW_OUTCOME_LEFT_OUT)) {
-      for (int row = 0; row < outcomes.length && failures.size() < MOST_DESCRIBED; row++) {
+      for (int row = 0; row < outcomes.length && failures.size() < MAX_DESCRIBED_FAILURES; row++) {
         if (outcomes[row] == outcome) {
           failures.add(
               RowFailure.newBuilder()
@@ -156,7 +155,7 @@ final class RowOutcomes {
     return failures;
   }
 
-  /** An error that says what counts all the same. */
+  /** Builds an error whose details say which rows were counted anyway. */
   StatusRuntimeException failure(Status cause) {
     return Errors.fromProto(withSummary(cause));
   }
@@ -164,34 +163,34 @@ final class RowOutcomes {
   private Status withSummary(Status failure) {
     RecordSummary.Builder summary =
         RecordSummary.newBuilder()
-            .setApplied(number(RowOutcome.ROW_OUTCOME_APPLIED))
-            .setDuplicate(number(RowOutcome.ROW_OUTCOME_DUPLICATE))
-            .setRejected(number(RowOutcome.ROW_OUTCOME_REJECTED))
-            .setLeftOut(number(RowOutcome.ROW_OUTCOME_LEFT_OUT))
-            .setInDoubt(number(RowOutcome.ROW_OUTCOME_IN_DOUBT))
+            .setApplied(countOf(RowOutcome.ROW_OUTCOME_APPLIED))
+            .setDuplicate(countOf(RowOutcome.ROW_OUTCOME_DUPLICATE))
+            .setRejected(countOf(RowOutcome.ROW_OUTCOME_REJECTED))
+            .setLeftOut(countOf(RowOutcome.ROW_OUTCOME_LEFT_OUT))
+            .setInDoubt(countOf(RowOutcome.ROW_OUTCOME_IN_DOUBT))
             .setCountedRows(
                 rows(
                     outcome ->
                         outcome == RowOutcome.ROW_OUTCOME_APPLIED
                             || outcome == RowOutcome.ROW_OUTCOME_DUPLICATE))
             .setInDoubtRows(rows(RowOutcome.ROW_OUTCOME_IN_DOUBT::equals));
-    Status told = failure;
-    if (bytesOnTheWire(told, summary) > MAX_ERROR_BYTES) {
-      String message = told.getMessage();
+    Status reported = failure;
+    if (bytesOnTheWire(reported, summary) > MAX_ERROR_BYTES) {
+      String message = reported.getMessage();
       int end = Math.min(message.length(), SHORT_MESSAGE_CHARS);
       if (end > 0 && Character.isHighSurrogate(message.charAt(end - 1))) {
         end--;
       }
-      told = told.toBuilder().setMessage(message.substring(0, end) + "…").build();
+      reported = reported.toBuilder().setMessage(message.substring(0, end) + "…").build();
     }
     for (RowFailure row : failures()) {
       summary.addFailures(row);
-      if (bytesOnTheWire(told, summary) > MAX_ERROR_BYTES) {
+      if (bytesOnTheWire(reported, summary) > MAX_ERROR_BYTES) {
         summary.removeFailures(summary.getFailuresCount() - 1);
         break;
       }
     }
-    return told.toBuilder().addDetails(Any.pack(summary.build())).build();
+    return reported.toBuilder().addDetails(Any.pack(summary.build())).build();
   }
 
   private ByteString rows(Predicate<RowOutcome> chosen) {
@@ -203,8 +202,8 @@ final class RowOutcomes {
   }
 
   /**
-   * The message travels percent-encoded, at most three characters a byte, and once more in the
-   * details, which travel in Base64.
+   * The message is sent twice: percent-encoded, at up to three characters per byte, and inside the
+   * Base64-encoded details.
    */
   private static int bytesOnTheWire(Status status, RecordSummary.Builder summary) {
     int message = 0;

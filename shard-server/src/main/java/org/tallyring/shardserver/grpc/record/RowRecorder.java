@@ -35,17 +35,17 @@ import org.tallyring.shardserver.grpc.record.RowBatches.RangeBatch;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Records increments given row by row.
+ * Records the row-wise increments of a unary request.
  *
- * <p>The request id is the session of which the parts of the request in a range are the only
- * batches, sent one after the other: what makes retries of streams exactly-once makes the retry of
- * a request so, too. While the deadline lasts, parts that were definitely not applied are tried
- * again here; those in doubt only when there is a request id.
+ * <p>The request id serves as a producer session whose only batches are the request's parts, sent
+ * sequentially per range. Retries of a request are therefore exactly-once, by the same mechanism as
+ * on streams. Until the deadline, this class retries parts that were definitely not applied, and
+ * parts in doubt only if there is a request id.
  *
- * <p>All parts are validated before the first is sent, so an invalid increment changes nothing. A
- * part in which its range refuses an increment is left out as a whole, and so is the next part of
- * that range. To send the rest would take the number that the part has in the session, and when the
- * request is repeated, the whole part would be taken for what was applied under it.
+ * <p>All parts are validated before the first is sent, so an invalid increment changes nothing. If
+ * a range rejects an increment, the whole part is skipped, and so is the range's next part. Sending
+ * the remaining rows would consume the part's sequence number, and a retry of the request would
+ * then treat the whole part as a duplicate.
  */
 public final class RowRecorder {
 
@@ -54,14 +54,14 @@ public final class RowRecorder {
   private static final long DEFAULT_DEADLINE_SECONDS = 10;
   private static final long RETRY_MILLIS = 50;
 
-  /** How long before a caller's deadline he gets his answer at the latest. */
-  private static final long MOST_MILLIS_FOR_ANSWER = 250;
+  /** The maximum time reserved before the client's deadline for sending the response. */
+  private static final long MAX_RESPONSE_MARGIN_MILLIS = 250;
 
-  /** Nobody listens for so long: the caller has set no deadline. */
+  /** A deadline at least this far away means that the client has set none. */
   private static final long NO_DEADLINE_MILLIS = TimeUnit.HOURS.toMillis(1);
 
-  /** Refusals that pass by themselves. */
-  private static final Set<ErrorReason> PASSING =
+  /** Transient rejections, which are retried. */
+  private static final Set<ErrorReason> RETRYABLE =
       EnumSet.of(
           ErrorReason.ERROR_REASON_NOT_OWNER,
           ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF,
@@ -73,7 +73,6 @@ public final class RowRecorder {
   private final InstantSource clock;
   private final ScheduledExecutorService scheduler;
 
-  /** Records through a router. */
   public RowRecorder(
       RangeTable table,
       BatchRouter router,
@@ -87,7 +86,7 @@ public final class RowRecorder {
     this.scheduler = scheduler;
   }
 
-  /** Records the rows of a call and answers what became of each. */
+  /** Records the rows of a request and reports their outcomes. */
   public CompletableFuture<RecordResponse> record(RecordRequest request, Deadline callDeadline) {
     int count = request.getIncrementsCount();
     if (count == 0 || count > MAX_INCREMENTS) {
@@ -118,60 +117,59 @@ public final class RowRecorder {
     List<RangeBatch> parts =
         RowBatches.of(
             namespace.getName(), MinorUnits.convert(request, namespace, outcomes), table, now);
-    refuseInvalid(request, parts, namespace, now, outcomes);
+    rejectInvalid(request, parts, namespace, now, outcomes);
     if (outcomes.error() != null) {
-      return CompletableFuture.completedFuture(outcomes.answer(request.getOutcomesByRow()));
+      return CompletableFuture.completedFuture(outcomes.response(request.getOutcomesByRow()));
     }
-    long forAnswer = millisForAnswer(callDeadline);
-    Deadline retries =
+    long marginMillis = responseMarginMillis(callDeadline);
+    Deadline retryDeadline =
         callDeadline
-            .offset(-forAnswer, TimeUnit.MILLISECONDS)
+            .offset(-marginMillis, TimeUnit.MILLISECONDS)
             .minimum(Deadline.after(DEFAULT_DEADLINE_SECONDS, TimeUnit.SECONDS));
     Map<Integer, CompletableFuture<PartResult>> latest = new HashMap<>();
-    List<CompletableFuture<PartResult>> answers = new ArrayList<>();
+    List<CompletableFuture<PartResult>> results = new ArrayList<>();
     for (RangeBatch part : parts) {
       int rangeId = part.batch().rangeId();
       CompletableFuture<PartResult> before = latest.get(rangeId);
-      CompletableFuture<PartResult> answer =
+      CompletableFuture<PartResult> response =
           before == null
-              ? send(request.getRequestId(), part, retries, false)
+              ? send(request.getRequestId(), part, retryDeadline, false)
               : before.thenCompose(
                   done ->
                       done.counts()
-                          ? send(request.getRequestId(), part, retries, false)
-                          : CompletableFuture.completedFuture(done.forTheNext()));
-      latest.put(rangeId, answer);
-      answers.add(answer);
+                          ? send(request.getRequestId(), part, retryDeadline, false)
+                          : CompletableFuture.completedFuture(done.skipNext()));
+      latest.put(rangeId, response);
+      results.add(response);
     }
     CompletableFuture<Void> all =
-        CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
-            .exceptionally(defect -> null);
-    if (forAnswer > 0 && !all.isDone()) {
-      long left = callDeadline.timeRemaining(TimeUnit.MILLISECONDS) - forAnswer;
-      all.completeOnTimeout(null, Math.max(0, left), TimeUnit.MILLISECONDS);
+        CompletableFuture.allOf(results.toArray(CompletableFuture[]::new)).exceptionally(e -> null);
+    if (marginMillis > 0 && !all.isDone()) {
+      long remaining = callDeadline.timeRemaining(TimeUnit.MILLISECONDS) - marginMillis;
+      all.completeOnTimeout(null, Math.max(0, remaining), TimeUnit.MILLISECONDS);
     }
     return all.thenApply(
         done -> {
           for (int i = 0; i < parts.size(); i++) {
-            answerOf(answers.get(i)).writeTo(parts.get(i), request, outcomes);
+            resultOf(results.get(i)).writeTo(parts.get(i), request, outcomes);
           }
-          return outcomes.answer(request.getOutcomesByRow());
+          return outcomes.response(request.getOutcomesByRow());
         });
   }
 
   /**
-   * How long before a call's deadline its answer must go out, so that the caller learns what is
-   * settled by then; 0 if he has set no deadline.
+   * How long before the deadline the response must be sent, so that the client learns the outcomes
+   * known by then; 0 if there is no deadline.
    */
-  private static long millisForAnswer(Deadline deadline) {
-    long left = deadline.timeRemaining(TimeUnit.MILLISECONDS);
-    return left >= NO_DEADLINE_MILLIS
+  private static long responseMarginMillis(Deadline deadline) {
+    long remaining = deadline.timeRemaining(TimeUnit.MILLISECONDS);
+    return remaining >= NO_DEADLINE_MILLIS
         ? 0
-        : Math.max(1, Math.min(left / 10, MOST_MILLIS_FOR_ANSWER));
+        : Math.max(1, Math.min(remaining / 10, MAX_RESPONSE_MARGIN_MILLIS));
   }
 
-  /** What is known of a part now. */
-  private static PartResult answerOf(CompletableFuture<PartResult> part) {
+  /** A part's result so far: in doubt if it is still pending. */
+  private static PartResult resultOf(CompletableFuture<PartResult> part) {
     if (!part.isDone()) {
       return PartResult.unknown(
           Errors.of(
@@ -179,20 +177,20 @@ public final class RowRecorder {
               ErrorReason.ERROR_REASON_DEADLINE,
               "the range did not respond before the deadline"));
     }
-    return part.exceptionally(defect -> PartResult.unknown(Calls.toStatus(defect))).join();
+    return part.exceptionally(e -> PartResult.unknown(Calls.toStatus(e))).join();
   }
 
-  /** The error of a call none of whose increments has been sent. */
+  /** The error for a call that failed before any increment was sent. */
   private static StatusRuntimeException notSent(RecordRequest request, Throwable failure) {
     com.google.rpc.Status error = Errors.toProto(Calls.toStatus(failure));
     RowOutcomes outcomes = new RowOutcomes(request.getIncrementsCount());
     outcomes.fail(error);
-    outcomes.settleOthers(PartResult.outcomeOfRefused(error, request), error);
+    outcomes.settleOthers(PartResult.outcomeOfRejection(error, request), error);
     return outcomes.failure(error);
   }
 
-  /** Names every invalid increment; if there is one, all others are left out. */
-  private void refuseInvalid(
+  /** Rejects every invalid increment. If there is one, all others are skipped. */
+  private void rejectInvalid(
       RecordRequest request,
       List<RangeBatch> parts,
       NamespaceDefinition namespace,
@@ -205,7 +203,7 @@ public final class RowRecorder {
       if (violation == null) {
         continue;
       }
-      com.google.rpc.Status error = Errors.toProto(refusal(part, violation));
+      com.google.rpc.Status error = Errors.toProto(toError(part, violation));
       outcomes.fail(error);
       for (RowViolation row : violation.rows()) {
         outcomes.reject(
@@ -216,7 +214,7 @@ public final class RowRecorder {
       }
     }
     if (!request.getAllowEarly1970()) {
-      refuseSeconds(request.getIncrementsList(), outcomes);
+      rejectSeconds(request.getIncrementsList(), outcomes);
     }
     com.google.rpc.Status error = outcomes.error();
     if (error != null) {
@@ -228,8 +226,8 @@ public final class RowRecorder {
     }
   }
 
-  /** Refuses event times that were most likely given in seconds. */
-  private static void refuseSeconds(List<Increment> increments, RowOutcomes outcomes) {
+  /** Rejects event times that appear to be in seconds instead of milliseconds. */
+  private static void rejectSeconds(List<Increment> increments, RowOutcomes outcomes) {
     for (int i = 0; i < increments.size(); i++) {
       long time = increments.get(i).getEventTimeMillis();
       if (EpochUnits.looksLikeSeconds(time) && !outcomes.isKnown(i)) {
@@ -263,21 +261,21 @@ public final class RowRecorder {
       RecordStreamResponse response,
       boolean wasInDoubt) {
     boolean inDoubt = response.getOutcome() == Outcome.OUTCOME_IN_DOUBT;
-    boolean passing =
+    boolean retryable =
         inDoubt
             ? !requestId.isEmpty()
             : response.getOutcome() == Outcome.OUTCOME_REFUSED
-                && PASSING.contains(Errors.reasonOf(response.getError()));
-    if (passing && deadline.timeRemaining(TimeUnit.MILLISECONDS) > RETRY_MILLIS) {
-      Executor later = task -> scheduler.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+                && RETRYABLE.contains(Errors.reasonOf(response.getError()));
+    if (retryable && deadline.timeRemaining(TimeUnit.MILLISECONDS) > RETRY_MILLIS) {
+      Executor delayed = task -> scheduler.schedule(task, RETRY_MILLIS, TimeUnit.MILLISECONDS);
       return CompletableFuture.supplyAsync(
-              () -> send(requestId, part, deadline, wasInDoubt || inDoubt), later)
+              () -> send(requestId, part, deadline, wasInDoubt || inDoubt), delayed)
           .thenCompose(sent -> sent);
     }
     return CompletableFuture.completedFuture(PartResult.of(part, response, wasInDoubt));
   }
 
-  private static StatusRuntimeException refusal(RangeBatch part, BatchViolation violation) {
+  private static StatusRuntimeException toError(RangeBatch part, BatchViolation violation) {
     if (violation.rows().isEmpty()) {
       return Errors.invalid(violation.reason(), violation.field(), violation.message());
     }

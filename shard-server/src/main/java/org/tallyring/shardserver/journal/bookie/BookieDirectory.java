@@ -26,14 +26,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whose data are in a bookie's folder, and whether all of them are there.
+ * Verifies that a data directory is complete and belongs to this bookie and cluster.
  *
- * <p>BookKeeper keeps a cookie in each directory of a bookie and one in the cluster's metadata, so
- * that a bookie does not start on a wrong or an empty disk and answer that what it kept never was.
- * Its cookies hold the paths of the directories too, and it refuses them at any other path. Here
- * bookie, cluster and directories have to be right, and the path may be another one: {@link
- * #rename} writes it into the cookies before BookKeeper compares them. All of them are compared
- * without their paths, so it does no harm if a process ends while it writes them.
+ * <p>BookKeeper stores a cookie in each of a bookie's directories and in the cluster metadata, so
+ * that a bookie cannot start on a wrong or empty disk and deny entries that it had stored. Cookies
+ * also contain the directory paths, so BookKeeper rejects a directory that has moved. This class
+ * checks the bookie id, the cluster and the number of directories, but allows a new path: {@link
+ * #updatePaths} writes it into the cookies before BookKeeper compares them. The check ignores
+ * paths, so a crash during that update is harmless.
  */
 final class BookieDirectory {
 
@@ -42,48 +42,49 @@ final class BookieDirectory {
   private static final String COOKIE = "VERSION";
 
   private final String id;
-  private final ServerConfiguration keys;
+  private final ServerConfiguration conf;
   private final RegistrationManager registration;
   private final Cookie wanted;
   private final CookieFormat expected;
   private final Optional<Versioned<byte[]>> registered;
 
-  /** The files in which cookies are or belong. */
+  /** The expected paths of the cookie files, whether or not they exist. */
   private final List<Path> files = new ArrayList<>();
 
-  private BookieDirectory(ServerConfiguration keys, RegistrationManager registration)
+  private BookieDirectory(ServerConfiguration conf, RegistrationManager registration)
       throws IOException, BookieException {
-    this.id = keys.getBookieId();
-    this.keys = keys;
+    this.id = conf.getBookieId();
+    this.conf = conf;
     this.registration = registration;
-    wanted = Cookie.generateCookie(keys).setInstanceId(registration.getClusterInstanceId()).build();
+    wanted = Cookie.generateCookie(conf).setInstanceId(registration.getClusterInstanceId()).build();
     expected = parse(wanted.toString());
     registered = registered();
-    for (String journal : keys.getJournalDirNames()) {
+    for (String journal : conf.getJournalDirNames()) {
       files.add(Path.of(journal, "current", COOKIE));
     }
-    for (String ledgers : keys.getLedgerDirNames()) {
+    for (String ledgers : conf.getLedgerDirNames()) {
       files.add(Path.of(ledgers, "current", COOKIE));
     }
   }
 
   /**
-   * Looks at a folder and changes nothing in it but what a first start that was cut short left.
+   * Checks a directory. It changes nothing, except to delete cookies left by an interrupted first
+   * start.
    *
-   * @throws IllegalStateException if it is another bookie's or another cluster's, or if something
-   *     of it is missing
+   * @throws IllegalStateException if the directory is incomplete, or belongs to another bookie or
+   *     cluster
    */
-  static BookieDirectory check(ServerConfiguration keys, RegistrationManager registration)
+  static BookieDirectory check(ServerConfiguration conf, RegistrationManager registration)
       throws IOException, BookieException {
-    BookieDirectory folder = new BookieDirectory(keys, registration);
-    folder.check();
-    return folder;
+    BookieDirectory directory = new BookieDirectory(conf, registration);
+    directory.check();
+    return directory;
   }
 
   private Optional<Versioned<byte[]>> registered() throws BookieException {
     try {
       return Optional.of(registration.readCookie(BookieId.parse(id)));
-    } catch (CookieNotFoundException never) {
+    } catch (CookieNotFoundException notRegistered) {
       return Optional.empty();
     }
   }
@@ -109,7 +110,7 @@ final class BookieDirectory {
                 + "`, then start the bookie again");
       }
     } else {
-      forgetFirstStart(present);
+      cleanUpInterruptedStart(present);
     }
   }
 
@@ -126,18 +127,18 @@ final class BookieDirectory {
               + " If ZooKeeper was started on an empty directory, restore"
               + " its data (docs/guides/disaster-recovery.md)");
     }
-    if (directories(cookie) != directories(expected)) {
+    if (ledgerDirCount(cookie) != ledgerDirCount(expected)) {
       throw new IllegalStateException(
           "%s was created with %d ledger directories, but %d are configured"
-              .formatted(where, directories(cookie), directories(expected)));
+              .formatted(where, ledgerDirCount(cookie), ledgerDirCount(expected)));
     }
   }
 
   /**
-   * A first start writes the directories' cookies, then the registered one, then everything else.
-   * Where nothing but cookies is, it was cut short in between.
+   * A first start writes the directory cookies, then the ZooKeeper cookie, then the data.
+   * Directories that hold only cookies therefore mean that it was interrupted.
    */
-  private void forgetFirstStart(List<Path> present) throws IOException {
+  private void cleanUpInterruptedStart(List<Path> present) throws IOException {
     for (Path file : files) {
       if (!isEmptyButForCookie(requireNonNull(file.getParent()))) {
         throw new IllegalStateException(
@@ -161,7 +162,7 @@ final class BookieDirectory {
     }
   }
 
-  /** Whether all of its data were at this path when it was last used, by whatever name. */
+  /** Whether the data was in this same directory when last used, possibly under another path. */
   boolean isInPlace() throws IOException {
     for (CookieFormat cookie : cookies()) {
       if (!isSame(cookie.getJournalDir(), expected.getJournalDir())) {
@@ -190,8 +191,8 @@ final class BookieDirectory {
     return cookies;
   }
 
-  /** Writes the present path into the cookies that name another one. */
-  void rename() throws IOException, BookieException {
+  /** Writes the current paths into the cookies that have different ones. */
+  void updatePaths() throws IOException, BookieException {
     if (registered.isEmpty()) {
       return;
     }
@@ -208,11 +209,11 @@ final class BookieDirectory {
           id,
           parse(before).getJournalDir(),
           expected.getJournalDir());
-      wanted.writeToRegistrationManager(registration, keys, registered.get().getVersion());
+      wanted.writeToRegistrationManager(registration, conf, registered.get().getVersion());
     }
   }
 
-  /** At any moment the file is there as a whole, be it the old or the new one. */
+  /** Replaces a file atomically. */
   private static void replace(Path file, String text) throws IOException {
     Path next = file.resolveSibling(COOKIE + ".next");
     try (FileOutputStream out = new FileOutputStream(next.toFile())) {
@@ -222,7 +223,7 @@ final class BookieDirectory {
     Files.move(next, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
   }
 
-  /** Reads a cookie: a line with the version of its layout, then its fields. */
+  /** Parses a cookie: a line with the layout version, followed by the fields. */
   private static CookieFormat parse(String text) {
     CookieFormat cookie = new CookieFormat();
     cookie.parseFromTextFormat(text.substring(text.indexOf('\n') + 1));
@@ -233,8 +234,8 @@ final class BookieDirectory {
     return cookie.hasInstanceId() ? cookie.getInstanceId() : "";
   }
 
-  /** The paths follow their number. */
-  private static int directories(CookieFormat cookie) {
+  /** The field is a count followed by the tab-separated paths. */
+  private static int ledgerDirCount(CookieFormat cookie) {
     String paths = cookie.getLedgerDirs();
     return Integer.parseInt(paths.substring(0, paths.indexOf('\t')));
   }

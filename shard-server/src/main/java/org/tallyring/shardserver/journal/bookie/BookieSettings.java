@@ -7,20 +7,22 @@ import java.util.Optional;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 
 /**
- * How a bookie runs.
+ * The settings of a bookie.
  *
- * @param id its name in the cluster; belongs to the data directory for ever and is independent of
- *     the address, so that a bookie can move to another one
- * @param directory where its data are; no other bookie can use it at the same time
+ * @param id its name in the cluster; permanently tied to the data directory and independent of the
+ *     address, so that the address can change
+ * @param directory the data directory, which only one bookie can use at a time
  * @param zooKeeper the connect string
- * @param zooKeeperSessionTimeout after how long without contact it counts as dead; also how long a
- *     restart after a crash waits for the former registration to go
- * @param listen where it listens and is reached, port 0 for any; empty for this process only
- * @param autoRecovery whether it helps to restore lost copies; wanted wherever there are several
- * @param replaceStaleRegistration whether the registration of a former process on the same
- *     directory is removed instead of waited for. The lock on the directory proves that process
- *     dead, provided that all processes that use the directory are on one machine
- * @param zone its failure zone, for example a rack: copies are spread over zones. May be empty
+ * @param zooKeeperSessionTimeout how long without contact until the bookie counts as dead; also how
+ *     long a restart after a crash waits for the old registration to expire
+ * @param listen the bind and advertised address, with port 0 for any; empty for in-process access
+ *     only
+ * @param autoRecovery whether it helps to re-replicate ledgers; recommended with more than one
+ *     bookie
+ * @param replaceStaleRegistration whether to remove the registration of a previous process on the
+ *     same directory instead of waiting for it to expire. The directory lock proves that process
+ *     dead, provided that all users of the directory are on one machine
+ * @param zone its failure zone, such as a rack; replicas are spread over zones. May be empty
  */
 public record BookieSettings(
     String id,
@@ -32,7 +34,6 @@ public record BookieSettings(
     boolean replaceStaleRegistration,
     String zone) {
 
-  /** Checks the bounds. */
   public BookieSettings {
     if (!id.matches("[a-zA-Z0-9_.-]+")) {
       throw new IllegalArgumentException(
@@ -48,7 +49,8 @@ public record BookieSettings(
   }
 
   /**
-   * The one bookie of a single machine: no port, a short session, a stale registration replaced.
+   * Settings for a single machine's only bookie: no port, a short session, and stale registrations
+   * replaced.
    */
   public static BookieSettings embedded(Path directory, String zooKeeper) {
     return new BookieSettings(

@@ -25,7 +25,7 @@ final class GenerationUpdater implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(GenerationUpdater.class);
 
   private static final long INTERVAL_SECONDS = 1;
-  private static final long LAST_UPDATE_SECONDS = 2;
+  private static final long FINAL_UPDATE_TIMEOUT_SECONDS = 2;
 
   private final MetadataGuard guard;
   private final CheckpointSource journal;
@@ -38,10 +38,12 @@ final class GenerationUpdater implements AutoCloseable {
             return named;
           });
 
-  /** The journal position that the generation covers. Belongs to the thread. */
+  /** The journal position that the generation covers. Confined to the updater thread. */
   private Checkpoint covered;
 
-  /** The announcements that the generation covers; null before the first check. Same thread. */
+  /**
+   * The announcements that the generation covers; null before the first check. Confined likewise.
+   */
   private @Nullable Integer coveredAnnouncements;
 
   private GenerationUpdater(
@@ -92,7 +94,7 @@ final class GenerationUpdater implements AutoCloseable {
     }
   }
 
-  /** Covers the last entries if ZooKeeper is reachable, and stops. */
+  /** Runs a final update if ZooKeeper is reachable, then stops. */
   @Override
   public void close() {
     boolean connected = guard.isConnected();
@@ -101,7 +103,7 @@ final class GenerationUpdater implements AutoCloseable {
     }
     thread.shutdown();
     try {
-      if (!connected || !thread.awaitTermination(LAST_UPDATE_SECONDS, TimeUnit.SECONDS)) {
+      if (!connected || !thread.awaitTermination(FINAL_UPDATE_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
         thread.shutdownNow();
       }
     } catch (InterruptedException e) {

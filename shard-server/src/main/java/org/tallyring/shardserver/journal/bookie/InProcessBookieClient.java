@@ -26,31 +26,31 @@ import org.apache.bookkeeper.util.AvailabilityOfEntriesOfLedger;
 import org.apache.bookkeeper.util.ByteBufList;
 
 /**
- * The way to a bookie in this process: small entries are handed to it, where BookKeeper would send
- * them through two connections' and a worker's threads. At ten thousand increments a second these
- * wake-ups cost more than all that the ranges do. Everything else goes BookKeeper's own way.
+ * Writes small entries directly to a bookie in this process, bypassing two connection threads and a
+ * worker thread. At 10,000 increments/s, those wake-ups cost more than all the work of the ranges.
+ * All other calls go to BookKeeper's own client.
  *
- * <p>So do large entries: there are many at full speed, when it is good that other threads copy
- * them. And so does what the bookie does not take, because it is fenced or the disk is full: then
- * the answer is BookKeeper's. An entry may reach a bookie twice, which makes it the same entry.
+ * <p>So do large entries: they are frequent at peak throughput, when it helps to copy them on other
+ * threads. So do entries that the bookie rejects, because the ledger is fenced or the disk is full,
+ * so that the caller gets BookKeeper's error. An entry may reach the bookie twice, which is
+ * idempotent.
  */
 final class InProcessBookieClient implements BookieClient {
 
   /** Room for a full tail of {@code SmallEntryWriter}. */
-  private static final int SMALL_BYTES = 80 << 10;
+  private static final int MAX_DIRECT_BYTES = 80 << 10;
 
-  /** No recovery of a ledger and nothing that a read-only bookie would still take. */
-  private static final int ORDINARY = BookieProtocol.FLAG_NONE;
+  /** Neither a recovery write nor a high-priority write, which a read-only bookie would accept. */
+  private static final int NO_FLAGS = BookieProtocol.FLAG_NONE;
 
   private final BookieId id;
   private final Bookie bookie;
-  private final BookieClient ownWay;
+  private final BookieClient delegate;
 
-  /** In front of BookKeeper's own way to all bookies. */
-  InProcessBookieClient(BookieId id, Bookie bookie, BookieClient ownWay) {
+  InProcessBookieClient(BookieId id, Bookie bookie, BookieClient delegate) {
     this.id = id;
     this.bookie = bookie;
-    this.ownWay = ownWay;
+    this.delegate = delegate;
   }
 
   @Override
@@ -66,14 +66,14 @@ final class InProcessBookieClient implements BookieClient {
       boolean allowFastFail,
       EnumSet<WriteFlag> flags,
       Executor executor) {
-    boolean near =
+    boolean writtenDirectly =
         address.equals(id)
-            && options == ORDINARY
+            && options == NO_FLAGS
             && flags.isEmpty()
             && toSend instanceof ByteBufList parts
-            && parts.readableBytes() <= SMALL_BYTES
+            && parts.readableBytes() <= MAX_DIRECT_BYTES
             && !bookie.isReadOnly()
-            && takes(
+            && tryAddDirectly(
                 parts,
                 masterKey,
                 (code, ledger, entry, from, none) ->
@@ -87,8 +87,8 @@ final class InProcessBookieClient implements BookieClient {
                                 entry,
                                 address,
                                 context)));
-    if (!near) {
-      ownWay.addEntry(
+    if (!writtenDirectly) {
+      delegate.addEntry(
           address,
           ledgerId,
           masterKey,
@@ -103,8 +103,8 @@ final class InProcessBookieClient implements BookieClient {
     }
   }
 
-  private boolean takes(ByteBufList parts, byte[] masterKey, WriteCallback written) {
-    // The bookie releases it.
+  private boolean tryAddDirectly(ByteBufList parts, byte[] masterKey, WriteCallback written) {
+    // The bookie releases this buffer.
     ByteBuf entry = parts.toByteBuf(PooledByteBufAllocator.DEFAULT);
     try {
       bookie.addEntry(entry, false, written, null, masterKey);
@@ -112,24 +112,24 @@ final class InProcessBookieClient implements BookieClient {
     } catch (InterruptedException stopping) {
       Thread.currentThread().interrupt();
       return false;
-    } catch (IOException | BookieException | RuntimeException refused) {
+    } catch (IOException | BookieException | RuntimeException rejected) {
       return false;
     }
   }
 
   @Override
   public List<BookieId> getFaultyBookies() {
-    return ownWay.getFaultyBookies();
+    return delegate.getFaultyBookies();
   }
 
   @Override
   public boolean isWritable(BookieId address, long ledgerId) {
-    return ownWay.isWritable(address, ledgerId);
+    return delegate.isWritable(address, ledgerId);
   }
 
   @Override
   public long getNumPendingRequests(BookieId address, long ledgerId) {
-    return ownWay.getNumPendingRequests(address, ledgerId);
+    return delegate.getNumPendingRequests(address, ledgerId);
   }
 
   @Override
@@ -139,7 +139,7 @@ final class InProcessBookieClient implements BookieClient {
       ForceLedgerCallback callback,
       Object context,
       Executor executor) {
-    ownWay.forceLedger(address, ledgerId, callback, context, executor);
+    delegate.forceLedger(address, ledgerId, callback, context, executor);
   }
 
   @Override
@@ -149,7 +149,7 @@ final class InProcessBookieClient implements BookieClient {
       ReadLacCallback callback,
       Object context,
       Executor executor) {
-    ownWay.readLac(address, ledgerId, callback, context, executor);
+    delegate.readLac(address, ledgerId, callback, context, executor);
   }
 
   @Override
@@ -162,7 +162,7 @@ final class InProcessBookieClient implements BookieClient {
       WriteLacCallback callback,
       Object context,
       Executor executor) {
-    ownWay.writeLac(
+    delegate.writeLac(
         address, ledgerId, masterKey, lastConfirmed, toSend, callback, context, executor);
   }
 
@@ -177,7 +177,7 @@ final class InProcessBookieClient implements BookieClient {
       byte[] masterKey,
       boolean allowFastFail,
       Executor executor) {
-    ownWay.readEntry(
+    delegate.readEntry(
         address, ledgerId, entryId, callback, context, flags, masterKey, allowFastFail, executor);
   }
 
@@ -194,7 +194,7 @@ final class InProcessBookieClient implements BookieClient {
       byte[] masterKey,
       boolean allowFastFail,
       Executor executor) {
-    ownWay.batchReadEntries(
+    delegate.batchReadEntries(
         address,
         ledgerId,
         firstEntryId,
@@ -219,7 +219,7 @@ final class InProcessBookieClient implements BookieClient {
       ReadEntryCallback callback,
       Object context,
       Executor executor) {
-    ownWay.readEntryWaitForLACUpdate(
+    delegate.readEntryWaitForLACUpdate(
         address,
         ledgerId,
         entryId,
@@ -234,22 +234,22 @@ final class InProcessBookieClient implements BookieClient {
   @Override
   public void getBookieInfo(
       BookieId address, long requested, GetBookieInfoCallback callback, Object context) {
-    ownWay.getBookieInfo(address, requested, callback, context);
+    delegate.getBookieInfo(address, requested, callback, context);
   }
 
   @Override
   public CompletableFuture<AvailabilityOfEntriesOfLedger> getListOfEntriesOfLedger(
       BookieId address, long ledgerId) {
-    return ownWay.getListOfEntriesOfLedger(address, ledgerId);
+    return delegate.getListOfEntriesOfLedger(address, ledgerId);
   }
 
   @Override
   public boolean isClosed() {
-    return ownWay.isClosed();
+    return delegate.isClosed();
   }
 
   @Override
   public void close() {
-    ownWay.close();
+    delegate.close();
   }
 }

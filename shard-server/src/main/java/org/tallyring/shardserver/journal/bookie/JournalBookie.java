@@ -36,16 +36,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A bookie: the server that keeps copies of journals on its disk. It is BookKeeper's own, with keys
- * for a small and well-behaved one, in this process. Thread-safe.
+ * Runs a BookKeeper bookie, which stores journal replicas, in this process with a small-footprint
+ * configuration. Thread-safe.
  */
 public final class JournalBookie implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(JournalBookie.class);
 
   private static final String LOCK_FILE = "bookie.lock";
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(30);
-  private static final Duration METADATA_LIMIT = Duration.ofSeconds(10);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(10);
   private static final Duration METADATA_POLL = Duration.ofMillis(20);
 
   private final BookieSettings settings;
@@ -53,10 +53,10 @@ public final class JournalBookie implements AutoCloseable {
   private final Deque<AutoCloseable> resources = new ArrayDeque<>();
   private volatile boolean stopping;
 
-  /** Null while it is not started. */
+  /** Null until started. */
   private volatile @Nullable Bookie bookie;
 
-  /** Null while it is not started. */
+  /** Null until started. */
   private volatile @Nullable MetadataGuard guard;
 
   private JournalBookie(BookieSettings settings) {
@@ -64,8 +64,8 @@ public final class JournalBookie implements AutoCloseable {
   }
 
   /**
-   * Starts a bookie and returns when it is registered and takes entries. Sets up the metadata of
-   * all bookies if this is the first one ever.
+   * Starts a bookie, and blocks until it is registered and accepts entries. The cluster's first
+   * bookie also initializes the shared metadata.
    *
    * @throws IllegalStateException if it cannot start, for instance because another process uses the
    *     directory, the directory belongs to a bookie with another id, or ZooKeeper's metadata is
@@ -88,20 +88,19 @@ public final class JournalBookie implements AutoCloseable {
     }
   }
 
-  /** Its name. */
   public String id() {
     return settings.id();
   }
 
-  /** A way to all bookies on which this one, which must be of this process, is near. */
-  public BookieClient inProcessClient(BookieClient ownWay) {
-    return new InProcessBookieClient(BookieId.parse(id()), requireNonNull(bookie), ownWay);
+  /** Wraps a client so that small writes to this bookie bypass the transport. */
+  public BookieClient inProcessClient(BookieClient delegate) {
+    return new InProcessBookieClient(BookieId.parse(id()), requireNonNull(bookie), delegate);
   }
 
   /**
-   * Completes when it has stopped: normally after {@link #close}, exceptionally when it died by
-   * itself, for instance because its disk failed or ZooKeeper came back with stale metadata. The
-   * exception's message says what to do.
+   * Completes when the bookie has stopped: normally after {@link #close}, exceptionally after a
+   * failure such as a disk error or stale ZooKeeper metadata. The exception's message says what to
+   * do.
    */
   public CompletableFuture<Void> stopped() {
     return stopped.copy();
@@ -125,34 +124,34 @@ public final class JournalBookie implements AutoCloseable {
     boolean used = Files.exists(settings.directory().resolve("ledgers/current/VERSION"));
     Files.createDirectories(settings.directory());
     lock(settings.directory().resolve(LOCK_FILE));
-    ServerConfiguration keys = BookieConfigurationKeys.of(settings);
-    MetadataBookieDriver metadata = opened(connect(keys));
-    RegistrationManager registration = opened(metadata.createRegistrationManager());
+    ServerConfiguration conf = BookieConfigurationKeys.of(settings);
+    MetadataBookieDriver metadata = closeOnStop(connect(conf));
+    RegistrationManager registration = closeOnStop(metadata.createRegistrationManager());
     setUpMetadata(metadata.getLayoutManager(), registration);
-    BookieDirectory folder = BookieDirectory.check(keys, registration);
-    MetadataGuard checks = opened(new MetadataGuard(settings));
+    BookieDirectory directory = BookieDirectory.check(conf, registration);
+    MetadataGuard checks = closeOnStop(new MetadataGuard(settings));
     guard = checks;
     retryWhileDisconnected(checks::checkGeneration);
-    if (!isProvenDead(folder)) {
+    if (!isProvenDead(directory)) {
       awaitEndOfRegistration(registration);
     } else if (used && settings.replaceStaleRegistration()) {
       removeStaleRegistration(registration);
     }
-    folder.rename();
-    LedgerManagerFactory ledgers = opened(new GuardedLedgerManagerFactory(checks));
+    directory.updatePaths();
+    LedgerManagerFactory ledgers = closeOnStop(new GuardedLedgerManagerFactory(checks));
     ledgers.initialize(
-        keys, metadata.getLayoutManager(), metadata.getLedgerManagerFactory().getCurrentVersion());
+        conf, metadata.getLayoutManager(), metadata.getLedgerManagerFactory().getCurrentVersion());
     EmbeddedServer server =
-        EmbeddedServer.builder(new BookieConfiguration(keys))
+        EmbeddedServer.builder(new BookieConfiguration(conf))
             .metadataDriver(metadata)
             .registrationManager(registration)
             .ledgerManagerFactory(ledgers)
             .build();
     LifecycleComponentStack components = server.getLifecycleComponentStack();
-    opened(components::close);
+    closeOnStop(components::close);
     BookieImpl built = (BookieImpl) server.getBookieService().getServer().getBookie();
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
-    components.setExceptionHandler((thread, failure) -> died(storageFailure(failure)));
+    components.setExceptionHandler((thread, failure) -> onFailure(storageFailure(failure)));
     components.start();
     if (!server.getBookieService().getServer().isRunning()) {
       throw new IllegalStateException("its storage failed; see the preceding log lines");
@@ -160,23 +159,23 @@ public final class JournalBookie implements AutoCloseable {
     // After a crash, the newest ledgers are known only now that the journal has been replayed.
     retryWhileDisconnected(() -> checkLedgerIds(checks, built));
     bookie = built;
-    opened(GenerationUpdater.start(checks, built.getJournals().get(0), this::died));
+    closeOnStop(GenerationUpdater.start(checks, built.getJournals().get(0), this::onFailure));
     if (settings.autoRecovery()) {
-      opened(ReplicaRecovery.start(keys));
+      closeOnStop(ReplicaRecovery.start(conf));
     }
   }
 
   /**
-   * Connects to ZooKeeper. Each attempt lasts as long as a session would; there are several, since
-   * the servers of a cluster that is started all at once find each other only after a while.
+   * Connects to ZooKeeper. Each attempt lasts up to the session timeout. It retries because an
+   * ensemble whose servers start together needs time to form a quorum.
    */
-  private static MetadataBookieDriver connect(ServerConfiguration keys) throws BookieException {
-    long giveUpAt = System.nanoTime() + CONNECT_LIMIT.toNanos();
+  private static MetadataBookieDriver connect(ServerConfiguration conf) throws BookieException {
+    long deadline = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
     while (true) {
       try {
-        return BookieResources.createMetadataDriver(keys, NullStatsLogger.INSTANCE);
+        return BookieResources.createMetadataDriver(conf, NullStatsLogger.INSTANCE);
       } catch (BookieException e) {
-        if (!isOutOfTouch(e) || System.nanoTime() - giveUpAt >= 0) {
+        if (!isConnectionLoss(e) || System.nanoTime() - deadline >= 0) {
           throw e;
         }
         log.info("ZooKeeper is not responding yet; retrying");
@@ -199,21 +198,21 @@ public final class JournalBookie implements AutoCloseable {
   }
 
   private static void retryWhileDisconnected(MetadataCheck check) throws Exception {
-    long giveUpAt = System.nanoTime() + CONNECT_LIMIT.toNanos();
+    long deadline = System.nanoTime() + CONNECT_TIMEOUT.toNanos();
     while (true) {
       try {
         check.run();
         return;
       } catch (KeeperException.ConnectionLossException
           | KeeperException.SessionExpiredException e) {
-        if (System.nanoTime() - giveUpAt >= 0) {
+        if (System.nanoTime() - deadline >= 0) {
           throw e;
         }
       }
     }
   }
 
-  private static boolean isOutOfTouch(Throwable failure) {
+  private static boolean isConnectionLoss(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof KeeperException.ConnectionLossException) {
         return true;
@@ -223,16 +222,16 @@ public final class JournalBookie implements AutoCloseable {
   }
 
   /**
-   * Writes what all bookies share, if this is the first one ever. The bookies of a new cluster are
-   * started together, and BookKeeper does this in two steps, of which only one bookie gets through
-   * the first and writes the layout in the second; the others wait for it. If the layout does not
-   * come, because that bookie died in between, the bookie's own start writes it.
+   * Initializes the shared metadata if this is the cluster's first bookie. The bookies of a new
+   * cluster start concurrently, and BookKeeper initializes in two steps: one bookie wins the first
+   * and writes the layout in the second, while the others wait. If the winner dies in between, this
+   * bookie's own startup writes the layout.
    */
   private static void setUpMetadata(LayoutManager layouts, RegistrationManager registration)
       throws Exception {
-    long giveUpAt = System.nanoTime() + METADATA_LIMIT.toNanos();
+    long deadline = System.nanoTime() + METADATA_TIMEOUT.toNanos();
     boolean tried = false;
-    while (layouts.readLedgerLayout() == null && System.nanoTime() - giveUpAt < 0) {
+    while (layouts.readLedgerLayout() == null && System.nanoTime() - deadline < 0) {
       if (!tried) {
         tried = true;
         try {
@@ -246,14 +245,14 @@ public final class JournalBookie implements AutoCloseable {
     }
   }
 
-  private <T extends AutoCloseable> T opened(T resource) {
+  private <T extends AutoCloseable> T closeOnStop(T resource) {
     resources.push(resource);
     return resource;
   }
 
   private void lock(Path file) throws IOException {
     FileChannel channel =
-        opened(FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE));
+        closeOnStop(FileChannel.open(file, StandardOpenOption.CREATE, StandardOpenOption.WRITE));
     try {
       if (channel.tryLock() == null) {
         throw new IllegalStateException("another process is using the directory");
@@ -264,20 +263,20 @@ public final class JournalBookie implements AutoCloseable {
   }
 
   /**
-   * Whether the lock on the directory proves that no other process is this bookie. It does not for
-   * one that came from elsewhere, which may be a copy of what another process still uses, unless
-   * the bookie serves this process alone.
+   * Whether the directory lock proves that no other process runs this bookie. A directory that has
+   * moved may be a copy of one still in use, so its lock proves nothing unless the bookie is
+   * in-process only.
    */
-  private boolean isProvenDead(BookieDirectory folder) throws IOException {
-    return settings.listen().isEmpty() || folder.isInPlace();
+  private boolean isProvenDead(BookieDirectory directory) throws IOException {
+    return settings.listen().isEmpty() || directory.isInPlace();
   }
 
   private void awaitEndOfRegistration(RegistrationManager registration) throws BookieException {
     BookieId id = BookieId.parse(settings.id());
-    // ZooKeeper may notice the end of a session as much later as the session lasts.
-    long giveUpAt = System.nanoTime() + 2 * settings.zooKeeperSessionTimeout().toNanos();
+    // ZooKeeper can take up to twice the timeout to expire a session.
+    long deadline = System.nanoTime() + 2 * settings.zooKeeperSessionTimeout().toNanos();
     while (registration.isBookieRegistered(id)) {
-      if (System.nanoTime() - giveUpAt >= 0) {
+      if (System.nanoTime() - deadline >= 0) {
         throw new IllegalStateException(
             "it is already running on another directory, and this directory"
                 + " appears to be a copy. Stop the other process first");
@@ -287,8 +286,8 @@ public final class JournalBookie implements AutoCloseable {
   }
 
   /**
-   * After a crash the former registration stays until its session ends. The directory is locked by
-   * this process and has been a bookie's before, so the bookie of that registration is gone.
+   * After a crash, the old registration remains until its session expires. This process has locked
+   * the previously used directory, so the registration's owner is dead.
    */
   private void removeStaleRegistration(RegistrationManager registration) throws BookieException {
     BookieId id = BookieId.parse(settings.id());
@@ -297,7 +296,7 @@ public final class JournalBookie implements AutoCloseable {
     }
   }
 
-  /** Takes away a registration that may go by itself at any moment, as its session ends. */
+  /** Removes a registration, tolerating that its session may expire concurrently. */
   static void unregister(RegistrationManager registration, BookieId id) throws BookieException {
     try {
       registration.unregisterBookie(id, false);
@@ -321,7 +320,7 @@ public final class JournalBookie implements AutoCloseable {
         cause);
   }
 
-  private void died(RuntimeException failure) {
+  private void onFailure(RuntimeException failure) {
     Bookie running = bookie;
     if (running != null) {
       // Rejects entries until the process has ended.
@@ -332,7 +331,7 @@ public final class JournalBookie implements AutoCloseable {
     }
   }
 
-  /** Stops it. The copies that it keeps are out of reach until it is started again. */
+  /** Stops the bookie. Its replicas are unavailable until it is restarted. */
   @Override
   public synchronized void close() {
     stopping = true;

@@ -13,20 +13,21 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.journal.transport.ResilientMetadataDriver;
 
 /**
- * Makes copies of what lost bookies had: BookKeeper's auto-recovery, begun anew whenever it ends.
+ * Runs BookKeeper's auto-recovery, which re-replicates the ledgers of lost bookies, and restarts it
+ * whenever it stops.
  *
- * <p>It ends for good with its session with ZooKeeper, as after a pause of the process that was
- * longer than the session's time-out, and where BookKeeper runs it beside a bookie it takes the
- * bookie along, which has registered again and could serve.
+ * <p>Auto-recovery stops permanently when its ZooKeeper session expires, for example after a long
+ * process pause. If the bookie ran it, as BookKeeper offers, it would also shut down the bookie,
+ * which has re-registered and could still serve.
  */
 final class ReplicaRecovery implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(ReplicaRecovery.class);
 
   private static final long RETRY_SECONDS = 2;
-  private static final long END_SECONDS = 10;
+  private static final long STOP_TIMEOUT_SECONDS = 10;
 
-  private final ServerConfiguration keys;
+  private final ServerConfiguration conf;
   private final ScheduledExecutorService thread =
       Executors.newSingleThreadScheduledExecutor(
           task -> {
@@ -35,46 +36,46 @@ final class ReplicaRecovery implements AutoCloseable {
             return named;
           });
 
-  /** Belongs to the thread. */
+  /** Confined to the recovery thread. */
   private @Nullable AutoRecoveryMain running;
 
-  private ReplicaRecovery(ServerConfiguration keys) {
-    this.keys = keys;
+  private ReplicaRecovery(ServerConfiguration conf) {
+    this.conf = conf;
   }
 
-  /** Begins, and goes on beginning until it is closed. */
-  static ReplicaRecovery start(ServerConfiguration keys) {
-    // It is a client of bookies, too.
+  /** Starts auto-recovery, and keeps it running until closed. */
+  static ReplicaRecovery start(ServerConfiguration conf) {
+    // Auto-recovery is a BookKeeper client too.
     ResilientMetadataDriver.install();
-    ReplicaRecovery recovery = new ReplicaRecovery(keys);
-    recovery.thread.execute(recovery::begin);
+    ReplicaRecovery recovery = new ReplicaRecovery(conf);
+    recovery.thread.execute(recovery::launch);
     return recovery;
   }
 
-  private void begin() {
+  private void launch() {
     try {
-      AutoRecoveryMain next = new AutoRecoveryMain(keys, NullStatsLogger.INSTANCE);
+      AutoRecoveryMain next = new AutoRecoveryMain(conf, NullStatsLogger.INSTANCE);
       running = next;
-      next.setExceptionHandler((where, why) -> beginAnew(next, why));
+      next.setExceptionHandler((failedThread, cause) -> scheduleRestart(next, cause));
       next.start();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } catch (Exception e) {
-      beginAnew(running, e);
+      scheduleRestart(running, e);
     }
   }
 
-  /** Begins anew, unless what has ended was followed by another already. */
-  private void beginAnew(@Nullable AutoRecoveryMain ended, Throwable why) {
+  /** Schedules a restart, which is skipped if the failed instance has already been replaced. */
+  private void scheduleRestart(@Nullable AutoRecoveryMain failed, Throwable cause) {
     try {
       thread.schedule(
           () -> {
-            if (running != ended) {
+            if (running != failed) {
               return;
             }
-            log.info("Re-replication has stopped and is restarting: {}", why.toString());
-            end();
-            begin();
+            log.info("Re-replication has stopped and is restarting: {}", cause.toString());
+            stop();
+            launch();
           },
           RETRY_SECONDS,
           TimeUnit.SECONDS);
@@ -83,7 +84,7 @@ final class ReplicaRecovery implements AutoCloseable {
     }
   }
 
-  private void end() {
+  private void stop() {
     AutoRecoveryMain last = running;
     running = null;
     if (last != null) {
@@ -94,7 +95,7 @@ final class ReplicaRecovery implements AutoCloseable {
   @Override
   public void close() throws Exception {
     try {
-      thread.submit(this::end).get(END_SECONDS, TimeUnit.SECONDS);
+      thread.submit(this::stop).get(STOP_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } finally {
       thread.shutdownNow();
     }

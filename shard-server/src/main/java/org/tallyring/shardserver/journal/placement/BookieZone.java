@@ -12,37 +12,36 @@ import org.apache.bookkeeper.stats.StatsLogger;
 import org.apache.bookkeeper.versioning.Versioned;
 
 /**
- * A bookie's failure zone, as a property of its registration, from where clients learn it together
- * with its address.
+ * Publishes a bookie's failure zone as a property of its registration, where clients read it
+ * together with the address.
  *
- * <p>As an object it is the part of a bookie's server that tells its zone and does nothing else,
- * which is the only way that BookKeeper has for adding to a registration. It is public because
- * BookKeeper makes it.
+ * <p>An instance is a server component that does nothing else, because BookKeeper has no other way
+ * to extend a registration. The class is public because BookKeeper instantiates it.
  */
 public final class BookieZone extends ServerLifecycleComponent {
 
-  /** Where there is no zone. */
+  /** The zone of a bookie that has none. */
   public static final String NONE = "";
 
   private static final String PROPERTY = "zone";
   private static final String KEY = "tallyring.zone";
 
-  /** Called by BookKeeper, and by nobody else. */
+  /** Called by BookKeeper through reflection. */
   public BookieZone(BookieConfiguration configuration, StatsLogger stats) {
     super("zone", configuration, stats);
   }
 
-  /** Makes a bookie tell its zone, if it has one. */
-  public static void configure(ServerConfiguration keys, String zone) {
+  /** Configures a bookie to publish its zone, if it has one. */
+  public static void configure(ServerConfiguration conf, String zone) {
     if (!zone.isEmpty()) {
-      keys.setProperty(KEY, zone);
-      keys.setExtraServerComponents(new String[] {BookieZone.class.getName()});
+      conf.setProperty(KEY, zone);
+      conf.setExtraServerComponents(new String[] {BookieZone.class.getName()});
     }
   }
 
   /**
-   * What a bookie told. Asks nobody, since it is called where waiting is not possible: a client
-   * holds the registrations of all bookies that it may choose from.
+   * A bookie's zone from the client's cache, which holds all eligible bookies. Never blocks,
+   * because the caller cannot wait.
    */
   static String of(RegistrationClient registration, BookieId bookie) {
     CompletableFuture<Versioned<BookieServiceInfo>> known =
@@ -50,7 +49,6 @@ public final class BookieZone extends ServerLifecycleComponent {
     return known.isDone() && !known.isCompletedExceptionally() ? of(known.join().getValue()) : NONE;
   }
 
-  /** What a registration says. */
   public static String of(BookieServiceInfo registration) {
     return registration.getProperties().getOrDefault(PROPERTY, NONE);
   }

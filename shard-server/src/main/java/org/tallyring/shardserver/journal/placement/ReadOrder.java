@@ -11,10 +11,10 @@ import org.apache.bookkeeper.client.DistributionSchedule.WriteSet;
 import org.apache.bookkeeper.net.BookieId;
 
 /**
- * Which of the bookies with a copy is asked first: one that is registered and answered of late,
- * then one that did not, then one that is not registered. BookKeeper asks the next one after two
- * seconds without an answer, for each chunk of a replay again, so a bookie that hangs must not be
- * first. Among equals the order stays, which spreads the reads. Thread-safe.
+ * Orders replicas for reading: healthy bookies first, then those that were recently slow or failed,
+ * then unregistered ones. BookKeeper waits 2 s before a speculative read from the next replica, for
+ * each chunk of a replay, so a hung bookie must not come first. The sort is stable, which keeps
+ * reads spread out. Thread-safe.
  */
 final class ReadOrder {
 
@@ -29,34 +29,34 @@ final class ReadOrder {
     this.nanoTime = nanoTime;
   }
 
-  /** Sets which bookies are registered, those that take no entries among them. */
+  /** Sets the registered bookies, including read-only ones. */
   void registered(Collection<BookieId> bookies) {
     registered = Set.copyOf(bookies);
   }
 
-  /** Notes a bookie that another one has overtaken. */
+  /** Marks a bookie as slow because a speculative read has overtaken it. */
   void slow(BookieId bookie) {
     slowSince.put(bookie, nanoTime.getAsLong());
   }
 
   /**
-   * Sorts the places of the copies.
+   * Sorts a write set in place.
    *
-   * @param ensemble the bookies by place
+   * @param ensemble the bookies that its indexes refer to
    */
-  WriteSet sort(List<BookieId> ensemble, BookiesHealthInfo health, WriteSet copies) {
+  WriteSet sort(List<BookieId> ensemble, BookiesHealthInfo health, WriteSet writeSet) {
     int sorted = 0;
     for (int wanted = 0; wanted <= 2; wanted++) {
-      for (int i = sorted; i < copies.size(); i++) {
-        if (doubt(ensemble.get(copies.get(i)), health) == wanted) {
-          copies.moveAndShift(i, sorted++);
+      for (int i = sorted; i < writeSet.size(); i++) {
+        if (penalty(ensemble.get(writeSet.get(i)), health) == wanted) {
+          writeSet.moveAndShift(i, sorted++);
         }
       }
     }
-    return copies;
+    return writeSet;
   }
 
-  private int doubt(BookieId bookie, BookiesHealthInfo health) {
+  private int penalty(BookieId bookie, BookiesHealthInfo health) {
     if (!registered.contains(bookie)) {
       return 2;
     }

@@ -23,11 +23,11 @@ import org.apache.bookkeeper.stats.StatsLogger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the copies of a ledger go: {@link ZoneSpread} for BookKeeper, which makes one for each of
- * its clients, those that restore lost copies among them. Thread-safe.
+ * Adapts {@link ZoneSpread} to BookKeeper's placement policy interface. BookKeeper creates one per
+ * client, including auto-recovery's. Thread-safe.
  *
- * <p>BookKeeper has a policy for racks, which learns the rack of a host from a script or a table at
- * each client. Here a bookie says itself where it is ({@link BookieZone}), in one place, and two
+ * <p>BookKeeper's rack-aware policy needs a script or table at each client to map hosts to racks.
+ * Here each bookie publishes its own zone ({@link BookieZone}), so it is configured once, and two
  * bookies on one host may be in different zones.
  */
 public final class ZonePlacement implements EnsemblePlacementPolicy {
@@ -98,11 +98,11 @@ public final class ZonePlacement implements EnsemblePlacementPolicy {
     return PlacementResult.of(chosen, adherence(others));
   }
 
-  private List<BookieId> choose(Set<BookieId> excluded, List<BookieId> beside, int count)
+  private List<BookieId> choose(Set<BookieId> excluded, List<BookieId> existing, int count)
       throws BKNotEnoughBookiesException {
     Set<BookieId> candidates = new HashSet<>(writable);
     candidates.removeAll(excluded);
-    List<BookieId> chosen = spread.choose(candidates, beside, count, random);
+    List<BookieId> chosen = spread.choose(candidates, existing, count, random);
     if (chosen.size() < count) {
       throw new BKNotEnoughBookiesException();
     }

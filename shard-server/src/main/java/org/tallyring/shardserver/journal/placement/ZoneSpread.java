@@ -13,62 +13,61 @@ import java.util.function.Function;
 import org.apache.bookkeeper.net.BookieId;
 
 /**
- * Chooses bookies for copies so that each zone gets as few of them as possible.
+ * Chooses bookies so that replicas are spread as evenly as possible over zones.
  *
- * <p>One after the other, always by chance among those whose zone has the fewest yet. As long as a
- * zone has one to offer, that leaves no two zones more than one copy apart; so with at least as
- * many zones as copies, no two copies share a zone. Bookies that name no zone are in one by
- * themselves, hence without zones at all everything is by chance.
+ * <p>Each bookie is picked at random from the zones with the fewest replicas so far. While every
+ * zone has candidates, zones differ by at most one replica; so with at least as many zones as
+ * replicas, no two share a zone. Bookies without a zone form one zone, so without any zones the
+ * choice is purely random.
  */
 final class ZoneSpread {
 
   private final Function<BookieId, String> zones;
 
   /**
-   * By what is known of zones.
+   * Creates a chooser.
    *
-   * @param zones the zone of each bookie; empty for those that name none
+   * @param zones returns a bookie's zone, or an empty string if it has none
    */
   ZoneSpread(Function<BookieId, String> zones) {
     this.zones = zones;
   }
 
   /**
-   * Chooses as many as asked for, or all that there are.
+   * Chooses {@code count} bookies, or fewer if the candidates run out.
    *
-   * @param candidates who may be chosen
-   * @param beside who has a copy already; not chosen
+   * @param existing bookies that already have a replica; never chosen
    */
   List<BookieId> choose(
-      Collection<BookieId> candidates, Collection<BookieId> beside, int count, Random random) {
-    Map<String, Integer> copies = new HashMap<>();
-    beside.forEach(bookie -> copies.merge(zones.apply(bookie), 1, Integer::sum));
-    List<BookieId> left = new ArrayList<>(candidates);
-    left.removeAll(beside);
-    Collections.shuffle(left, random);
+      Collection<BookieId> candidates, Collection<BookieId> existing, int count, Random random) {
+    Map<String, Integer> replicasByZone = new HashMap<>();
+    existing.forEach(bookie -> replicasByZone.merge(zones.apply(bookie), 1, Integer::sum));
+    List<BookieId> remaining = new ArrayList<>(candidates);
+    remaining.removeAll(existing);
+    Collections.shuffle(remaining, random);
     List<BookieId> chosen = new ArrayList<>(count);
-    while (chosen.size() < count && !left.isEmpty()) {
-      BookieId next = left.get(0);
-      for (BookieId other : left) {
-        if (copiesIn(copies, other) < copiesIn(copies, next)) {
+    while (chosen.size() < count && !remaining.isEmpty()) {
+      BookieId next = remaining.get(0);
+      for (BookieId other : remaining) {
+        if (replicasInZoneOf(replicasByZone, other) < replicasInZoneOf(replicasByZone, next)) {
           next = other;
         }
       }
-      left.remove(next);
+      remaining.remove(next);
       chosen.add(next);
-      copies.merge(zones.apply(next), 1, Integer::sum);
+      replicasByZone.merge(zones.apply(next), 1, Integer::sum);
     }
     return chosen;
   }
 
-  private int copiesIn(Map<String, Integer> copies, BookieId bookie) {
-    return copies.getOrDefault(zones.apply(bookie), 0);
+  private int replicasInZoneOf(Map<String, Integer> replicasByZone, BookieId bookie) {
+    return replicasByZone.getOrDefault(zones.apply(bookie), 0);
   }
 
   /**
-   * Whether an ensemble has copies in as many zones as it could.
+   * Whether an ensemble spans as many zones as possible.
    *
-   * @param known the bookies that there are
+   * @param known all available bookies
    */
   boolean isSpread(Collection<BookieId> ensemble, Collection<BookieId> known) {
     return zonesOf(ensemble) >= Math.min(ensemble.size(), zonesOf(known));

@@ -14,45 +14,47 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.journal.JournalSettings;
 import org.tallyring.shardserver.journal.placement.ZonePlacement;
 
-/** Makes clients of the bookies. */
+/** Creates BookKeeper clients. */
 public final class BookKeeperClient {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperClient.class);
 
   private static final String LEDGERS_PATH = "/ledgers";
 
-  /** How long a connection to a bookie may take: a dead machine must not stall an open for long. */
+  /** Short, so that a dead machine does not stall the opening of a range for long. */
   private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
 
-  /** Servers of a cluster are often started together, or again after all of them were down. */
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  /**
+   * How long to wait for ZooKeeper, which is often started or restarted together with the shards.
+   */
+  private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final Duration BETWEEN_ATTEMPTS = Duration.ofMillis(200);
+  private static final Duration RETRY_DELAY = Duration.ofMillis(200);
 
   private BookKeeperClient() {}
 
   /**
-   * Connects; blocks until the bookies' metadata have been read. An attempt ends with the session
-   * time-out, which a busy ZooKeeper that has just come up may need more than once.
+   * Connects, and blocks until the bookie metadata has been read. Each attempt is limited by the
+   * session timeout, so a busy ZooKeeper that has just started may need several.
    */
   public static BookKeeper connect(JournalSettings settings) {
-    return connect(settings, ownWay -> ownWay);
+    return connect(settings, client -> client);
   }
 
-  /** As {@link #connect(JournalSettings)}, with another way to the bookies than BookKeeper's. */
+  /** Like {@link #connect(JournalSettings)}, with a decorator for BookKeeper's bookie client. */
   public static BookKeeper connect(JournalSettings settings, UnaryOperator<BookieClient> reroute) {
     ResilientMetadataDriver.install();
-    long giveUpAt = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + METADATA_TIMEOUT.toNanos();
     while (true) {
       try {
         return new ReroutedBookKeeper(configuration(settings), reroute);
       } catch (IOException | BKException e) {
-        if (System.nanoTime() - giveUpAt >= 0) {
+        if (System.nanoTime() - deadline >= 0) {
           throw new IllegalStateException(
               "The journal cannot reach its metadata in ZooKeeper at " + settings.zooKeeper(), e);
         }
         log.warn("Cannot read the bookie metadata from ZooKeeper yet; retrying: {}", e.toString());
-        LockSupport.parkNanos(BETWEEN_ATTEMPTS.toNanos());
+        LockSupport.parkNanos(RETRY_DELAY.toNanos());
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new IllegalStateException("Interrupted while connecting to the bookies", e);
@@ -60,7 +62,7 @@ public final class BookKeeperClient {
     }
   }
 
-  /** The same place for bookies and clients: a connect string in the form that BookKeeper wants. */
+  /** Converts a ZooKeeper connect string into the metadata URI that bookies and clients share. */
   public static String metadataUri(String zooKeeper) {
     int slash = zooKeeper.indexOf('/');
     String hosts = slash < 0 ? zooKeeper : zooKeeper.substring(0, slash);
@@ -72,7 +74,7 @@ public final class BookKeeperClient {
     ClientConfiguration configuration = new ClientConfiguration();
     configuration.setMetadataServiceUri(metadataUri(settings.zooKeeper()));
     configuration.setZkTimeout((int) settings.zooKeeperSessionTimeout().toMillis());
-    // The default lets through 5,000 operations a second on each ledger and blocks the caller.
+    // The default limits each ledger to 5,000 operations/s and blocks the caller.
     configuration.setThrottleValue(0);
     configuration.setAddEntryTimeout((int) settings.appendTimeout().toSeconds());
     configuration.setReadEntryTimeout((int) settings.appendTimeout().toSeconds());

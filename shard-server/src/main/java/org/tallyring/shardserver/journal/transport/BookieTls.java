@@ -6,39 +6,40 @@ import java.util.Map;
 import org.apache.bookkeeper.conf.AbstractConfiguration;
 
 /**
- * How bookies and their clients encrypt in this process: by BookKeeper's own means, which read our
- * files and follow them. Set before the first of them is made, as ZooKeeper's is.
+ * Holds this process's TLS settings for bookies and their clients. BookKeeper reads and reloads the
+ * certificate files itself. As with ZooKeeper, set these before the first bookie or client is
+ * created.
  */
 public final class BookieTls {
 
   static final String CERTIFICATE_KEY = "tlsCertificatePath";
 
-  private static final long READ_EVERY_SECONDS = 5;
+  private static final long RELOAD_SECONDS = 5;
 
-  private static volatile Map<String, Object> keys = Map.of();
+  private static volatile Map<String, Object> properties = Map.of();
 
   private BookieTls() {}
 
   /**
-   * Has all clients of bookies encrypt, and a bookie take those who do.
+   * Enables mutual TLS for all bookies and BookKeeper clients in this process.
    *
-   * @param certificate what both show
-   * @param key its key
-   * @param authorities whose certificates both accept
-   * @param plainToo whether a bookie also takes clients that do not encrypt
+   * @param certificate presented by both sides
+   * @param key the certificate's private key
+   * @param authorities the CA certificates that both sides trust
+   * @param allowPlaintext whether a bookie also accepts clients without TLS
    */
-  public static void use(Path certificate, Path key, Path authorities, boolean plainToo) {
-    keys = settings(certificate, key, authorities, plainToo);
+  public static void use(Path certificate, Path key, Path authorities, boolean allowPlaintext) {
+    properties = settings(certificate, key, authorities, allowPlaintext);
   }
 
   static Map<String, Object> settings(
-      Path certificate, Path key, Path authorities, boolean plainToo) {
+      Path certificate, Path key, Path authorities, boolean allowPlaintext) {
     Map<String, Object> set = new HashMap<>();
     set.put("tlsProviderFactoryClass", BookieTlsFactory.class.getName());
     set.put("tlsProvider", "JDK");
     set.put("tlsClientAuthentication", true);
     set.put("tlsHostnameVerificationEnabled", true);
-    set.put("tlsCertFilesRefreshDurationSeconds", READ_EVERY_SECONDS);
+    set.put("tlsCertFilesRefreshDurationSeconds", RELOAD_SECONDS);
     set.put(CERTIFICATE_KEY, certificate.toString());
     for (String side : new String[] {"tls", "client"}) {
       set.put(side + "KeyStoreType", "PEM");
@@ -46,13 +47,13 @@ public final class BookieTls {
       set.put(side + "TrustStoreType", "PEM");
       set.put(side + "TrustStore", authorities.toString());
     }
-    if (!plainToo) {
+    if (!allowPlaintext) {
       set.put("bookieAuthProviderFactoryClass", TlsOnlyAuthProvider.class.getName());
     }
     return Map.copyOf(set);
   }
 
   public static void configure(AbstractConfiguration<?> configuration) {
-    keys.forEach(configuration::setProperty);
+    properties.forEach(configuration::setProperty);
   }
 }

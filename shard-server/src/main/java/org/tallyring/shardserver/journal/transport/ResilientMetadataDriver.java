@@ -13,16 +13,16 @@ import org.apache.bookkeeper.meta.zk.ZKMetadataClientDriver;
 import org.apache.bookkeeper.stats.StatsLogger;
 import org.jspecify.annotations.Nullable;
 
-/** BookKeeper's way to ZooKeeper, with a {@link ResilientRegistrationClient} at its end. */
+/** BookKeeper's ZooKeeper metadata driver, extended with a {@link ResilientRegistrationClient}. */
 public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
 
-  private static final long LOOK_MILLIS = 2_000;
+  private static final long REFRESH_MILLIS = 2_000;
 
   private @Nullable ScheduledExecutorService timer;
   private @Nullable ResilientRegistrationClient registration;
-  private @Nullable ScheduledFuture<?> looking;
+  private @Nullable ScheduledFuture<?> refreshTask;
 
-  /** Makes it the way of every client of bookies in this process that is made from here on. */
+  /** Installs this driver for all BookKeeper clients that this process creates from now on. */
   public static void install() {
     MetadataDrivers.registerClientDriver(SCHEME, ResilientMetadataDriver.class, true);
   }
@@ -40,23 +40,23 @@ public final class ResilientMetadataDriver extends ZKMetadataClientDriver {
 
   @Override
   public synchronized RegistrationClient getRegistrationClient() {
-    ResilientRegistrationClient made = registration;
-    if (made == null) {
-      made = new ResilientRegistrationClient(super.getRegistrationClient());
-      registration = made;
+    ResilientRegistrationClient client = registration;
+    if (client == null) {
+      client = new ResilientRegistrationClient(super.getRegistrationClient());
+      registration = client;
       if (timer != null) {
-        looking =
+        refreshTask =
             timer.scheduleWithFixedDelay(
-                made::refresh, LOOK_MILLIS, LOOK_MILLIS, TimeUnit.MILLISECONDS);
+                client::refresh, REFRESH_MILLIS, REFRESH_MILLIS, TimeUnit.MILLISECONDS);
       }
     }
-    return made;
+    return client;
   }
 
   @Override
   public synchronized void close() {
-    if (looking != null) {
-      looking.cancel(false);
+    if (refreshTask != null) {
+      refreshTask.cancel(false);
     }
     super.close();
   }

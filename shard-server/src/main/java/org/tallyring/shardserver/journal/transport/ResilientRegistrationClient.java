@@ -17,76 +17,68 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which bookies there are, told also where BookKeeper's watch of them has died.
+ * Keeps the lists of bookies current even if BookKeeper's ZooKeeper watch is lost. Thread-safe.
  *
- * <p>BookKeeper sets its watch anew when a session with ZooKeeper ends, but not always: in a long
- * run of faults a client that had been connected again for eight minutes held no watch at all. It
- * took two of three bookies for gone, and its shard could open no range any more. So the list is
- * also read from time to time ({@link #refresh}), and if it is twice the same and not what the
- * listeners heard last, they hear it now. Reading it also finds the addresses of bookies that were
- * not known.
- *
- * <p>Thread-safe.
+ * <p>BookKeeper does not always restore its watch after a session expires. In a long fault test, a
+ * client had no watch eight minutes after reconnecting, considered two of three bookies gone, and
+ * could not open any range. So {@link #refresh} also polls the lists. If two consecutive polls
+ * agree and differ from the last notification, the listeners are notified. Polling also resolves
+ * the addresses of unknown bookies.
  */
 final class ResilientRegistrationClient implements RegistrationClient {
 
   private static final Logger log = LoggerFactory.getLogger(ResilientRegistrationClient.class);
 
-  private static final long PATIENCE_SECONDS = 30;
+  private static final long READ_TIMEOUT_SECONDS = 30;
 
-  private final RegistrationClient watched;
-  private final Census writable;
-  private final Census readOnly;
+  private final RegistrationClient delegate;
+  private final BookieList writable;
+  private final BookieList readOnly;
 
-  /**
-   * Upon one that watches.
-   *
-   * @param watched what this adds to
-   */
-  ResilientRegistrationClient(RegistrationClient watched) {
-    this.watched = watched;
+  ResilientRegistrationClient(RegistrationClient delegate) {
+    this.delegate = delegate;
     this.writable =
-        new Census(
+        new BookieList(
             "writable",
-            watched::getWritableBookies,
-            watched::watchWritableBookies,
-            watched::unwatchWritableBookies);
+            delegate::getWritableBookies,
+            delegate::watchWritableBookies,
+            delegate::unwatchWritableBookies);
     this.readOnly =
-        new Census(
+        new BookieList(
             "read-only",
-            watched::getReadOnlyBookies,
-            watched::watchReadOnlyBookies,
-            watched::unwatchReadOnlyBookies);
+            delegate::getReadOnlyBookies,
+            delegate::watchReadOnlyBookies,
+            delegate::unwatchReadOnlyBookies);
   }
 
-  /** One list of bookies, and who wants to hear of changes. */
-  private static final class Census implements RegistrationListener {
+  /** One list of bookies, with its listeners. */
+  private static final class BookieList implements RegistrationListener {
 
     private final String name;
     private final Supplier<CompletableFuture<Versioned<Set<BookieId>>>> list;
-    private final Function<RegistrationListener, CompletableFuture<Void>> watching;
-    private final Consumer<RegistrationListener> unwatching;
+    private final Function<RegistrationListener, CompletableFuture<Void>> addWatch;
+    private final Consumer<RegistrationListener> removeWatch;
     private final Set<RegistrationListener> listeners = new CopyOnWriteArraySet<>();
-    private final AtomicBoolean asked = new AtomicBoolean();
-    private @Nullable Set<BookieId> told;
+    private final AtomicBoolean pollInFlight = new AtomicBoolean();
+    private @Nullable Set<BookieId> lastNotified;
     private @Nullable Set<BookieId> missed;
 
-    Census(
+    BookieList(
         String name,
         Supplier<CompletableFuture<Versioned<Set<BookieId>>>> list,
-        Function<RegistrationListener, CompletableFuture<Void>> watching,
-        Consumer<RegistrationListener> unwatching) {
+        Function<RegistrationListener, CompletableFuture<Void>> addWatch,
+        Consumer<RegistrationListener> removeWatch) {
       this.name = name;
       this.list = list;
-      this.watching = watching;
-      this.unwatching = unwatching;
+      this.addWatch = addWatch;
+      this.removeWatch = removeWatch;
     }
 
     CompletableFuture<Void> watch(RegistrationListener listener) {
-      // First, so that it knows whatever another listener was told.
-      var unused = watching.apply(this);
+      // Register this first, so that it sees every notification that the listener does.
+      var unused = addWatch.apply(this);
       listeners.add(listener);
-      return watching
+      return addWatch
           .apply(listener)
           .whenComplete(
               (done, failure) -> {
@@ -98,28 +90,31 @@ final class ResilientRegistrationClient implements RegistrationClient {
 
     void unwatch(RegistrationListener listener) {
       listeners.remove(listener);
-      unwatching.accept(listener);
+      removeWatch.accept(listener);
       if (listeners.isEmpty()) {
-        unwatching.accept(this);
+        removeWatch.accept(this);
       }
     }
 
-    /** What the watch told everybody. */
+    /** Records the last notification from the watch. */
     @Override
     public synchronized void onBookiesChanged(Versioned<Set<BookieId>> bookies) {
-      told = Set.copyOf(bookies.getValue());
+      lastNotified = Set.copyOf(bookies.getValue());
       missed = null;
     }
 
-    /** One at a time: without ZooKeeper answers only come when it is back, and then all at once. */
+    /**
+     * Keeps one poll in flight: during a ZooKeeper outage, polls would pile up and complete all at
+     * once.
+     */
     void refresh() {
-      if (listeners.isEmpty() || !asked.compareAndSet(false, true)) {
+      if (listeners.isEmpty() || !pollInFlight.compareAndSet(false, true)) {
         return;
       }
-      ask()
+      poll()
           .whenComplete(
               (found, failure) -> {
-                asked.set(false);
+                pollInFlight.set(false);
                 if (failure == null && isMissed(found.getValue())) {
                   log.info(
                       "The watch on the {} bookies missed a change; the current set is {}",
@@ -130,18 +125,20 @@ final class ResilientRegistrationClient implements RegistrationClient {
               });
     }
 
-    /** The list; gives up waiting for an answer that may have got lost as the watch did. */
-    private CompletableFuture<Versioned<Set<BookieId>>> ask() {
+    /** Reads the list with a timeout, because the response can be lost like the watch. */
+    private CompletableFuture<Versioned<Set<BookieId>>> poll() {
       try {
-        return list.get().copy().orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS);
-      } catch (RuntimeException unaskable) {
-        return CompletableFuture.failedFuture(unaskable);
+        return list.get().copy().orTimeout(READ_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      } catch (RuntimeException e) {
+        return CompletableFuture.failedFuture(e);
       }
     }
 
-    /** Whether it was the same the last time, and still nobody was told. */
+    /**
+     * Whether this poll matches the previous one, and the listeners have still not been notified.
+     */
     private synchronized boolean isMissed(Set<BookieId> found) {
-      if (told == null || found.equals(told)) {
+      if (lastNotified == null || found.equals(lastNotified)) {
         missed = null;
         return false;
       }
@@ -149,13 +146,13 @@ final class ResilientRegistrationClient implements RegistrationClient {
         missed = Set.copyOf(found);
         return false;
       }
-      told = missed;
+      lastNotified = missed;
       missed = null;
       return true;
     }
   }
 
-  /** Reads the lists, and passes on what was missed. Does not wait, and does not fail. */
+  /** Polls both lists and reports missed changes. Never blocks or throws. */
   void refresh() {
     writable.refresh();
     readOnly.refresh();
@@ -183,26 +180,26 @@ final class ResilientRegistrationClient implements RegistrationClient {
 
   @Override
   public CompletableFuture<Versioned<Set<BookieId>>> getWritableBookies() {
-    return watched.getWritableBookies();
+    return delegate.getWritableBookies();
   }
 
   @Override
   public CompletableFuture<Versioned<Set<BookieId>>> getAllBookies() {
-    return watched.getAllBookies();
+    return delegate.getAllBookies();
   }
 
   @Override
   public CompletableFuture<Versioned<Set<BookieId>>> getReadOnlyBookies() {
-    return watched.getReadOnlyBookies();
+    return delegate.getReadOnlyBookies();
   }
 
   @Override
   public CompletableFuture<Versioned<BookieServiceInfo>> getBookieServiceInfo(BookieId id) {
-    return watched.getBookieServiceInfo(id);
+    return delegate.getBookieServiceInfo(id);
   }
 
   @Override
   public void close() {
-    watched.close();
+    delegate.close();
   }
 }

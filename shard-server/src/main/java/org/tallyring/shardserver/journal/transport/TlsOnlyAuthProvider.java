@@ -8,18 +8,18 @@ import org.apache.bookkeeper.conf.ServerConfiguration;
 import org.apache.bookkeeper.proto.BookieConnectionPeer;
 
 /**
- * Has a bookie refuse callers that do not encrypt: BookKeeper begins every connection in the clear,
- * and goes on like that with whoever does not ask for more. The handshake has seen a certificate of
- * the cluster's authority.
+ * Makes a bookie reject plaintext clients. BookKeeper starts every connection in plaintext, and
+ * stays there unless the client requests TLS. The TLS handshake has already verified the client
+ * certificate against the cluster's CA.
  */
 public final class TlsOnlyAuthProvider implements BookieAuthProvider.Factory {
 
-  /** For BookKeeper alone, which knows its name. */
+  /** Called by BookKeeper through reflection. */
   public TlsOnlyAuthProvider() {}
 
   @Override
-  public void init(ServerConfiguration keys) {
-    // There is nothing to choose.
+  public void init(ServerConfiguration conf) {
+    // No settings.
   }
 
   @Override
@@ -29,18 +29,18 @@ public final class TlsOnlyAuthProvider implements BookieAuthProvider.Factory {
 
   @Override
   public BookieAuthProvider newProvider(
-      BookieConnectionPeer caller, GenericCallback<Void> decided) {
+      BookieConnectionPeer caller, GenericCallback<Void> authCallback) {
     return new BookieAuthProvider() {
       @Override
       public void onProtocolUpgrade() {
-        decided.operationComplete(
+        authCallback.operationComplete(
             caller.isSecure() ? BKException.Code.OK : BKException.Code.UnauthorizedAccessException,
             null);
       }
 
       @Override
-      public void process(AuthToken message, GenericCallback<AuthToken> answer) {
-        answer.operationComplete(BKException.Code.UnauthorizedAccessException, null);
+      public void process(AuthToken message, GenericCallback<AuthToken> responseCallback) {
+        responseCallback.operationComplete(BKException.Code.UnauthorizedAccessException, null);
       }
     };
   }

@@ -14,7 +14,10 @@ import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.ownership.EventSource;
 
-/** A range as a watcher sees it: an engine whose every entry is a definition, which is an event. */
+/**
+ * An event source backed by a real engine. Each journal entry is a definition, which emits one
+ * event.
+ */
 public final class EngineEvents implements EventSource {
 
   public static final String NAMESPACE = "shop";
@@ -31,7 +34,7 @@ public final class EngineEvents implements EventSource {
     engine = new RangeEngine(rangeId);
   }
 
-  /** Makes one event happen. */
+  /** Emits one event. */
   public synchronized void define() {
     JournalEntry entry =
         JournalEntry.newBuilder()
@@ -49,7 +52,9 @@ public final class EngineEvents implements EventSource {
     listeners.forEach(Runnable::run);
   }
 
-  /** A new owner: everything is replayed, and who listened is told that the old one is gone. */
+  /**
+   * Simulates a failover: replays the journal into a new source, and notifies this one's listeners.
+   */
   public synchronized EngineEvents replayed() {
     EngineEvents next = new EngineEvents(rangeId);
     journal.forEach(next.engine::apply);
@@ -58,13 +63,13 @@ public final class EngineEvents implements EventSource {
     return next;
   }
 
-  /** The range does not serve any more. */
+  /** Stops serving the range. */
   synchronized void lose() {
     serving = false;
     listeners.forEach(Runnable::run);
   }
 
-  /** How often a watcher came for events. */
+  /** The number of calls to {@link #events}. */
   synchronized int reads() {
     return reads;
   }

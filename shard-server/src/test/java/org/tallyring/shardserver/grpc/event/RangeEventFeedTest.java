@@ -19,10 +19,10 @@ import org.tallyring.proto.v1.EventKind;
 import org.tallyring.shardserver.grpc.FakeShard;
 import org.tallyring.shardserver.grpc.Watcher;
 
-/** One shard, one or two ranges, a watcher over in-process gRPC. */
+/** Tests a watcher of one shard's ranges over in-process gRPC. */
 final class RangeEventFeedTest {
 
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private final ScheduledExecutorService executor = Executors.newSingleThreadScheduledExecutor();
   private final FakeShard shard = new FakeShard(executor);
@@ -70,44 +70,44 @@ final class RangeEventFeedTest {
   }
 
   @Test
-  void aWatcherGetsWhatIsHeldAndThenWhatComes() {
+  void sendsRetainedEventsAndThenNewOnes() {
     define(3);
     var watcher = watch(from(1));
-    await().atMost(LIMIT).until(() -> numbers(watcher).size() == 2);
+    await().atMost(TIMEOUT).until(() -> numbers(watcher).size() == 2);
 
     define(2);
 
-    await().atMost(LIMIT).until(() -> numbers(watcher).size() == 4);
+    await().atMost(TIMEOUT).until(() -> numbers(watcher).size() == 4);
     assertThat(numbers(watcher)).containsExactly(2L, 3L, 4L, 5L);
     assertThat(watcher.messages).noneMatch(WatchRangeEventsResponse::hasGap);
   }
 
   @Test
-  void withoutAPositionItBeginsNowAndIsToldWhereThatIs() {
+  void withoutAPositionStartsAtTheLatestEventAndReportsIt() {
     define(3);
     var watcher =
         watch(
             WatchRangeEventsRequest.newBuilder()
                 .addPositions(EventPosition.newBuilder().setRangeId(0)));
 
-    await().atMost(LIMIT).until(() -> watcher.messages.size() == 1);
+    await().atMost(TIMEOUT).until(() -> watcher.messages.size() == 1);
     assertThat(watcher.messages.get(0).getPosition().getNumber()).isEqualTo(3);
     define(1);
-    await().atMost(LIMIT).until(() -> numbers(watcher).equals(List.of(4L)));
+    await().atMost(TIMEOUT).until(() -> numbers(watcher).equals(List.of(4L)));
   }
 
   @Test
-  void aSlowWatcherIsToldHowManyItMissedAndTheRangeNeverWaits() {
+  void reportsGapsToASlowWatcherWithoutBlockingTheRange() {
     Watcher<WatchRangeEventsRequest, WatchRangeEventsResponse> watcher = Watcher.slow();
     watch(from(0), watcher);
-    await().atMost(LIMIT).until(() -> range.listeners() == 1);
+    await().atMost(TIMEOUT).until(() -> range.listeners() == 1);
 
     define(20_000);
     assertThat(range.reads()).as("nothing is fetched for who takes nothing").isLessThan(3);
     watcher.take(1_000);
 
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .until(
             () ->
                 !watcher.messages.isEmpty()
@@ -122,54 +122,54 @@ final class RangeEventFeedTest {
   }
 
   @Test
-  void eventsThatItDoesNotWantAreNotSentButTheirPositionIsNowAndThen() {
+  void skipsFilteredEventsButSendsPeriodicPositions() {
     var watcher = watch(from(0).addKinds(EventKind.EVENT_KIND_WINDOW_SEALED));
-    await().atMost(LIMIT).until(() -> watcher.messages.size() == 1);
+    await().atMost(TIMEOUT).until(() -> watcher.messages.size() == 1);
 
     define(3_000);
 
-    await().atMost(LIMIT).until(() -> watcher.messages.size() > 1);
+    await().atMost(TIMEOUT).until(() -> watcher.messages.size() > 1);
     assertThat(numbers(watcher)).isEmpty();
     assertThat(watcher.messages.size()).isLessThan(5);
     assertThat(watcher.messages.get(1).getPosition().getNumber()).isGreaterThanOrEqualTo(1_024);
   }
 
   @Test
-  void itEndsWhenTheRangeIsLost() {
+  void failsTheStreamWhenTheRangeIsLost() {
     var watcher = watch(from(0));
-    await().atMost(LIMIT).until(() -> watcher.messages.size() == 1);
+    await().atMost(TIMEOUT).until(() -> watcher.messages.size() == 1);
 
     range.lose();
 
-    assertThat(watcher.end).succeedsWithin(LIMIT);
+    assertThat(watcher.end).succeedsWithin(TIMEOUT);
     assertThat(Errors.reasonOf(watcher.end.join()))
         .isEqualTo(ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF);
-    await().atMost(LIMIT).until(() -> range.listeners() == 0);
+    await().atMost(TIMEOUT).until(() -> range.listeners() == 0);
   }
 
   @Test
-  void aWatcherThatLeavesLeavesNothingBehind() {
+  void cancellingRemovesTheListener() {
     var watcher = watch(from(0));
-    await().atMost(LIMIT).until(() -> range.listeners() == 1);
+    await().atMost(TIMEOUT).until(() -> range.listeners() == 1);
 
     watcher.cancel();
 
-    await().atMost(LIMIT).until(() -> range.listeners() == 0);
+    await().atMost(TIMEOUT).until(() -> range.listeners() == 0);
   }
 
   @Test
-  void aPositionBeyondTheRangeIsRefused() {
+  void rejectsAPositionBeyondTheLastEvent() {
     define(3);
 
     var watcher = watch(from(4));
 
-    assertThat(watcher.end).succeedsWithin(LIMIT);
+    assertThat(watcher.end).succeedsWithin(TIMEOUT);
     assertThat(Errors.reasonOf(watcher.end.join()))
         .isEqualTo(ErrorReason.ERROR_REASON_BAD_RESUME_TOKEN);
   }
 
   @Test
-  void badQuestionsAreRefused() {
+  void rejectsInvalidRequests() {
     for (WatchRangeEventsRequest.Builder bad :
         List.of(
             from(0).setHitSampleRate(1.1),
@@ -177,7 +177,7 @@ final class RangeEventFeedTest {
             from(0).addKinds(EventKind.EVENT_KIND_UNSPECIFIED),
             from(0).addKindsValue(99))) {
       var watcher = watch(bad);
-      assertThat(watcher.end).succeedsWithin(LIMIT);
+      assertThat(watcher.end).succeedsWithin(TIMEOUT);
       assertThat(Errors.reasonOf(watcher.end.join()))
           .isEqualTo(ErrorReason.ERROR_REASON_BAD_PARAMETER);
     }

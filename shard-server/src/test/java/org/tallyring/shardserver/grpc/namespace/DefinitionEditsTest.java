@@ -35,7 +35,7 @@ class DefinitionEditsTest {
   }
 
   @Test
-  void anUpdateChangesOnlyWhatItNames() {
+  void anUpdateChangesOnlyTheGivenFields() {
     Retention days = Retention.newBuilder().setDayMillis(1_000 * DAY).build();
     NamespaceDefinition updated =
         DefinitionEdits.update(VIEWS, ttl(DAY).toBuilder().setRetention(days).build());
@@ -46,7 +46,7 @@ class DefinitionEditsTest {
   }
 
   @Test
-  void aTtlNeedsADayAndNoMinimum() {
+  void rejectsATtlBelowOneDayOrWithAMinimum() {
     assertRejected(
         ErrorReason.ERROR_REASON_BAD_PARAMETER, () -> DefinitionEdits.update(VIEWS, ttl(DAY - 1)));
     assertRejected(
@@ -71,7 +71,7 @@ class DefinitionEditsTest {
   }
 
   @Test
-  void correctionsWaitUntilEveryShardReadsTheFormat() {
+  void rejectsEditsUntilEveryShardReadsTheFormat() {
     FormatGate closed = new FormatGate(() -> StorageFormat.INITIAL);
     NamespaceDefinition labelled = DefinitionEdits.addLabel(VIEWS, "views", "country");
 

@@ -8,7 +8,7 @@ import org.tallyring.shardserver.coordination.ConflictException;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
-/** Definitions in a map. Not thread-safe. */
+/** A map-backed {@link NamespaceStore}. Not thread-safe. */
 public final class MapStore implements NamespaceStore {
   final Map<String, Versioned<NamespaceDefinition>> stored = new HashMap<>();
 

@@ -50,14 +50,14 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void creatingTheSameAgainAnswersWithTheStoredOne() {
+  void createIsIdempotent() {
     NamespaceDefinition created = editor.create(shop().build()).join();
 
     assertThat(editor.create(shop().build()).join()).isEqualTo(created);
   }
 
   @Test
-  void whatANamespaceWasGivenSinceMakesItNoOther() {
+  void createIgnoresLaterAdditionsButRejectsDifferences() {
     NamespaceDefinition.Builder wanted = shop().addMetrics(metric("b")).addMetrics(metric("a"));
     NamespaceDefinition created = editor.create(wanted.build()).join();
     NamespaceDefinition grown =
@@ -81,14 +81,14 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void limitsAreSetOneByOneAndTheDefinitionIsStillTheSame() {
+  void limitsAreSetIndividuallyAndIgnoredByCreate() {
     editor.create(shop().build()).join();
     editor.setLimits("shop", limits().setMaxRate(5).setMaxMetrics(1).build(), List.of()).join();
     NamespaceDefinition limited =
         editor.setLimits("shop", limits().setMaxKeys(7).build(), List.of("max_rate")).join();
 
     assertThat(limited.getLimits()).isEqualTo(limits().setMaxKeys(7).setMaxMetrics(1).build());
-    // A service that creates what it counts in knows nothing of limits.
+    // A service that creates its namespace at startup does not know the limits.
     assertThat(editor.create(shop().build()).join()).isEqualTo(limited);
     MetricDefinition views = MetricDefinition.newBuilder().setName("views").build();
     assertThatThrownBy(() -> editor.addMetric("shop", views).join())
@@ -106,13 +106,13 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void aNamespaceHasTheClockOfItsZoneForEver() {
+  void aNamespaceKeepsItsTimeZoneRules() {
     NamespaceDefinition created = editor.create(shopIn("Asia/Kolkata")).join();
     Calendar calendar = Namespaces.calendar(created);
 
     assertThat(calendar.text(1_790_000_000_000L)).isEqualTo("2026-09-21T19:43:20+05:30");
     assertThat(created.getTimeZone().getChangeSecondsCount()).isPositive();
-    // Rules that changed since make it no other namespace.
+    // A change in the zone's rules does not make the definitions differ.
     NamespaceDefinition older =
         created.toBuilder()
             .setTimeZone(created.getTimeZone().toBuilder().setOffsetSeconds(0, 1))
@@ -129,7 +129,7 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void aZoneHasAName() {
+  void rejectsAnUnknownTimeZone() {
     for (String name : List.of("Mars/Base", "", "+05:30")) {
       assertThatThrownBy(() -> editor.create(shopIn(name)))
           .hasMessageContaining("time_zone: " + name + " (expected: ");
@@ -224,7 +224,7 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void rejectsAScaleOrMinimumThatCannotHold() {
+  void rejectsAnInvalidScaleOrMinimum() {
     MetricDefinition.Builder morris = metric("m").setScale(2);
     morris.getMorrisBuilder();
 
@@ -240,14 +240,14 @@ class NamespaceEditorTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"a,b,c,d,e", "a,a", "A", "clicks"})
-  void labelsThatCannotBeAreRefused(String labels) {
+  void rejectsInvalidLabels(String labels) {
     editor.create(shop().build()).join();
 
     assertThatThrownBy(
             () -> editor.addMetric("shop", metric("views", labels.split(",")).build()).join())
         .satisfies(
-            refusal ->
-                assertThat(Errors.reasonOf(Errors.unwrap(refusal)))
+            error ->
+                assertThat(Errors.reasonOf(Errors.unwrap(error)))
                     .isEqualTo(ErrorReason.ERROR_REASON_BAD_LABEL));
   }
 
@@ -257,7 +257,7 @@ class NamespaceEditorTest {
 
   @ParameterizedTest
   @CsvSource({
-    // hours of minute, hour, day; milliseconds more of the day; the field that is wrong, if any
+    // minute, hour and day retention in hours; extra ms of day retention; the invalid field, if any
     "1, 1, 1, 0, ",
     "1, 2, 876000, 0, ",
     "0, 2, 3, 0, minute_millis",
@@ -267,7 +267,7 @@ class NamespaceEditorTest {
     "1, 3, 2, 0, day_millis",
     "-1, 3, 2, 0, minute_millis",
   })
-  void retentionIsAnHourToAHundredYearsAndGrowsWithTheLevel(
+  void retentionMustBeInBoundsAndOrderedByResolution(
       long minute, long hour, long day, long more, String wrong) {
     NamespaceDefinition.Builder definition = shop();
     definition
@@ -280,15 +280,15 @@ class NamespaceEditorTest {
           .isEqualTo(definition.getRetention());
       return;
     }
-    assertRefused(definition, "namespace.retention." + wrong + ": ");
+    assertRejected(definition, "namespace.retention." + wrong + ": ");
   }
 
   @Test
-  void aLevelLeftUnsaidHasItsDefaultInTheComparison() {
+  void anUnsetRetentionIsComparedByItsDefault() {
     NamespaceDefinition.Builder definition = shop();
     definition.getRetentionBuilder().setHourMillis(401 * 24 * HOUR);
 
-    assertRefused(
+    assertRejected(
         definition,
         "namespace.retention.day_millis: 34560000000 (expected: at least hour_millis,"
             + " 34646400000)");
@@ -296,17 +296,17 @@ class NamespaceEditorTest {
 
   @Test
   void latenessIsAtMostADay() {
-    assertRefused(
+    assertRejected(
         shop().setLatenessMillis(86_400_001),
         "namespace.lateness_millis: 86400001 (expected: 0..86400000)");
   }
 
   @Test
-  void theHorizonOfEventIdsIsAMinuteToThirtyDays() {
-    assertRefused(
+  void theDeduplicationWindowIsOneMinuteToThirtyDays() {
+    assertRejected(
         shop().setEventIdHorizonMillis(59_999),
         "namespace.event_id_horizon_millis: 59999 (expected: 60000..2592000000)");
-    assertRefused(
+    assertRejected(
         shop().setEventIdHorizonMillis(30 * 24 * HOUR + 1),
         "namespace.event_id_horizon_millis: 2592000001 (expected: 60000..2592000000)");
     NamespaceDefinition.Builder longest = shop().setEventIdHorizonMillis(30 * 24 * HOUR);
@@ -325,7 +325,7 @@ class NamespaceEditorTest {
     assertThat(swapped.getRevision()).isEqualTo(2);
     assertThat(swapped.getMetrics(0)).isEqualTo(wanted.build());
     assertThat(editor.swapMetric("shop", wanted.build()).join()).isEqualTo(swapped);
-    // Creating it without a word about the strategy is no swap.
+    // Creating it again without a strategy does not swap it.
     MetricDefinition named = MetricDefinition.newBuilder().setName(metric).build();
     assertThat(editor.addMetric("shop", named).join()).isEqualTo(swapped);
     wanted.getMorrisBuilder().setBase(2);
@@ -336,7 +336,7 @@ class NamespaceEditorTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {1, 0.5, 0, -1, 1.0002, 17, Double.NaN, Double.POSITIVE_INFINITY})
-  void aBaseOutOfBoundsIsRefused(double base) {
+  void rejectsAMorrisBaseOutOfBounds(double base) {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("m");
     metric.getMorrisBuilder().setBase(base);
     assertBadStrategy(metric, "morris.base: " + base + " (expected: 1.");
@@ -344,7 +344,7 @@ class NamespaceEditorTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, -1, 3_600_001, Long.MAX_VALUE})
-  void aHorizonOutOfBoundsIsRefused(long horizon) {
+  void rejectsASlidingWindowHorizonOutOfBounds(long horizon) {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("m");
     metric.getSlidingWindowBuilder().setHorizonMillis(horizon);
     assertBadStrategy(metric, "sliding_window.horizon_millis: " + horizon + " (expected: 1..");
@@ -352,7 +352,7 @@ class NamespaceEditorTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 4, 1000, 4097, 1 << 21, Integer.MIN_VALUE, -1})
-  void aMapSizeThatIsNoPowerOfTwoIsRefused(int size) {
+  void rejectsAnInvalidHeavyHittersMapSize(int size) {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("m");
     metric.getHeavyHittersBuilder().setMaxMapSize(size);
     assertBadStrategy(metric, "(expected: a power of two, 8..65536)");
@@ -360,14 +360,14 @@ class NamespaceEditorTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 3, 17, -1})
-  void registersOutOfBoundsAreRefused(int log2) {
+  void rejectsDistinctRegistersOutOfBounds(int log2) {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("m");
     metric.getDistinctBuilder().setLog2Registers(log2);
     assertBadStrategy(metric, "(expected: 4..16)");
   }
 
   @Test
-  void aStrategyThatIsNotKnownHereIsRefusedAndNotTakenForTheDefault() {
+  void rejectsAnUnknownStrategyInsteadOfUsingTheDefault() {
     MetricDefinition.Builder metric =
         MetricDefinition.newBuilder()
             .setName("m")
@@ -379,7 +379,7 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void aSwapThatDoesNotSayToWhichStrategyIsRefused() {
+  void rejectsASwapWithoutAStrategy() {
     assertThatThrownBy(
             () -> editor.swapMetric("shop", MetricDefinition.newBuilder().setName("m").build()))
         .hasMessageContaining("strategy: none (expected: ")
@@ -401,7 +401,7 @@ class NamespaceEditorTest {
         Long.MIN_VALUE,
         Long.MAX_VALUE
       })
-  void aBucketDividesAMinuteOrAnHour(long bucket) {
+  void aBucketWidthMustDivideAMinuteOrAnHour(long bucket) {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("m");
     metric.getFixedWindowBuilder().setBucketMillis(bucket);
     assertBadStrategy(
@@ -409,7 +409,7 @@ class NamespaceEditorTest {
   }
 
   @Test
-  void aBucketOfAMinuteIsWhatAMetricHasThatSaysNothing() {
+  void theDefaultBucketWidthIsOneMinute() {
     editor.create(shop().build()).join();
     MetricDefinition.Builder clicks = MetricDefinition.newBuilder().setName("clicks");
     clicks.getFixedWindowBuilder().setBucketMillis(60_000);
@@ -430,7 +430,7 @@ class NamespaceEditorTest {
     assertThat(store.stored).isEmpty();
   }
 
-  private void assertRefused(NamespaceDefinition.Builder definition, String message) {
+  private void assertRejected(NamespaceDefinition.Builder definition, String message) {
     assertThatThrownBy(() -> editor.create(definition.build()))
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageContaining(message)

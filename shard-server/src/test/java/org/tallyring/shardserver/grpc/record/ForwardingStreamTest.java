@@ -29,7 +29,7 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.InProcessGrpc;
 
-/** Against a shard that answers when the test says so. */
+/** Tests forwarding to a fake shard that responds on demand. */
 final class ForwardingStreamTest {
 
   private static final int MEBIBYTE = 1 << 20;
@@ -43,30 +43,30 @@ final class ForwardingStreamTest {
 
   private final class Incoming implements StreamObserver<RecordForwardedRequest> {
 
-    private final ServerCallStreamObserver<RecordForwardedResponse> answers;
-    private final List<RecordForwardedRequest> taken = new ArrayList<>();
+    private final ServerCallStreamObserver<RecordForwardedResponse> responses;
+    private final List<RecordForwardedRequest> requests = new ArrayList<>();
 
-    Incoming(StreamObserver<RecordForwardedResponse> answers) {
-      this.answers = (ServerCallStreamObserver<RecordForwardedResponse>) answers;
-      this.answers.setOnCancelHandler(() -> {});
+    Incoming(StreamObserver<RecordForwardedResponse> responses) {
+      this.responses = (ServerCallStreamObserver<RecordForwardedResponse>) responses;
+      this.responses.setOnCancelHandler(() -> {});
       if (!reading) {
-        this.answers.disableAutoRequest();
+        this.responses.disableAutoRequest();
       }
     }
 
     @Override
     public void onNext(RecordForwardedRequest request) {
-      taken.add(request);
+      requests.add(request);
     }
 
-    void answer(int index) {
-      RecordForwardedRequest request = taken.get(index);
-      answers.onNext(
+    void respond(int index) {
+      RecordForwardedRequest request = requests.get(index);
+      responses.onNext(
           RecordForwardedResponse.newBuilder()
               .setNumber(request.getNumber())
               .setResponse(
                   RecordStreamResponse.newBuilder()
-                      .setRangeId(BatchRouter.received(request.getBatch()).rangeId())
+                      .setRangeId(BatchRouter.parse(request.getBatch()).rangeId())
                       .setOutcome(Outcome.OUTCOME_APPLIED))
               .build());
     }
@@ -88,8 +88,8 @@ final class ForwardingStreamTest {
                 new RangeServiceImplBase() {
                   @Override
                   public StreamObserver<RecordForwardedRequest> recordForwarded(
-                      StreamObserver<RecordForwardedResponse> answers) {
-                    streams.add(new Incoming(answers));
+                      StreamObserver<RecordForwardedResponse> responses) {
+                    streams.add(new Incoming(responses));
                     return streams.get(streams.size() - 1);
                   }
                 }));
@@ -112,12 +112,12 @@ final class ForwardingStreamTest {
   }
 
   private static void expect(
-      CompletableFuture<RecordStreamResponse.Builder> answer,
+      CompletableFuture<RecordStreamResponse.Builder> result,
       Outcome outcome,
       Code code,
       ErrorReason reason) {
-    assertThat(answer).isDone();
-    RecordStreamResponse response = answer.join().build();
+    assertThat(result).isDone();
+    RecordStreamResponse response = result.join().build();
     assertThat(response.getOutcome()).isEqualTo(outcome);
     assertThat(response.getError().getCode()).isEqualTo(code.value());
     assertThat(Errors.reasonOf(response.getError())).isEqualTo(reason);
@@ -125,18 +125,18 @@ final class ForwardingStreamTest {
   }
 
   @Test
-  void batchesShareAStreamAndEachGetsItsOwnAnswer() {
+  void batchesShareAStreamAndResponsesMayBeOutOfOrder() {
     var first = send(1);
     var second = send(2);
     var third = send(3);
 
     assertThat(streams).hasSize(1);
-    streams.get(0).answer(2);
-    streams.get(0).answer(0);
+    streams.get(0).respond(2);
+    streams.get(0).respond(0);
     assertThat(second).isNotDone();
     assertThat(first.join().getRangeId()).isEqualTo(1);
     assertThat(third.join().getRangeId()).isEqualTo(3);
-    streams.get(0).answer(1);
+    streams.get(0).respond(1);
     assertThat(second.join().getRangeId()).isEqualTo(2);
   }
 
@@ -147,30 +147,30 @@ final class ForwardingStreamTest {
     var second = send(2);
     call.cancel(null);
 
-    assertThat(streams.get(0).answers.isCancelled()).isFalse();
-    streams.get(0).answer(1);
+    assertThat(streams.get(0).responses.isCancelled()).isFalse();
+    streams.get(0).respond(1);
     assertThat(second.join().getRangeId()).isEqualTo(2);
   }
 
   @Test
-  void whatIsUnansweredOnABrokenStreamIsInDoubtAndTheNextBatchOpensAnother() {
+  void aBrokenStreamLeavesPendingBatchesInDoubtAndIsReopened() {
     var first = send(1);
     var second = send(2);
-    streams.get(0).answer(0);
-    streams.get(0).answers.onError(Code.INTERNAL.toStatus().asRuntimeException());
+    streams.get(0).respond(0);
+    streams.get(0).responses.onError(Code.INTERNAL.toStatus().asRuntimeException());
 
     assertThat(first.join().getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);
     expect(second, Outcome.OUTCOME_IN_DOUBT, Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT);
     var third = send(3);
     assertThat(streams).hasSize(2);
-    streams.get(1).answer(0);
+    streams.get(1).respond(0);
     assertThat(third.join().getRangeId()).isEqualTo(3);
   }
 
   @Test
-  void whatIsUnansweredWhenTheShardEndsTheStreamInGoodOrderWasNotTaken() {
+  void aGracefulCloseRejectsPendingBatchesAsRetryable() {
     var first = send(1);
-    streams.get(0).answers.onCompleted();
+    streams.get(0).responses.onCompleted();
 
     expect(
         first,
@@ -178,12 +178,12 @@ final class ForwardingStreamTest {
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF);
     var second = send(2);
-    streams.get(1).answer(0);
+    streams.get(1).respond(0);
     assertThat(second.join().getRangeId()).isEqualTo(2);
   }
 
   @Test
-  void moreThan16MebibytesUnansweredAreRefusedUntilAnswersCome() {
+  void rejectsBatchesBeyond16MebibytesInFlight() {
     List<CompletableFuture<RecordStreamResponse.Builder>> held = new ArrayList<>();
     for (int i = 0; i < 15; i++) {
       held.add(send(1, MEBIBYTE));
@@ -196,46 +196,46 @@ final class ForwardingStreamTest {
         Code.RESOURCE_EXHAUSTED,
         ErrorReason.ERROR_REASON_OVERLOADED);
     assertThat(held).noneMatch(CompletableFuture::isDone);
-    assertThat(streams.get(0).taken).hasSize(15);
-    streams.get(0).answer(0);
-    streams.get(0).answer(1);
+    assertThat(streams.get(0).requests).hasSize(15);
+    streams.get(0).respond(0);
+    streams.get(0).respond(1);
     assertThat(send(2, 2 * MEBIBYTE)).isNotDone();
-    assertThat(streams.get(0).taken).hasSize(16);
+    assertThat(streams.get(0).requests).hasSize(16);
   }
 
   @Test
-  void anAnswerThatDoesNotComeForTenSecondsIsInDoubtAndTheOthersWaitOn() {
+  void aTimedOutBatchIsInDoubtWithoutAffectingOthers() {
     var first = send(1);
     nanos.addAndGet(TimeUnit.SECONDS.toNanos(6));
     var second = send(2);
-    forwarding.giveUpLateOnes();
+    forwarding.checkTimeouts();
     assertThat(first).isNotDone();
     nanos.addAndGet(TimeUnit.SECONDS.toNanos(5));
-    forwarding.giveUpLateOnes();
+    forwarding.checkTimeouts();
 
     expect(first, Outcome.OUTCOME_IN_DOUBT, Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT);
     assertThat(second).isNotDone();
-    streams.get(0).answer(0);
-    streams.get(0).answer(1);
+    streams.get(0).respond(0);
+    streams.get(0).respond(1);
     assertThat(second.join().getRangeId()).isEqualTo(2);
     assertThat(streams).hasSize(1);
   }
 
   @Test
-  void aShardThatDoesNotEvenReadIsGivenUpWithAllThatIsUnanswered() {
+  void cancelsTheStreamWhenThePeerStopsReading() {
     reading = false;
     var first = send(1);
     nanos.addAndGet(TimeUnit.SECONDS.toNanos(6));
     var second = send(2);
     nanos.addAndGet(TimeUnit.SECONDS.toNanos(5));
-    forwarding.giveUpLateOnes();
+    forwarding.checkTimeouts();
 
     expect(first, Outcome.OUTCOME_IN_DOUBT, Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT);
     expect(second, Outcome.OUTCOME_IN_DOUBT, Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT);
-    assertThat(streams.get(0).answers.isCancelled()).isTrue();
+    assertThat(streams.get(0).responses.isCancelled()).isTrue();
     reading = true;
     var third = send(3);
-    streams.get(1).answer(0);
+    streams.get(1).respond(0);
     assertThat(third.join().getRangeId()).isEqualTo(3);
   }
 }

@@ -26,21 +26,21 @@ import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
 
-/** Over the network, to a shard that is not always there. */
+/** Tests forwarding over the network to a shard that is temporarily down. */
 final class ForwardingTest {
 
-  private static final long LIMIT_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
 
-  /** Applies everything. */
+  /** A fake shard that acknowledges every batch. */
   private static final class Shard extends RangeServiceImplBase {
 
     @Override
     public StreamObserver<RecordForwardedRequest> recordForwarded(
-        StreamObserver<RecordForwardedResponse> answers) {
+        StreamObserver<RecordForwardedResponse> responses) {
       return new StreamObserver<>() {
         @Override
         public void onNext(RecordForwardedRequest request) {
-          answers.onNext(
+          responses.onNext(
               RecordForwardedResponse.newBuilder()
                   .setNumber(request.getNumber())
                   .setResponse(
@@ -70,12 +70,12 @@ final class ForwardingTest {
             "127.0.0.1:" + port,
             ByteString.EMPTY,
             ReceivedBatch.of(RecordBatch.newBuilder().setRangeId(1).build()))
-        .get(LIMIT_SECONDS, TimeUnit.SECONDS)
+        .get(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .build();
   }
 
   @Test
-  void aShardThatWasAwayGetsBatchesAgainAndNoneIsInDoubtThatFoundItAway() throws Exception {
+  void rejectsBatchesWhileThePeerIsDownAndResumesAfterwards() throws Exception {
     int port;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
@@ -84,11 +84,11 @@ final class ForwardingTest {
     try (PeerChannels peers = PeerChannels.overNetwork(Credentials.NONE)) {
       Forwarding forwarding = new Forwarding(peers, scheduler);
       for (int attempt = 0; attempt < 3; attempt++) {
-        RecordStreamResponse away = send(forwarding, port);
-        assertThat(away.getOutcome()).isEqualTo(Outcome.OUTCOME_REFUSED);
-        assertThat(Errors.reasonOf(away.getError()))
+        RecordStreamResponse whileDown = send(forwarding, port);
+        assertThat(whileDown.getOutcome()).isEqualTo(Outcome.OUTCOME_REFUSED);
+        assertThat(Errors.reasonOf(whileDown.getError()))
             .isEqualTo(ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
-        // Others call the shard meanwhile, and get another channel since this one cannot connect.
+        // Another call to the shard replaces the channel, because this one cannot connect.
         peers.isRunning("shard-1", "127.0.0.1:" + port);
       }
       Server shard = serve(port);

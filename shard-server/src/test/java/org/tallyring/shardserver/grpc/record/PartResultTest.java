@@ -12,25 +12,25 @@ import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RowOutcome;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 
-/** What a refusal of a range says of the rows that it was sent. */
+/** Tests how a rejected batch maps to row outcomes. */
 final class PartResultTest {
 
   @Test
-  void whatNoRangeTookIsLeftOutUnlessAnEarlierCallMayHaveRecordedIt() {
+  void undeliveredRowsAreSkippedUnlessAnEarlierCallMayHaveRecordedThem() {
     Status unavailable = Errors.toProto(RangeOwners.unavailable(3));
     Status conflict =
         Errors.toProto(
             Errors.of(
                 Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT, "contradicted"));
-    RecordRequest first = RecordRequest.getDefaultInstance();
-    RecordRequest repeatable =
+    RecordRequest withoutRequestId = RecordRequest.getDefaultInstance();
+    RecordRequest withRequestId =
         RecordRequest.newBuilder().setRequestId(ByteString.copyFromUtf8("a request")).build();
 
-    assertThat(PartResult.outcomeOfRefused(unavailable, first))
+    assertThat(PartResult.outcomeOfRejection(unavailable, withoutRequestId))
         .isEqualTo(RowOutcome.ROW_OUTCOME_LEFT_OUT);
-    assertThat(PartResult.outcomeOfRefused(unavailable, repeatable))
+    assertThat(PartResult.outcomeOfRejection(unavailable, withRequestId))
         .isEqualTo(RowOutcome.ROW_OUTCOME_IN_DOUBT);
-    assertThat(PartResult.outcomeOfRefused(conflict, repeatable))
+    assertThat(PartResult.outcomeOfRejection(conflict, withRequestId))
         .isEqualTo(RowOutcome.ROW_OUTCOME_REJECTED);
   }
 }

@@ -26,7 +26,7 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 
-/** Bookies on folders that were moved, copied, mixed up or emptied. */
+/** Tests bookies whose data directories were moved, copied, mixed up or emptied. */
 final class BookieDirectoryTest {
 
   @TempDir Path directory;
@@ -45,19 +45,19 @@ final class BookieDirectoryTest {
     cluster.close();
   }
 
-  private JournalBookie start(Path folder) {
+  private JournalBookie start(Path dataDir) {
     return JournalBookie.start(
-        BookieSettings.embedded(folder, cluster.zooKeeper.getConnectString()));
+        BookieSettings.embedded(dataDir, cluster.zooKeeper.getConnectString()));
   }
 
-  /** Starts a bookie, finds all entries of before, appends one, stops it. */
-  private void use(Path folder) {
-    try (JournalBookie bookie = start(folder);
+  /** Starts a bookie, checks that all earlier entries are there, appends one, and stops it. */
+  private void use(Path dataDir) {
+    try (JournalBookie bookie = start(dataDir);
         BookKeeperJournals journals =
             BookKeeperJournals.connect(cluster.settings().withSingleMachine(true), store)) {
       RecordingReplay replay = new RecordingReplay();
       RangeJournal journal = get(journals.open(1, "shard-1", replay, Runnable::run));
-      assertThat(replay.state).as("in %s", folder).isEqualTo(appended);
+      assertThat(replay.state).as("in %s", dataDir).isEqualTo(appended);
       String entry = "entry-" + appended.size();
       append(journal, entry);
       appended.add(entry);
@@ -72,11 +72,11 @@ final class BookieDirectoryTest {
     }
   }
 
-  private JournalBookie listening(String id, Path folder) {
+  private JournalBookie listening(String id, Path dataDir) {
     return JournalBookie.start(
         new BookieSettings(
             id,
-            folder,
+            dataDir,
             cluster.zooKeeper.getConnectString(),
             Duration.ofSeconds(2),
             Optional.of(new InetSocketAddress("127.0.0.1", 0)),
@@ -87,7 +87,7 @@ final class BookieDirectoryTest {
 
   @Test
   @Tag("long")
-  void aFolderOpensAtAnyPath() throws IOException {
+  void aDirectoryOpensAtAnyPath() throws IOException {
     Path home = directory.resolve("one");
     use(home);
     Path moved = Files.move(home, directory.resolve("moved"));
@@ -102,7 +102,7 @@ final class BookieDirectoryTest {
   }
 
   @Test
-  void aRenamingThatWasCutShortIsFinished() throws IOException {
+  void completesAnInterruptedCookieUpdate() throws IOException {
     Path home = directory.resolve("one");
     use(home);
     String former = Files.readString(home.resolve("journal/current/VERSION"));
@@ -115,22 +115,22 @@ final class BookieDirectoryTest {
   }
 
   @Test
-  void aFirstStartThatWasCutShortIsBegunAnew() throws IOException {
+  void recoversFromAnInterruptedFirstStart() throws IOException {
     Path other = directory.resolve("other");
     use(other);
-    Path cutShort = directory.resolve("bookie-2");
+    Path interrupted = directory.resolve("bookie-2");
     String cookie =
         Files.readString(other.resolve("journal/current/VERSION")).replace("local", "bookie-2");
-    Files.createDirectories(cutShort.resolve("ledgers/current"));
+    Files.createDirectories(interrupted.resolve("ledgers/current"));
     Files.writeString(
-        Files.createDirectories(cutShort.resolve("journal/current")).resolve("VERSION"), cookie);
+        Files.createDirectories(interrupted.resolve("journal/current")).resolve("VERSION"), cookie);
 
-    listening("bookie-2", cutShort).close();
-    listening("bookie-2", cutShort).close();
+    listening("bookie-2", interrupted).close();
+    listening("bookie-2", interrupted).close();
   }
 
   @Test
-  void anEmptyOrIncompleteFolderOfAKnownBookieIsRefused() throws IOException {
+  void rejectsAnEmptyOrIncompleteDirectoryOfARegisteredBookie() throws IOException {
     Path home = directory.resolve("one");
     use(home);
 
@@ -146,7 +146,7 @@ final class BookieDirectoryTest {
   }
 
   @Test
-  void dataOfWhichNobodyKnowsWhoseTheyAreAreRefused() throws IOException {
+  void rejectsTheDataOfAnUnregisteredBookie() throws IOException {
     Path left = directory.resolve("left");
     Files.createFile(Files.createDirectories(left.resolve("ledgers/current")).resolve("0.log"));
 
@@ -155,7 +155,7 @@ final class BookieDirectoryTest {
   }
 
   @Test
-  void aFolderOfAnotherBookieOrClusterIsRefused() throws Exception {
+  void rejectsTheDirectoryOfAnotherBookieOrCluster() throws Exception {
     Path home = directory.resolve("one");
     use(home);
 
@@ -174,7 +174,7 @@ final class BookieDirectoryTest {
   }
 
   @Test
-  void aCopyIsRefusedWhileTheOriginalRuns() throws IOException {
+  void rejectsACopyWhileTheOriginalRuns() throws IOException {
     Path home = directory.resolve("bookie-1");
     Path copy = directory.resolve("copy");
     try (JournalBookie running = listening("bookie-1", home)) {

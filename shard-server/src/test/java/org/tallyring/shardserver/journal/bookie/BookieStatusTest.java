@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a bookie reports and does as its disk fills. */
+/** Tests a bookie's status and compaction as its disk fills. */
 final class BookieStatusTest {
 
   @ParameterizedTest

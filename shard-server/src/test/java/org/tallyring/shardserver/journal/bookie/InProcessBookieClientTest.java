@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.shardserver.journal.LocalBookies;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
-/** What is written to a bookie in the same process is there for others, and obeys them. */
+/** Checks that direct writes are visible to other clients and respect fencing. */
 final class InProcessBookieClientTest {
 
   private static final byte[] PASSWORD = {};
@@ -26,8 +26,8 @@ final class InProcessBookieClientTest {
 
   private final AtomicInteger sent = new AtomicInteger();
 
-  /** BookKeeper's own way, and how many entries went there. */
-  private BookieClient counted(BookieClient ownWay) {
+  /** Wraps BookKeeper's client to count the entries sent through it. */
+  private BookieClient counted(BookieClient delegate) {
     return (BookieClient)
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
@@ -37,7 +37,7 @@ final class InProcessBookieClientTest {
                 sent.incrementAndGet();
               }
               try {
-                return method.invoke(ownWay, arguments);
+                return method.invoke(delegate, arguments);
               } catch (InvocationTargetException failed) {
                 throw failed.getCause();
               }
@@ -45,17 +45,17 @@ final class InProcessBookieClientTest {
   }
 
   @Test
-  void smallEntriesAreHandedOverAndAFencedLedgerTakesNoMore() throws Exception {
+  void writesSmallEntriesDirectlyAndRespectsFencing() throws Exception {
     try (LocalBookies cluster = new LocalBookies(directory);
         JournalBookie bookie =
             JournalBookie.start(
                 BookieSettings.embedded(
                     directory.resolve("near"), cluster.zooKeeper.getConnectString()));
-        BookKeeper near =
+        BookKeeper inProcess =
             BookKeeperClient.connect(
-                cluster.settings(), ownWay -> bookie.inProcessClient(counted(ownWay)));
-        BookKeeper far = BookKeeperClient.connect(cluster.settings())) {
-      LedgerHandle ledger = near.createLedger(1, 1, 1, DigestType.CRC32C, PASSWORD);
+                cluster.settings(), delegate -> bookie.inProcessClient(counted(delegate)));
+        BookKeeper remote = BookKeeperClient.connect(cluster.settings())) {
+      LedgerHandle ledger = inProcess.createLedger(1, 1, 1, DigestType.CRC32C, PASSWORD);
       byte[] small = {1, 2, 3};
       byte[] large = new byte[100 << 10];
       large[large.length - 1] = 4;
@@ -64,10 +64,11 @@ final class InProcessBookieClientTest {
       ledger.addEntry(large);
       assertThat(sent).as("sent for a large entry").hasValue(1);
 
-      try (LedgerHandle taken = far.openLedger(ledger.getId(), DigestType.CRC32C, PASSWORD)) {
-        assertThat(taken.getLastAddConfirmed()).isEqualTo(1);
-        assertThat(taken.readEntries(0, 1).nextElement().getEntry()).isEqualTo(small);
-        assertThat(taken.readEntries(1, 1).nextElement().getEntry()).isEqualTo(large);
+      try (LedgerHandle recovered =
+          remote.openLedger(ledger.getId(), DigestType.CRC32C, PASSWORD)) {
+        assertThat(recovered.getLastAddConfirmed()).isEqualTo(1);
+        assertThat(recovered.readEntries(0, 1).nextElement().getEntry()).isEqualTo(small);
+        assertThat(recovered.readEntries(1, 1).nextElement().getEntry()).isEqualTo(large);
       }
       assertThatThrownBy(() -> ledger.addEntry(small)).isInstanceOf(BKLedgerFencedException.class);
       assertThat(sent).as("sent, for BookKeeper to say why it is refused").hasValue(2);

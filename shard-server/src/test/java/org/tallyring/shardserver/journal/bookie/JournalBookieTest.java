@@ -34,13 +34,13 @@ import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
-/** The single bookie of a single machine. */
+/** Tests a bookie's startup, registration and single-machine mode. */
 final class JournalBookieTest {
 
   /** Where bookies are registered. */
   private static final String REGISTRATIONS = "/ledgers/available/";
 
-  /** Where those stand for election that would watch over copies. */
+  /** Where auto-recovery's auditor candidates are registered. */
   private static final String RECOVERY = "/ledgers/underreplication/auditorelection/";
 
   @TempDir Path directory;
@@ -58,7 +58,7 @@ final class JournalBookieTest {
   }
 
   @Test
-  void oneBookieWithoutAPortKeepsOneCopyAcrossRestarts() throws Exception {
+  void anEmbeddedBookieKeepsItsEntriesAcrossRestarts() throws Exception {
     try (LocalBookies cluster = new LocalBookies(directory)) {
       BookieSettings bookie =
           BookieSettings.embedded(directory.resolve("one"), cluster.zooKeeper.getConnectString());
@@ -79,7 +79,7 @@ final class JournalBookieTest {
   }
 
   @Test
-  void aRegistrationThatGoesByItselfMeanwhileIsAsGoodAsRemoved() throws Exception {
+  void unregisterToleratesAConcurrentExpiry() throws Exception {
     BookieId id = BookieId.parse("bookie-1");
 
     JournalBookie.unregister(registrationThatCannotBeRemoved(false), id);
@@ -88,21 +88,21 @@ final class JournalBookieTest {
         .isInstanceOf(BookieException.MetadataStoreException.class);
   }
 
-  private static RegistrationManager registrationThatCannotBeRemoved(boolean isThere) {
+  private static RegistrationManager registrationThatCannotBeRemoved(boolean registered) {
     return (RegistrationManager)
         Proxy.newProxyInstance(
             RegistrationManager.class.getClassLoader(),
             new Class<?>[] {RegistrationManager.class},
             (proxy, method, arguments) -> {
               if (method.getName().equals("isBookieRegistered")) {
-                return isThere;
+                return registered;
               }
               throw new BookieException.MetadataStoreException(method.getName());
             });
   }
 
   @Test
-  void theFirstBookiesMayStartAtTheSameMoment() throws Exception {
+  void theFirstBookiesCanStartConcurrently() throws Exception {
     int rounds = 3;
     for (int round = 0; round < rounds; round++) {
       Path own = Files.createDirectory(directory.resolve("round-" + round));
@@ -133,7 +133,7 @@ final class JournalBookieTest {
   }
 
   @Test
-  void aBookieOutlivesItsSessionsWithZooKeeper() throws Exception {
+  void aBookieSurvivesZooKeeperSessionExpiry() throws Exception {
     try (ExpiringZooKeeper zooKeeper = ExpiringZooKeeper.start(directory.resolve("zookeeper"));
         JournalBookie bookie =
             JournalBookie.start(
@@ -160,7 +160,7 @@ final class JournalBookieTest {
   }
 
   @Test
-  void oneCopyIsNotMadeWithoutConsent() throws Exception {
+  void aSingleReplicaRequiresSingleMachineMode() throws Exception {
     try (LocalBookies cluster = new LocalBookies(directory)) {
       cluster.startBookie("bookie-1");
       try (BookKeeperJournals journals = BookKeeperJournals.connect(cluster.settings(), store)) {

@@ -117,7 +117,7 @@ final class StaleMetadataTest {
   }
 
   @Test
-  void aCrashBeforeTheGenerationReachesTheDiskIsNoAlarm() throws Exception {
+  void acceptsAGenerationFileThatLagsAfterACrash() throws Exception {
     Files.createDirectories(settings.directory());
     try (MetadataGuard guard = new MetadataGuard(settings)) {
       guard.advance();
@@ -131,7 +131,7 @@ final class StaleMetadataTest {
   }
 
   @Test
-  void theGarbageCollectorDeletesOnlyWhatCurrentMetadataHasDropped() throws Exception {
+  void theGarbageCollectorDeletesNoLedgerOnStaleMetadata() throws Exception {
     try (JournalBookie ignored = JournalBookie.start(settings)) {
       zooKeeper.copyTo("older");
       appendOnce("first");
@@ -149,7 +149,7 @@ final class StaleMetadataTest {
 
   /** Runs BookKeeper's collector for a bookie that holds ledger 0, and returns what it deletes. */
   private List<Long> collectLedgerZero(boolean dropMetadata) throws Exception {
-    ServerConfiguration keys = BookieConfigurationKeys.of(settings);
+    ServerConfiguration conf = BookieConfigurationKeys.of(settings);
     CompactableLedgerStorage storage =
         (CompactableLedgerStorage)
             Proxy.newProxyInstance(
@@ -158,15 +158,15 @@ final class StaleMetadataTest {
                 (proxy, method, arguments) -> List.of(0L));
     List<Long> deleted = new ArrayList<>();
     try (MetadataBookieDriver driver =
-            BookieResources.createMetadataDriver(keys, NullStatsLogger.INSTANCE);
+            BookieResources.createMetadataDriver(conf, NullStatsLogger.INSTANCE);
         MetadataGuard guard = new MetadataGuard(settings);
         LedgerManagerFactory factory = new GuardedLedgerManagerFactory(guard)) {
-      factory.initialize(keys, driver.getLayoutManager(), factory.getCurrentVersion());
+      factory.initialize(conf, driver.getLayoutManager(), factory.getCurrentVersion());
       try (LedgerManager ledgers = factory.newLedgerManager()) {
         if (dropMetadata) {
           get(ledgers.removeLedgerMetadata(0, Version.ANY));
         }
-        new ScanAndCompareGarbageCollector(ledgers, storage, keys, NullStatsLogger.INSTANCE)
+        new ScanAndCompareGarbageCollector(ledgers, storage, conf, NullStatsLogger.INSTANCE)
             .gc(deleted::add);
       }
     }

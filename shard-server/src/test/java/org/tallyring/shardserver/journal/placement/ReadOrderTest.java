@@ -33,13 +33,13 @@ final class ReadOrderTest {
             return 0;
           }
         };
-    WriteSet copies =
+    WriteSet writeSet =
         order.sort(ENSEMBLE, health, new RoundRobinDistributionSchedule(3, 3, 3).getWriteSet(1));
-    return List.of(copies.get(0), copies.get(1), copies.get(2));
+    return List.of(writeSet.get(0), writeSet.get(1), writeSet.get(2));
   }
 
   @Test
-  void bookiesThatAreNotRegisteredAreAskedLast() {
+  void readsFromUnregisteredBookiesLast() {
     assertThat(sorted()).as("before any is known").containsExactly(1, 2, 0);
     order.registered(ENSEMBLE);
     assertThat(sorted()).containsExactly(1, 2, 0);
@@ -51,7 +51,7 @@ final class ReadOrderTest {
   }
 
   @Test
-  void aSlowBookieIsAskedLaterForAMinute() {
+  void deprioritizesASlowBookieForOneMinute() {
     order.registered(ENSEMBLE);
     order.slow(ENSEMBLE.get(1));
     assertThat(sorted()).containsExactly(2, 0, 1);

@@ -19,7 +19,7 @@ import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
 final class ZonePlacementTest {
 
-  /** By chance alone, all of so many would be spread once in 600 runs. */
+  /** With random placement, this many ranges would all be spread in only one of about 600 runs. */
   private static final int RANGES = 16;
 
   @TempDir Path directory;
@@ -27,7 +27,7 @@ final class ZonePlacementTest {
   private final InMemoryRangeStore store = new InMemoryRangeStore();
 
   @Test
-  void theTwoCopiesOfASegmentAreInTwoZones() throws Exception {
+  void placesASegmentsReplicasInDifferentZones() throws Exception {
     try (LocalBookies cluster = new LocalBookies(directory)) {
       cluster.startBookie("bookie-1", "rack-1");
       cluster.startBookie("bookie-2", "rack-1");

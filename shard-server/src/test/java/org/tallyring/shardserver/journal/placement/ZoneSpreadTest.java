@@ -17,9 +17,9 @@ import org.junit.jupiter.api.Test;
 final class ZoneSpreadTest {
 
   @Property(tries = 200)
-  void aZoneHasASecondCopyOnlyWhereNoOtherCouldHaveAFirst(
+  void choosesBookiesFromTheZonesWithTheFewestReplicas(
       @ForAll @Size(min = 1, max = 12) List<@IntRange(max = 4) Integer> zoneOf,
-      @ForAll @IntRange(max = 3) int haveOne,
+      @ForAll @IntRange(max = 3) int existingCount,
       @ForAll @IntRange(min = 1, max = 4) int count,
       @ForAll long seed) {
     List<BookieId> bookies = new ArrayList<>();
@@ -27,29 +27,29 @@ final class ZoneSpreadTest {
     for (int i = 0; i < zoneOf.size(); i++) {
       BookieId bookie = BookieId.parse("bookie-" + i);
       bookies.add(bookie);
-      // Zone 0 stands for those that name none.
+      // Zone 0 represents bookies without a zone.
       zones.put(bookie, zoneOf.get(i) == 0 ? BookieZone.NONE : "zone-" + zoneOf.get(i));
     }
-    List<BookieId> beside = bookies.subList(0, Math.min(haveOne, bookies.size()));
+    List<BookieId> existing = bookies.subList(0, Math.min(existingCount, bookies.size()));
 
     List<BookieId> chosen =
-        new ZoneSpread(zones::get).choose(bookies, beside, count, new Random(seed));
+        new ZoneSpread(zones::get).choose(bookies, existing, count, new Random(seed));
 
     assertThat(chosen)
         .doesNotHaveDuplicates()
-        .noneMatch(beside::contains)
-        .hasSize(Math.min(count, bookies.size() - beside.size()));
+        .noneMatch(existing::contains)
+        .hasSize(Math.min(count, bookies.size() - existing.size()));
     List<BookieId> left = new ArrayList<>(bookies);
-    left.removeAll(beside);
+    left.removeAll(existing);
     left.removeAll(chosen);
-    Map<String, Integer> copies = new HashMap<>();
-    beside.forEach(bookie -> copies.merge(zones.get(bookie), 1, Integer::sum));
-    chosen.forEach(bookie -> copies.merge(zones.get(bookie), 1, Integer::sum));
+    Map<String, Integer> replicas = new HashMap<>();
+    existing.forEach(bookie -> replicas.merge(zones.get(bookie), 1, Integer::sum));
+    chosen.forEach(bookie -> replicas.merge(zones.get(bookie), 1, Integer::sum));
     for (BookieId bookie : chosen) {
       for (BookieId other : left) {
-        assertThat(copies.get(zones.get(bookie)))
+        assertThat(replicas.get(zones.get(bookie)))
             .as("%s in %s, not %s in %s", bookie, zones.get(bookie), other, zones.get(other))
-            .isLessThanOrEqualTo(copies.getOrDefault(zones.get(other), 0) + 1);
+            .isLessThanOrEqualTo(replicas.getOrDefault(zones.get(other), 0) + 1);
       }
     }
   }

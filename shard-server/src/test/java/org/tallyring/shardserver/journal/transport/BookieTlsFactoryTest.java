@@ -20,8 +20,8 @@ final class BookieTlsFactoryTest {
   /** On NIO, BookKeeper passes localhost for a bookie at 127.0.0.1. */
   @ParameterizedTest
   @CsvSource({"127.0.0.1, 127.0.0.1", "127.0.0.1 localhost, localhost", "127.0.0.2, localhost"})
-  void aBookieIsVerifiedByTheHostThatTheClusterIsSetUpWith(
-      String hosts, String verified, @TempDir Path directory) throws Exception {
+  void verifiesABookieByItsConfiguredHost(String hosts, String verified, @TempDir Path directory)
+      throws Exception {
     Path certificate = directory.resolve("server.pem");
     Path key = directory.resolve("server.key");
     CertificateAuthority.in(directory, Instant.now())

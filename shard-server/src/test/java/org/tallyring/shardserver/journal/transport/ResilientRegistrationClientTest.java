@@ -20,123 +20,123 @@ class ResilientRegistrationClientTest {
   private static final BookieId TWO = BookieId.parse("bookie-2");
 
   private final FakeRegistration registration = new FakeRegistration();
-  private final ResilientRegistrationClient steady = new ResilientRegistrationClient(registration);
-  private final List<Set<BookieId>> heard = new ArrayList<>();
+  private final ResilientRegistrationClient client = new ResilientRegistrationClient(registration);
+  private final List<Set<BookieId>> notifications = new ArrayList<>();
   private final RegistrationClient.RegistrationListener listener =
-      bookies -> heard.add(bookies.getValue());
+      bookies -> notifications.add(bookies.getValue());
 
   @Test
-  void whatTheWatchMissesIsToldAtTheSecondLook() {
+  void reportsAMissedChangeOnTheSecondPoll() {
     registration.bookies = Set.of(ONE);
-    steady.watchWritableBookies(listener);
-    registration.tell();
+    client.watchWritableBookies(listener);
+    registration.fireWatch();
 
     registration.bookies = Set.of(ONE, TWO);
-    steady.refresh();
-    assertThat(heard).containsExactly(Set.of(ONE));
-    steady.refresh();
-    assertThat(heard).containsExactly(Set.of(ONE), Set.of(ONE, TWO));
+    client.refresh();
+    assertThat(notifications).containsExactly(Set.of(ONE));
+    client.refresh();
+    assertThat(notifications).containsExactly(Set.of(ONE), Set.of(ONE, TWO));
 
-    steady.refresh();
-    steady.refresh();
-    assertThat(heard).hasSize(2);
+    client.refresh();
+    client.refresh();
+    assertThat(notifications).hasSize(2);
   }
 
   @Test
-  void aWatchThatIsOnlyLateIsNotAnticipated() {
+  void doesNotDuplicateALateNotification() {
     registration.bookies = Set.of(ONE);
-    steady.watchWritableBookies(listener);
-    registration.tell();
+    client.watchWritableBookies(listener);
+    registration.fireWatch();
 
     registration.bookies = Set.of(TWO);
-    steady.refresh();
-    registration.tell();
-    steady.refresh();
-    steady.refresh();
+    client.refresh();
+    registration.fireWatch();
+    client.refresh();
+    client.refresh();
 
-    assertThat(heard).containsExactly(Set.of(ONE), Set.of(TWO));
+    assertThat(notifications).containsExactly(Set.of(ONE), Set.of(TWO));
   }
 
   @Test
-  void aBookieThatComesAndGoesBetweenTwoLooksIsNoChange() {
+  void ignoresABookieThatFlapsBetweenPolls() {
     registration.bookies = Set.of(ONE);
-    steady.watchWritableBookies(listener);
-    registration.tell();
+    client.watchWritableBookies(listener);
+    registration.fireWatch();
 
     registration.bookies = Set.of(ONE, TWO);
-    steady.refresh();
+    client.refresh();
     registration.bookies = Set.of(ONE);
-    steady.refresh();
+    client.refresh();
     registration.bookies = Set.of(ONE, TWO);
-    steady.refresh();
+    client.refresh();
 
-    assertThat(heard).containsExactly(Set.of(ONE));
+    assertThat(notifications).containsExactly(Set.of(ONE));
   }
 
   @Test
-  void aListThatCannotBeReadIsReadAgain() {
+  void keepsPollingAfterAFailedRead() {
     registration.bookies = Set.of(ONE);
-    steady.watchWritableBookies(listener);
-    registration.tell();
+    client.watchWritableBookies(listener);
+    registration.fireWatch();
 
     registration.bookies = Set.of(TWO);
     registration.reachable = false;
-    steady.refresh();
+    client.refresh();
     registration.reachable = true;
-    steady.refresh();
-    steady.refresh();
+    client.refresh();
+    client.refresh();
 
-    assertThat(heard).containsExactly(Set.of(ONE), Set.of(TWO));
+    assertThat(notifications).containsExactly(Set.of(ONE), Set.of(TWO));
   }
 
   @Test
-  void aListThatCannotEvenBeAskedForDoesNotEndTheLooking() {
+  void refreshDoesNotThrowWhenTheReadThrows() {
     registration.bookies = Set.of(ONE);
-    steady.watchWritableBookies(listener);
+    client.watchWritableBookies(listener);
     registration.broken = true;
 
-    assertThatCode(steady::refresh).doesNotThrowAnyException();
+    assertThatCode(client::refresh).doesNotThrowAnyException();
   }
 
   @Test
-  void whatWasAskedDuringAnOutageIsNoSecondLook() {
+  void pollsDuringAnOutageCountOnce() {
     registration.bookies = Set.of(ONE);
-    steady.watchWritableBookies(listener);
-    registration.tell();
+    client.watchWritableBookies(listener);
+    registration.fireWatch();
 
     registration.bookies = Set.of(TWO);
     registration.outage = new CompletableFuture<>();
-    steady.refresh();
-    steady.refresh();
+    client.refresh();
+    client.refresh();
     registration.outage.complete(null);
 
-    assertThat(heard).containsExactly(Set.of(ONE));
+    assertThat(notifications).containsExactly(Set.of(ONE));
   }
 
   @Test
-  void whoCeasesToWatchHearsNothingAndLeavesNoWatchBehind() {
+  void unwatchStopsNotificationsAndRemovesTheWatch() {
     registration.bookies = Set.of(ONE);
-    steady.watchWritableBookies(listener);
-    registration.tell();
-    steady.unwatchWritableBookies(listener);
+    client.watchWritableBookies(listener);
+    registration.fireWatch();
+    client.unwatchWritableBookies(listener);
 
     registration.bookies = Set.of(TWO);
-    steady.refresh();
-    steady.refresh();
+    client.refresh();
+    client.refresh();
 
-    assertThat(heard).containsExactly(Set.of(ONE));
+    assertThat(notifications).containsExactly(Set.of(ONE));
     assertThat(registration.listeners).isEmpty();
   }
 
   @Test
-  void aWatchThatCannotBeginLeavesNothingBehind() {
+  void aFailedWatchLeavesNoListener() {
     registration.reachable = false;
 
-    assertThat(steady.watchWritableBookies(listener)).isCompletedExceptionally();
+    assertThat(client.watchWritableBookies(listener)).isCompletedExceptionally();
     assertThat(registration.listeners).isEmpty();
   }
 
-  /** A list of bookies whose watch tells only when it is asked to. */
+  /** A fake registration client whose watch fires only on demand. */
   private static final class FakeRegistration implements RegistrationClient {
 
     private final Set<RegistrationListener> listeners = new HashSet<>();
@@ -146,19 +146,19 @@ class ResilientRegistrationClientTest {
     private CompletableFuture<Void> outage = CompletableFuture.allOf();
     private long version;
 
-    void tell() {
+    void fireWatch() {
       Versioned<Set<BookieId>> now = new Versioned<>(bookies, new LongVersion(++version));
       listeners.forEach(listener -> listener.onBookiesChanged(now));
     }
 
-    private <T> CompletableFuture<T> ifReachable(CompletableFuture<T> answer) {
+    private <T> CompletableFuture<T> ifReachable(CompletableFuture<T> response) {
       return reachable
-          ? answer
+          ? response
           : CompletableFuture.failedFuture(new IllegalStateException("no session"));
     }
 
-    private <T> CompletableFuture<T> answer(T answer) {
-      return ifReachable(CompletableFuture.completedFuture(answer));
+    private <T> CompletableFuture<T> response(T response) {
+      return ifReachable(CompletableFuture.completedFuture(response));
     }
 
     @Override
@@ -166,7 +166,8 @@ class ResilientRegistrationClientTest {
       if (broken) {
         throw new IllegalStateException("closed");
       }
-      return outage.thenCompose(over -> answer(new Versioned<>(bookies, new LongVersion(version))));
+      return outage.thenCompose(
+          over -> response(new Versioned<>(bookies, new LongVersion(version))));
     }
 
     @Override
@@ -176,7 +177,7 @@ class ResilientRegistrationClientTest {
 
     @Override
     public CompletableFuture<Versioned<Set<BookieId>>> getReadOnlyBookies() {
-      return answer(new Versioned<>(Set.of(), new LongVersion(0)));
+      return response(new Versioned<>(Set.of(), new LongVersion(0)));
     }
 
     @Override
