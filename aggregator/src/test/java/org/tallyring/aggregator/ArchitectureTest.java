@@ -22,7 +22,7 @@ final class ArchitectureTest {
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("org.tallyring.aggregator");
 
-  /** Calls into the JDK whose results do not depend on their arguments alone. */
+  /** JDK calls whose results depend on more than their arguments. */
   private static final DescribedPredicate<JavaAccess<?>> AMBIENT_STATE =
       DescribedPredicate.describe(
           "the clock, randomness or the environment is read",
@@ -62,7 +62,7 @@ final class ArchitectureTest {
   }
 
   @Test
-  void theClusterIsKnownThroughItsShardsOnly() {
+  void doesNotDependOnZooKeeperBookKeeperOrTheShardServer() {
     noClasses()
         .should()
         .dependOnClassesThat()
@@ -75,7 +75,7 @@ final class ArchitectureTest {
   }
 
   @Test
-  void answersDoNotDependOnHowTheyAreServed() {
+  void queryLogicDoesNotDependOnTheTransport() {
     noClasses()
         .that()
         .resideInAnyPackage("..collect..", "..merge..", "..cache..", "..answer..")

@@ -19,22 +19,22 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.aggregator.collect.ClusterScans;
 
 /**
- * Caches the results of scans, and lets concurrent queries share one. Thread-safe.
+ * Caches scan results, and lets concurrent queries share one scan. Thread-safe.
  *
- * <p>A final window changes only through a late correction, which raises a counter that the
- * collector receives within a period. The counters and the ownership changes are part of the key,
- * so an outdated result is never found again. They are read before the scan: a correction in
- * between costs one scan too many, and never hides.
+ * <p>A final window changes only through a late correction, which increments a counter that the
+ * collector receives within one period. These counters and the number of ownership changes are part
+ * of the key, so an outdated result is never looked up again. They are read before the scan, so a
+ * concurrent correction costs an extra scan but is never missed.
  */
 public final class AnswerCache {
 
-  /** The longest that a result which lacks a range is served. */
+  /** How long a result with missing ranges is cached, at most. */
   private static final Duration INCOMPLETE_LIFETIME = Duration.ofSeconds(1);
 
   private static final long MAX_BYTES = 64L << 20;
   private static final int BYTES_PER_ENTRY = 500;
 
-  /** Messages take about this many times their encoded size on the heap. */
+  /** Approximate ratio of a message's heap size to its encoded size. */
   private static final int HEAP_FACTOR = 6;
 
   /**
@@ -52,22 +52,18 @@ public final class AnswerCache {
       long ownershipChanges) {}
 
   /** A scan in progress. */
-  private static final class Flight {
+  private static final class PendingScan {
     final CompletableFuture<ClusterScans.Result> result = new CompletableFuture<>();
     final CompletableFuture<Void> abandoned = new CompletableFuture<>();
     int waiters;
   }
 
   private final Cache<Key, ClusterScans.Result> results;
-  private final Map<Key, Flight> flights = new HashMap<>();
+  private final Map<Key, PendingScan> inFlight = new HashMap<>();
   private final Counter hits;
   private final Counter misses;
 
-  /**
-   * An empty cache.
-   *
-   * @param ticker a monotonic clock, in nanoseconds
-   */
+  /** Creates a cache whose entries expire by {@code ticker}, a monotonic nanosecond clock. */
   public AnswerCache(Ticker ticker, MeterRegistry registry) {
     results =
         Caffeine.newBuilder()
@@ -85,7 +81,7 @@ public final class AnswerCache {
                         result.isComplete()
                             ? key.lifetime()
                             : Comparators.min(key.lifetime(), INCOMPLETE_LIFETIME)))
-            // Its upkeep takes microseconds; a thread pool would cost more.
+            // Cache maintenance takes microseconds; a thread pool would cost more.
             .executor(Runnable::run)
             .build();
     hits = requests(registry, "hit");
@@ -100,58 +96,61 @@ public final class AnswerCache {
   }
 
   /**
-   * The cached result, or that of a scan.
+   * Returns the cached result, joins a scan in flight, or starts one.
    *
    * @param abandoned completes when the caller stops waiting
-   * @param scan gets a future that completes when all callers have
+   * @param scan starts the scan; its argument completes when all callers have stopped waiting
    */
   public CompletableFuture<ClusterScans.Result> get(
       Key key,
       CompletableFuture<?> abandoned,
       Function<CompletableFuture<?>, CompletableFuture<ClusterScans.Result>> scan) {
-    Flight flight;
+    PendingScan pending;
     boolean first;
     synchronized (this) {
       ClusterScans.Result cached = results.getIfPresent(key);
-      first = cached == null && !flights.containsKey(key);
+      first = cached == null && !inFlight.containsKey(key);
       (first ? misses : hits).increment();
       if (cached != null) {
         return CompletableFuture.completedFuture(cached);
       }
-      flight = flights.computeIfAbsent(key, added -> new Flight());
-      flight.waiters++;
+      pending = inFlight.computeIfAbsent(key, added -> new PendingScan());
+      pending.waiters++;
     }
-    var unused = abandoned.thenRun(() -> leave(key, flight));
+    var unused = abandoned.thenRun(() -> removeWaiter(key, pending));
     if (first) {
       var unusedScan =
-          CompletableFuture.completedFuture(flight.abandoned)
+          CompletableFuture.completedFuture(pending.abandoned)
               .thenCompose(scan)
-              .whenComplete((result, failure) -> land(key, flight, result, failure));
+              .whenComplete((result, failure) -> finish(key, pending, result, failure));
     }
-    return flight.result.copy();
+    return pending.result.copy();
   }
 
-  private void land(
-      Key key, Flight flight, ClusterScans.@Nullable Result result, @Nullable Throwable failure) {
+  private void finish(
+      Key key,
+      PendingScan pending,
+      ClusterScans.@Nullable Result result,
+      @Nullable Throwable failure) {
     synchronized (this) {
-      flights.remove(key, flight);
+      inFlight.remove(key, pending);
       if (result != null) {
         results.put(key, result);
       }
     }
     if (result == null) {
-      flight.result.completeExceptionally(Objects.requireNonNull(failure));
+      pending.result.completeExceptionally(Objects.requireNonNull(failure));
     } else {
-      flight.result.complete(result);
+      pending.result.complete(result);
     }
   }
 
-  private void leave(Key key, Flight flight) {
+  private void removeWaiter(Key key, PendingScan pending) {
     synchronized (this) {
-      if (--flight.waiters > 0 || !flights.remove(key, flight)) {
+      if (--pending.waiters > 0 || !inFlight.remove(key, pending)) {
         return;
       }
     }
-    flight.abandoned.complete(null);
+    pending.abandoned.complete(null);
   }
 }

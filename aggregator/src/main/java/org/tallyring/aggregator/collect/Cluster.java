@@ -3,35 +3,33 @@ package org.tallyring.aggregator.collect;
 import io.grpc.Channel;
 import java.util.function.Consumer;
 
-/** The cluster as the aggregator reaches it. Thread-safe. */
+/** The aggregator's access to the topology and to the shards. Thread-safe. */
 public interface Cluster {
 
-  /** The newest picture; {@link TopologySnapshot#UNKNOWN} before the first. */
+  /** Returns the latest topology, or {@link TopologySnapshot#UNKNOWN} if none has arrived. */
   TopologySnapshot picture();
 
   /**
-   * Tells the listener the present picture, if there is one, and from then on every newer one, one
-   * after the other. The listener must not block.
-   *
-   * @return ends it
+   * Passes the current topology, if known, and every later one to the listener, serially. The
+   * listener must not block.
    */
   Watch watch(Consumer<TopologySnapshot> listener);
 
   /**
-   * A connection to a shard; connecting happens with the first call.
+   * Returns a channel to a shard, which connects on the first call.
    *
-   * @throws IllegalStateException if the cluster is left already
+   * @throws IllegalStateException if the cluster is closed
    * @throws IllegalArgumentException if the address is malformed
    */
   Channel channel(String address);
 
-  /** Says that the picture seems to be outdated, since a shard in it does not answer. */
+  /** Reports that the topology may be stale, because one of its shards is unreachable. */
   void doubt();
 
-  /** Pictures being told to a listener. */
+  /** A subscription to topology changes. */
   interface Watch extends AutoCloseable {
 
-    /** No picture is told after this, but one may just be on its way. */
+    /** Unsubscribes. A notification that is in flight may still arrive. */
     @Override
     void close();
   }

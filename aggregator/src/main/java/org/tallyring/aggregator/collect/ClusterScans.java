@@ -30,16 +30,13 @@ import org.tallyring.query.merge.ScanMerge;
 /** Runs scans on all live shards and merges their results. Thread-safe and never blocking. */
 public final class ClusterScans {
 
-  /** A shard may learn of a new namespace, or get over a change of owners, this much later. */
+  /** Gives a shard time to learn of a new namespace, or to finish an ownership change. */
   static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
-  /**
-   * A scan may take long, so a shard that does not respond is recognized by probes at this
-   * interval.
-   */
+  /** A scan can be slow, so an unresponsive shard is detected by probes at this interval. */
   static final Duration PROBE_PERIOD = Duration.ofSeconds(1);
 
-  /** Longer than a shard lets a scan run. */
+  /** Longer than the shard's own time limit for a scan. */
   private static final Duration TIMEOUT = Duration.ofSeconds(9);
 
   private static final int MAX_RESTARTS = 2;
@@ -48,11 +45,10 @@ public final class ClusterScans {
   /**
    * The merged result of the ranges that responded.
    *
-   * @param reading the number under which the shards have pinned their rankings
+   * @param reading the id under which the shards have pinned their rankings
    */
   public record Result(ScanResponse response, int rangesTotal, long reading) {
 
-    /** Whether no range is missing. */
     public boolean isComplete() {
       return response.getRangesCount() == rangesTotal;
     }
@@ -63,7 +59,6 @@ public final class ClusterScans {
   private final EventLoop loop;
   private final WholeAnswers wholeAnswers;
 
-  /** Scans of a cluster. */
   public ClusterScans(Cluster cluster, ShardCalls calls, EventLoop loop) {
     this.cluster = cluster;
     this.calls = calls;
@@ -72,21 +67,22 @@ public final class ClusterScans {
   }
 
   /**
-   * Runs a scan, and again for ranges that are moving between shards. The ranges of a shard that
-   * does not respond are missing.
+   * Runs a scan, and retries ranges that are moving between shards. The ranges of an unresponsive
+   * shard are omitted.
    *
-   * @param abandoned completes when the result is no longer needed, which stops the shards
-   * @return fails if a shard rejects the scan itself, and with NO_SESSION if all shards do
+   * @param abandoned completes when the result is no longer needed, which cancels the calls
+   * @return fails if a shard rejects the request, and with NO_SESSION if all shards are
+   *     disconnected from ZooKeeper
    */
   public CompletableFuture<Result> run(ScanRequest request, CompletableFuture<?> abandoned) {
-    Gathering gathering = new Gathering(request, abandoned);
+    ScatterGather scan = new ScatterGather(request, abandoned);
     return wholeAnswers
-        .ask(() -> gathering.round(MAX_RESTARTS), done -> done)
-        .thenApply(done -> gathering.result());
+        .ask(() -> scan.round(MAX_RESTARTS), done -> done)
+        .thenApply(done -> scan.result());
   }
 
-  /** The results of one scan so far. Rounds run one after the other. */
-  private final class Gathering {
+  /** Accumulates the responses to one scan. Its rounds run sequentially. */
+  private final class ScatterGather {
 
     private final ScanRequest request;
     private final CompletableFuture<?> abandoned;
@@ -95,9 +91,9 @@ public final class ClusterScans {
     private final List<ScanResponse> parts = new ArrayList<>();
     private final long[] minEpochs;
     private long reading;
-    private volatile boolean allShards = true;
+    private volatile boolean allResponded = true;
 
-    Gathering(ScanRequest request, CompletableFuture<?> abandoned) {
+    ScatterGather(ScanRequest request, CompletableFuture<?> abandoned) {
       this.request = request;
       this.abandoned = abandoned;
       this.reading = request.getReading();
@@ -108,9 +104,9 @@ public final class ClusterScans {
       }
     }
 
-    /** Completes with whether another round would add nothing. */
+    /** Completes with true if another round would add nothing. */
     CompletableFuture<Boolean> round(int restarts) {
-      learnEpochs();
+      updateMinEpochs();
       ScanRequest.Builder next =
           request.toBuilder().setReading(reading).addAllMinEpochs(Longs.asList(minEpochs));
       if (!included.isEmpty()) {
@@ -123,9 +119,10 @@ public final class ClusterScans {
           cluster.picture().addresses().entrySet().stream()
               .map(
                   shard ->
-                      callTwice(shard.getValue(), sent)
+                      callWithRetry(shard.getValue(), sent)
                           .exceptionally(
-                              thrown -> missing(shard, Errors.unwrap(thrown), disconnected)))
+                              thrown ->
+                                  handleShardFailure(shard, Errors.unwrap(thrown), disconnected)))
               .toList();
       return CompletableFuture.allOf(responses.toArray(CompletableFuture[]::new))
           .thenCompose(
@@ -139,24 +136,25 @@ public final class ClusterScans {
                   return round(restarts - 1);
                 }
                 return CompletableFuture.completedFuture(
-                    !allShards
+                    !allResponded
                         || request.getPinned()
                         || included.equals(wanted)
                         || parts.stream().anyMatch(part -> part.getNotKeptCount() > 0));
               });
     }
 
-    private void learnEpochs() {
-      TopologySnapshot picture = cluster.picture();
-      Arrays.setAll(minEpochs, range -> Math.max(minEpochs[range], picture.epoch(range)));
+    private void updateMinEpochs() {
+      TopologySnapshot topology = cluster.picture();
+      Arrays.setAll(minEpochs, range -> Math.max(minEpochs[range], topology.epoch(range)));
     }
 
     /**
-     * A shard merges its ranges, so a replaced owner's part cannot be taken out. Such a response
-     * discards everything, and the next round excludes that owner.
+     * Adds the responses, or discards all results and returns false if one is from a replaced
+     * owner. A shard merges its ranges, so a single range cannot be removed. The next round
+     * excludes that owner.
      */
     private boolean accept(List<ScanResponse> responses) {
-      learnEpochs();
+      updateMinEpochs();
       boolean consistent = true;
       for (ScanResponse response : responses) {
         parts.add(response);
@@ -171,13 +169,13 @@ public final class ClusterScans {
       if (!consistent) {
         parts.clear();
         included.clear();
-        // Readings are odd, so that none is 0.
+        // Reading ids are odd, so the next one cannot be 0.
         reading += reading == 0 ? 0 : 2;
       }
       return consistent;
     }
 
-    private ScanResponse missing(
+    private ScanResponse handleShardFailure(
         Map.Entry<String, String> shard, Throwable failure, Queue<Throwable> disconnected) {
       if (abandoned.isDone()
           || Status.fromThrowable(failure).getCode() == Status.Code.OUT_OF_RANGE
@@ -187,7 +185,7 @@ public final class ClusterScans {
       if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NO_SESSION) {
         disconnected.add(failure);
       }
-      allShards = false;
+      allResponded = false;
       logger.warn(
           "{} at {} did not respond to a query, so its ranges are missing from the result: {}",
           shard.getKey(),
@@ -196,7 +194,7 @@ public final class ClusterScans {
       return ScanResponse.getDefaultInstance();
     }
 
-    private CompletableFuture<ScanResponse> callTwice(String address, ScanRequest sent) {
+    private CompletableFuture<ScanResponse> callWithRetry(String address, ScanRequest sent) {
       return call(address, sent)
           .exceptionallyCompose(
               failure -> {

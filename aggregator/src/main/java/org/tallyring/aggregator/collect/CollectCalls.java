@@ -13,52 +13,53 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 
 /**
- * Asks a shard for its rankings: over gRPC, or directly if it is of this process. Collections never
- * cease, and over gRPC they would be half of what a standalone at rest does. Thread-safe.
+ * Requests a shard's rankings over gRPC, or directly if the shard is in this process. Polling never
+ * stops, and over gRPC it would be half of the work of an idle standalone server. Thread-safe.
  */
 final class CollectCalls {
 
   private final ShardCalls calls;
   private final EventLoop loop;
-  private final Map<String, InProcessShard> near = new ConcurrentHashMap<>();
+  private final Map<String, InProcessShard> inProcessShards = new ConcurrentHashMap<>();
 
   CollectCalls(ShardCalls calls, EventLoop loop) {
     this.calls = calls;
     this.loop = loop;
   }
 
-  /** The shard that listens on this address is asked directly from now on. */
-  void meet(String address, InProcessShard shard) {
-    near.put(address, shard);
+  /** Bypasses gRPC for the shard at this address from now on. */
+  void addInProcessShard(String address, InProcessShard shard) {
+    inProcessShards.put(address, shard);
   }
 
-  /** Fails with DEADLINE_EXCEEDED after the time-out, whichever way it takes. */
-  CompletableFuture<CollectTopKResponse> ask(
+  /** Fails with DEADLINE_EXCEEDED after the timeout, on either transport. */
+  CompletableFuture<CollectTopKResponse> collect(
       String address, CollectTopKRequest request, Duration timeout) {
-    InProcessShard shard = near.get(address);
+    InProcessShard shard = inProcessShards.get(address);
     return shard == null
         ? calls.to(address, RangeServiceGrpc.getCollectTopKMethod(), request, timeout)
-        : askDirectly(shard, request, timeout);
+        : collectInProcess(shard, request, timeout);
   }
 
-  private CompletableFuture<CollectTopKResponse> askDirectly(
+  private CompletableFuture<CollectTopKResponse> collectInProcess(
       InProcessShard shard, CollectTopKRequest request, Duration timeout) {
-    CompletableFuture<CollectTopKResponse> answer = new CompletableFuture<>();
-    loop.schedule(() -> giveUp(answer, timeout), timeout);
+    CompletableFuture<CollectTopKResponse> result = new CompletableFuture<>();
+    loop.schedule(() -> timeOut(result, timeout), timeout);
     var unused =
         CompletableFuture.completedFuture(request)
             .thenCompose(shard::collectTopK)
-            // The shard answers on a loop of its ranges, whose increments must not wait for merges.
+            // The shard completes this on a range's event loop, where a merge would delay
+            // increments.
             .whenCompleteAsync(
                 (response, failure) -> {
                   if (failure == null) {
-                    answer.complete(response);
+                    result.complete(response);
                   } else {
-                    answer.completeExceptionally(withStatus(Errors.unwrap(failure)));
+                    result.completeExceptionally(withStatus(Errors.unwrap(failure)));
                   }
                 },
                 loop::execute);
-    return answer;
+    return result;
   }
 
   private static Throwable withStatus(Throwable failure) {
@@ -67,9 +68,9 @@ final class CollectCalls {
         : Status.INTERNAL.withDescription(failure.toString()).asRuntimeException();
   }
 
-  private static void giveUp(CompletableFuture<?> answer, Duration timeout) {
-    if (!answer.isDone()) {
-      answer.completeExceptionally(
+  private static void timeOut(CompletableFuture<?> result, Duration timeout) {
+    if (!result.isDone()) {
+      result.completeExceptionally(
           Status.DEADLINE_EXCEEDED
               .withDescription("no response within " + timeout.toMillis() + " ms")
               .asRuntimeException());

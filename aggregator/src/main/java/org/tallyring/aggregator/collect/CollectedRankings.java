@@ -18,81 +18,73 @@ import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.topology.window.WindowKey;
 
 /*
- * When is what we hold of a range still true?
- * -------------------------------------------
- * A publication says "everything acknowledged before published_at is in here". That stays true for
- * ever, so the question is only whether it is *recent*. A range counts as included for MAX_AGE after
- * its owner confirmed the publication. An owner that does not answer for longer may have been replaced
- * without our having heard of it.
+ * Staleness. A publication contains everything acknowledged before its published_at. A range is
+ * included for MAX_AGE after its owner last confirmed the publication. An owner that is silent for
+ * longer may have been replaced without the aggregator's knowledge.
  *
- * That holds while a range changes its owner, too: nobody counts while it is on its way, and the new
- * owner's publication comes with the collection after that. So rankings are whole while ranges move.
- * What an earlier owner goes on saying is not taken any more once the topology, or somebody's
- * publication, shows a higher epoch.
+ * This also covers a hand-off: a moving range accepts no writes, and the next collection brings the
+ * new owner's publication, so rankings stay complete. A publication is ignored once the topology or
+ * another publication shows a higher epoch.
  *
- * If a publication is too old, and the shard answers that it is out of touch with ZooKeeper, the range
- * counts as outdated: its publication is used, and answers say so. Without ZooKeeper no shard can do
- * better, and a ranking of a moment ago is worth more than none. A shard that does not answer at all
- * gets no such credit: others may have its ranges, or it is we who are cut off.
+ * If a publication is too old and its shard reports that it is disconnected from ZooKeeper, the
+ * range is outdated: the publication is still used, and responses report that. Without ZooKeeper,
+ * no other shard has newer data. This does not apply to an unresponsive shard: its ranges may have
+ * moved, or the aggregator may be partitioned.
  *
- * Changes and forgetting
- * ----------------------
- * A shard sends only the rankings that changed, and never says that one has gone: a window that was
- * closed, a namespace that was deleted. Instead each range is asked for as a whole once in
- * REFRESH_PERIOD, which replaces what is held; nothing reads the leftovers in the meantime, because
- * they belong to past windows or to uids that no namespace has.
+ * Eviction. A shard sends only changed rankings, and never reports that a window was closed or a
+ * namespace deleted. Instead, each range is fetched in full once per REFRESH_PERIOD, which replaces
+ * its entry. Until then the leftovers are not read, because they belong to past windows or unused
+ * namespace uids.
  *
- * Writes are serialised by the lock of this object; readers take no lock, since each range is one
- * immutable value.
+ * Threading. Writers synchronize on this object. Readers take no lock, because each range's entry
+ * is immutable.
  */
 
-/** The newest publication of every range. Thread-safe. */
+/** Holds the latest publication of every range. Thread-safe. */
 public final class CollectedRankings {
 
-  /** How long a publication counts without the owner's confirming it: 16 missed collections. */
+  /** How long a publication is used without confirmation from its owner: 16 missed collections. */
   static final Duration MAX_AGE = Duration.ofSeconds(4);
 
-  /** How often a range is asked for as a whole. */
+  /** How often a range is fetched in full. */
   static final Duration REFRESH_PERIOD = Duration.ofSeconds(60);
 
-  /** How many ranges of a shard are refreshed in one collection, so that the cost is spread. */
-  private static final int REFRESHED_AT_ONCE = 2;
+  /** Limits the full refreshes per shard and collection, to spread their cost. */
+  private static final int MAX_REFRESHES_PER_COLLECTION = 2;
 
   private final Map<Integer, RangePublication> ranges = new ConcurrentHashMap<>();
 
-  /** When a shard said last that it is out of touch. */
-  private final Map<String, Long> outOfTouchNanos = new ConcurrentHashMap<>();
+  /** When each shard last reported that it is disconnected from ZooKeeper. */
+  private final Map<String, Long> disconnectedAtNanos = new ConcurrentHashMap<>();
 
   private final LongSupplier nanoClock;
-  private volatile TopologySnapshot picture = TopologySnapshot.UNKNOWN;
+  private volatile TopologySnapshot topology = TopologySnapshot.UNKNOWN;
   private volatile long ownershipChanges;
   private volatile long changes;
 
-  /**
-   * Nothing held yet.
-   *
-   * @param nanoClock a monotonic clock, in nanoseconds
-   */
+  /** Measures ages with {@code nanoClock}, a monotonic nanosecond clock. */
   public CollectedRankings(LongSupplier nanoClock) {
     this.nanoClock = nanoClock;
   }
 
-  /** Takes notice of a newer topology. */
   synchronized void observe(TopologySnapshot newer) {
-    if (!newer.epochs().equals(picture.epochs())
-        || !newer.addresses().keySet().equals(picture.addresses().keySet())) {
+    if (!newer.epochs().equals(topology.epochs())
+        || !newer.addresses().keySet().equals(topology.addresses().keySet())) {
       ownershipChanges++;
     }
-    picture = newer;
+    topology = newer;
     changes++;
   }
 
-  /** A shard answers, but cannot tell whether its ranges are still its own. */
-  void outOfTouch(String shardId) {
-    outOfTouchNanos.put(shardId, nanoClock.getAsLong());
+  /** Records that a shard is disconnected from ZooKeeper, and cannot confirm its ownership. */
+  void markDisconnected(String shardId) {
+    disconnectedAtNanos.put(shardId, nanoClock.getAsLong());
   }
 
-  /** What to tell a shard that we hold already; ranges left out are to be sent as a whole. */
+  /**
+   * Returns the versions held from a shard, except those due for a refresh. The shard sends
+   * unlisted ranges in full.
+   */
   synchronized List<RangeVersion> known(String shardId) {
     long now = nanoClock.getAsLong();
     List<RangeVersion> known = new ArrayList<>();
@@ -101,7 +93,7 @@ public final class CollectedRankings {
       if (!held.shardId().equals(shardId)) {
         continue;
       }
-      if (refreshed < REFRESHED_AT_ONCE
+      if (refreshed < MAX_REFRESHES_PER_COLLECTION
           && now - held.completeAtNanos() >= REFRESH_PERIOD.toNanos()) {
         refreshed++;
       } else {
@@ -112,59 +104,59 @@ public final class CollectedRankings {
   }
 
   /**
-   * Takes in a shard's answer.
+   * Applies a shard's response.
    *
-   * @param told what the shard was told that we hold
-   * @return what is wrong with rankings that are damaged; their ranges are then held no more
+   * @param requested the known versions that were sent in the request
+   * @return an error message for each range with corrupt rankings; these ranges are dropped
    */
   synchronized List<String> accept(
-      String shardId, List<RangeVersion> told, CollectTopKResponse answer) {
-    Map<Integer, RangeVersion> toldById = new HashMap<>();
-    told.forEach(version -> toldById.put(version.getRangeId(), version));
-    Map<Integer, CollectedRange> answered = new HashMap<>();
-    answer.getRangesList().forEach(range -> answered.put(range.getVersion().getRangeId(), range));
+      String shardId, List<RangeVersion> requested, CollectTopKResponse response) {
+    Map<Integer, RangeVersion> requestedById = new HashMap<>();
+    requested.forEach(version -> requestedById.put(version.getRangeId(), version));
+    Map<Integer, CollectedRange> received = new HashMap<>();
+    response.getRangesList().forEach(range -> received.put(range.getVersion().getRangeId(), range));
 
     ranges.replaceAll(
         (rangeId, held) -> {
-          if (held.shardId().equals(shardId) && !answered.containsKey(rangeId)) {
+          if (held.shardId().equals(shardId) && !received.containsKey(rangeId)) {
             ownershipChanges++;
             return held.leftBehind();
           }
           return held;
         });
-    List<String> damaged = new ArrayList<>();
-    answered.forEach(
+    List<String> errors = new ArrayList<>();
+    received.forEach(
         (rangeId, collected) -> {
           try {
-            accept(shardId, rangeId, toldById.get(rangeId), collected);
-          } catch (IllegalArgumentException columns) {
+            accept(shardId, rangeId, requestedById.get(rangeId), collected);
+          } catch (IllegalArgumentException corrupt) {
             ranges.remove(rangeId);
             ownershipChanges++;
-            damaged.add("range " + rangeId + ": " + columns.getMessage());
+            errors.add("range " + rangeId + ": " + corrupt.getMessage());
           }
         });
     changes++;
-    return damaged;
+    return errors;
   }
 
   private void accept(
-      String shardId, int rangeId, @Nullable RangeVersion told, CollectedRange collected) {
+      String shardId, int rangeId, @Nullable RangeVersion requested, CollectedRange collected) {
     long epoch = collected.getVersion().getEpoch();
     RangePublication held = ranges.get(rangeId);
-    if (rangeId >= picture.rangeCount()
-        || epoch < picture.epoch(rangeId)
+    if (rangeId >= topology.rangeCount()
+        || epoch < topology.epoch(rangeId)
         || (held != null && held.epoch() > epoch)) {
       return;
     }
     long now = nanoClock.getAsLong();
-    boolean onlyChanges = told != null && told.getEpoch() == epoch;
-    if (onlyChanges && (held == null || !held.version().equals(told))) {
-      // What the changes are relative to has been dropped meanwhile; the next answer is whole.
+    boolean isDelta = requested != null && requested.getEpoch() == epoch;
+    if (isDelta && (held == null || !held.version().equals(requested))) {
+      // The base of this delta was dropped in the meantime. The next response will be full.
       return;
     }
     ranges.put(
         rangeId,
-        onlyChanges && held != null
+        isDelta && held != null
             ? held.changed(collected, now)
             : RangePublication.complete(shardId, collected, now));
     if (held == null || held.epoch() != epoch) {
@@ -172,14 +164,14 @@ public final class CollectedRankings {
     }
   }
 
-  /** What the ranges published about a window that was open when they did. */
+  /** Returns the ranges' publications for a window that was open when they were published. */
   OpenWindow read(WindowKey window) {
-    // Before the ranges are looked at, as it rises after they have changed.
+    // Read before the ranges, because writers increment it after they change them.
     long changesBefore = changes;
     List<RangePart> parts = new ArrayList<>();
     long[] confirmedAt = {nanoClock.getAsLong()};
     Coverage coverage =
-        forHeld(
+        forEachUsable(
             (rangeId, held) -> {
               parts.add(held.part(window));
               if (held.confirmedAtNanos() - confirmedAt[0] < 0) {
@@ -189,24 +181,23 @@ public final class CollectedRankings {
     return new OpenWindow(parts, coverage, changesBefore, confirmedAt[0] + MAX_AGE.toNanos());
   }
 
-  /** Whether what was read would be read again: nothing has changed, and nothing is too old now. */
-  boolean isStillSo(OpenWindow read) {
+  /** Whether a read is still valid: nothing has changed, and none of its parts has expired. */
+  boolean isCurrent(OpenWindow read) {
     return read.changes() == changes && read.validUntilNanos() - nanoClock.getAsLong() >= 0;
   }
 
-  /** The windows that some range has published about. */
+  /** Returns the windows that appear in any publication. */
   Set<WindowKey> windows() {
     Set<WindowKey> windows = new HashSet<>();
     ranges.values().forEach(held -> windows.addAll(held.rankings().keySet()));
     return windows;
   }
 
-  /** How much of the cluster is covered now. */
   public Coverage coverage() {
-    return forHeld((rangeId, held) -> {});
+    return forEachUsable((rangeId, held) -> {});
   }
 
-  /** How often final windows of a metric were corrected, over all ranges held. */
+  /** Returns the number of corrections to a metric's final windows, summed over the held ranges. */
   public long lateCorrections(long namespaceUid, String metric) {
     Metric key = new Metric(namespaceUid, metric);
     long sum = 0;
@@ -216,18 +207,18 @@ public final class CollectedRankings {
     return sum;
   }
 
-  /** Rises with every change of an owner: what was asked of other owners may be outdated then. */
+  /** Increases with every ownership change, which can invalidate cached results. */
   public long ownershipChanges() {
     return ownershipChanges;
   }
 
-  /** The topology as last observed. */
+  /** Returns the last observed topology. */
   public TopologySnapshot picture() {
-    return picture;
+    return topology;
   }
 
-  private Coverage forHeld(HeldRange consumer) {
-    TopologySnapshot now = picture;
+  private Coverage forEachUsable(RangeVisitor consumer) {
+    TopologySnapshot now = topology;
     long nowNanos = nanoClock.getAsLong();
     int included = 0;
     int outdated = 0;
@@ -238,7 +229,7 @@ public final class CollectedRankings {
         included++;
       } else if (held.epoch() >= now.epoch(entry.getKey())
           && now.isLive(held.shardId())
-          && isOutOfTouch(held.shardId(), nowNanos)) {
+          && isDisconnected(held.shardId(), nowNanos)) {
         outdated++;
       } else {
         continue;
@@ -249,12 +240,12 @@ public final class CollectedRankings {
     return new Coverage(now.rangeCount(), included, outdated, asOf);
   }
 
-  private boolean isOutOfTouch(String shardId, long nowNanos) {
-    Long said = outOfTouchNanos.get(shardId);
-    return said != null && nowNanos - said <= MAX_AGE.toNanos();
+  private boolean isDisconnected(String shardId, long nowNanos) {
+    Long reportedAt = disconnectedAtNanos.get(shardId);
+    return reportedAt != null && nowNanos - reportedAt <= MAX_AGE.toNanos();
   }
 
-  private interface HeldRange {
+  private interface RangeVisitor {
     void accept(int rangeId, RangePublication held);
   }
 }

@@ -20,72 +20,70 @@ import org.tallyring.proto.internal.v1.RankingFloor;
 import org.tallyring.proto.v1.ErrorReason;
 
 /*
- * One call per shard is under way at a time, and its time-out is shorter than the period, so that a
- * shard that hangs delays its own ranges and nobody else's.
+ * At most one call per shard is in flight. Its timeout is shorter than the period, and a hung shard
+ * delays only its own ranges.
  *
- * With a fixed time-out a shard that needs a little longer than it would be asked the same again and
- * again and never be heard. Each time-out therefore doubles the next one up to MAX_TIMEOUT, which is
- * what Holdings.MAX_AGE allows; an answer in time brings it back. The first answer holds everything
- * and may need a connection first, so that it has the longest time-out from the beginning.
+ * With a fixed timeout, a slightly slower shard would never be collected. So each timeout doubles
+ * the next one, up to MAX_TIMEOUT, which CollectedRankings.MAX_AGE bounds. A response resets it.
+ * The first call starts at MAX_TIMEOUT, because it may have to connect and its response is full.
  *
- * A shard that had nothing new is asked with PATIENCE: it answers when something happens. So a cluster
- * at rest is asked little, and what is recorded after a while of nothing is seen at once.
+ * A shard that had no changes is long-polled for LONG_POLL_WAIT. An idle cluster thus gets few
+ * requests, and the first increment after an idle period is seen at once.
  */
 
 /**
- * Collects what the shards publish, period after period, into {@link CollectedRankings}.
+ * Polls the shards for their published rankings, and stores them in {@link CollectedRankings}.
  * Thread-safe.
  */
 public final class Collector implements AutoCloseable {
 
-  /** How often every shard is asked. */
+  /** The polling interval. */
   static final Duration PERIOD = Duration.ofMillis(250);
 
   private static final Duration TIMEOUT = Duration.ofMillis(200);
   private static final Duration MAX_TIMEOUT = Duration.ofMillis(1_600);
 
   /**
-   * How long a shard may wait for something to happen. When its answer is lost after that, there is
-   * time for another question within {@link CollectedRankings#MAX_AGE}.
+   * How long a shard may hold a long poll. If the response is lost, this leaves time for another
+   * request within {@link CollectedRankings#MAX_AGE}.
    */
-  static final Duration PATIENCE = Duration.ofSeconds(3);
+  static final Duration LONG_POLL_WAIT = Duration.ofSeconds(3);
 
   private static final Logger logger = LoggerFactory.getLogger(Collector.class);
 
   private final Cluster cluster;
   private final CollectCalls calls;
-  private final CollectedRankings holdings;
+  private final CollectedRankings collected;
   private final OpenRankings rankings;
   private final CollectorMetrics metrics;
   private final EventLoop loop;
-  private final Map<String, Source> sources = new ConcurrentHashMap<>();
+  private final Map<String, ShardPoller> pollers = new ConcurrentHashMap<>();
   private final CompletableFuture<Void> complete = new CompletableFuture<>();
   private Cluster.@Nullable Watch watch;
   private volatile boolean closed;
 
-  /** Collects nothing yet. */
   public Collector(
       Cluster cluster,
       ShardCalls calls,
-      CollectedRankings holdings,
+      CollectedRankings collected,
       OpenRankings rankings,
       CollectorMetrics metrics,
       EventLoop loop) {
     this.cluster = cluster;
     this.calls = new CollectCalls(calls, loop);
-    this.holdings = holdings;
+    this.collected = collected;
     this.rankings = rankings;
     this.metrics = metrics;
     this.loop = loop;
   }
 
-  /** Begins, at once. To be called once. */
+  /** Starts polling immediately. Call it once. */
   public synchronized void start() {
     watch =
         cluster.watch(
-            picture -> {
-              holdings.observe(picture);
-              sources.keySet().removeIf(shardId -> !picture.isLive(shardId));
+            topology -> {
+              collected.observe(topology);
+              pollers.keySet().removeIf(shardId -> !topology.isLive(shardId));
               collect();
             });
     loop.schedule(this::round, PERIOD);
@@ -98,9 +96,9 @@ public final class Collector implements AutoCloseable {
     }
   }
 
-  /** Collects without gRPC from the shard that listens on an address, {@code host:port}. */
-  public void meet(String address, InProcessShard shard) {
-    calls.meet(address, shard);
+  /** Bypasses gRPC for the shard that listens on {@code address}, given as {@code host:port}. */
+  public void addInProcessShard(String address, InProcessShard shard) {
+    calls.addInProcessShard(address, shard);
   }
 
   /** Completes when a collection has covered every range for the first time. */
@@ -108,27 +106,27 @@ public final class Collector implements AutoCloseable {
     return complete.copy();
   }
 
-  /** Asks every live shard that is not being asked already. */
+  /** Polls every live shard that has no call in flight. */
   void collect() {
     if (closed) {
       return;
     }
-    Map<String, String> addresses = holdings.picture().addresses();
-    if (addresses.keySet().stream().allMatch(this::isBeingAsked)) {
+    Map<String, String> addresses = collected.picture().addresses();
+    if (addresses.keySet().stream().allMatch(this::hasCallInFlight)) {
       return;
     }
     List<RankingFloor> floors = rankings.floors();
     addresses.forEach(
         (shardId, address) ->
-            sources.computeIfAbsent(shardId, Source::new).collect(address, floors));
+            pollers.computeIfAbsent(shardId, ShardPoller::new).collect(address, floors));
   }
 
-  private boolean isBeingAsked(String shardId) {
-    Source source = sources.get(shardId);
-    return source != null && source.underWay.get();
+  private boolean hasCallInFlight(String shardId) {
+    ShardPoller poller = pollers.get(shardId);
+    return poller != null && poller.inFlight.get();
   }
 
-  /** Ends the collection; calls under way are not waited for. */
+  /** Stops polling, without waiting for calls in flight. */
   @Override
   public synchronized void close() {
     closed = true;
@@ -137,113 +135,115 @@ public final class Collector implements AutoCloseable {
     }
   }
 
-  /** A shard as something to collect from. */
-  private final class Source {
+  /** The polling state of one shard. */
+  private final class ShardPoller {
 
     private final String shardId;
-    private final AtomicBoolean underWay = new AtomicBoolean();
-    // These are only touched by the call under way, and `underWay` orders one call after another.
+    private final AtomicBoolean inFlight = new AtomicBoolean();
+    // Accessed only by the call in flight; `inFlight` orders successive calls.
     private Duration timeout = MAX_TIMEOUT;
-    private Duration patience = Duration.ZERO;
+    private Duration longPollWait = Duration.ZERO;
     private @Nullable Long failingSinceNanos;
-    private boolean told;
+    private boolean warned;
 
-    Source(String shardId) {
+    ShardPoller(String shardId) {
       this.shardId = shardId;
     }
 
     void collect(String address, List<RankingFloor> floors) {
-      if (!underWay.compareAndSet(false, true)) {
+      if (!inFlight.compareAndSet(false, true)) {
         return;
       }
-      List<RangeVersion> known = holdings.known(shardId);
-      long askedAt = loop.nanoTime();
+      List<RangeVersion> known = collected.known(shardId);
+      long sentAt = loop.nanoTime();
       CollectorMetrics.Sample sample = metrics.begin();
       calls
-          .ask(
+          .collect(
               address,
               CollectTopKRequest.newBuilder()
                   .addAllKnown(known)
                   .addAllFloors(floors)
-                  .setPatienceMillis(Math.toIntExact(patience.toMillis()))
+                  .setPatienceMillis(Math.toIntExact(longPollWait.toMillis()))
                   .build(),
-              timeout.plus(patience))
+              timeout.plus(longPollWait))
           .whenComplete(
-              (answer, failure) -> {
+              (response, failure) -> {
                 if (failure == null) {
-                  // How long nothing happened is no time that a collection took.
-                  if (patience.isZero()) {
+                  // A long poll is not timed, because it mostly measures idle time.
+                  if (longPollWait.isZero()) {
                     sample.end(CollectorMetrics.Outcome.OK);
                   }
-                  answered(address, known, answer);
+                  onResponse(address, known, response);
                 } else {
-                  failed(address, failure);
+                  onFailure(address, failure);
                   sample.end(CollectorMetrics.Outcome.FAILED);
                 }
-                boolean hasWaited = loop.nanoTime() - askedAt >= PATIENCE.toNanos();
-                boolean isQuiet = !patience.isZero();
-                underWay.set(false);
-                if (hasWaited && isQuiet) {
-                  // The shard sets the pace, and what is held stays as recent as it can.
+                boolean hasWaited = loop.nanoTime() - sentAt >= LONG_POLL_WAIT.toNanos();
+                boolean isIdle = !longPollWait.isZero();
+                inFlight.set(false);
+                if (hasWaited && isIdle) {
+                  // The shard paces long polls. Polling again at once keeps its rankings fresh.
                   Collector.this.collect();
                 }
               });
     }
 
-    private void answered(String address, List<RangeVersion> known, CollectTopKResponse answer) {
+    private void onResponse(
+        String address, List<RangeVersion> known, CollectTopKResponse response) {
       timeout = TIMEOUT;
-      patience = isNews(known, answer) ? Duration.ZERO : PATIENCE;
-      List<String> damaged = holdings.accept(shardId, known, answer);
+      longPollWait = hasChanges(known, response) ? Duration.ZERO : LONG_POLL_WAIT;
+      List<String> errors = collected.accept(shardId, known, response);
       rankings.refresh();
-      if (!damaged.isEmpty()) {
-        failing("sent invalid rankings: " + damaged, address);
+      if (!errors.isEmpty()) {
+        recordFailure("sent invalid rankings: " + errors, address);
       } else {
         failingSinceNanos = null;
-        if (told) {
-          told = false;
+        if (warned) {
+          warned = false;
           logger.info("Collection from {} at {} has resumed", shardId, address);
         }
       }
-      if (!complete.isDone() && holdings.coverage().isComplete()) {
+      if (!complete.isDone() && collected.coverage().isComplete()) {
         complete.complete(null);
       }
     }
 
-    private static boolean isNews(List<RangeVersion> known, CollectTopKResponse answer) {
+    private static boolean hasChanges(List<RangeVersion> known, CollectTopKResponse response) {
       Set<RangeVersion> held = Set.copyOf(known);
-      return answer.getRangesCount() != held.size()
-          || !answer.getRangesList().stream().allMatch(range -> held.contains(range.getVersion()));
+      return response.getRangesCount() != held.size()
+          || !response.getRangesList().stream()
+              .allMatch(range -> held.contains(range.getVersion()));
     }
 
-    private void failed(String address, Throwable failure) {
-      patience = Duration.ZERO;
+    private void onFailure(String address, Throwable failure) {
+      longPollWait = Duration.ZERO;
       Status status = Status.fromThrowable(failure);
       if (status.getCode() == Status.Code.DEADLINE_EXCEEDED) {
         Duration doubled = timeout.multipliedBy(2);
         timeout = doubled.compareTo(MAX_TIMEOUT) < 0 ? doubled : MAX_TIMEOUT;
       }
-      failing(status.getCode() + ": " + status.getDescription(), address);
+      recordFailure(status.getCode() + ": " + status.getDescription(), address);
       if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NO_SESSION) {
-        holdings.outOfTouch(shardId);
+        collected.markDisconnected(shardId);
       }
       if (status.getCode() == Status.Code.UNAVAILABLE) {
         cluster.doubt();
       }
     }
 
-    /** Tells when the ranges begin to be missing, not of every answer that is late. */
-    private void failing(String why, String address) {
+    /** Logs a warning once the failures have lasted for MAX_AGE, when the ranges go missing. */
+    private void recordFailure(String reason, String address) {
       long now = loop.nanoTime();
       if (failingSinceNanos == null) {
         failingSinceNanos = now;
       }
-      if (!told && !closed && now - failingSinceNanos >= CollectedRankings.MAX_AGE.toNanos()) {
-        told = true;
+      if (!warned && !closed && now - failingSinceNanos >= CollectedRankings.MAX_AGE.toNanos()) {
+        warned = true;
         logger.warn(
             "Cannot collect rankings from {} at {}, so its ranges are missing or stale in results: {}",
             shardId,
             address,
-            why);
+            reason);
       }
     }
   }

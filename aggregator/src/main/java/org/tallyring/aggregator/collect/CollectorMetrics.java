@@ -8,21 +8,19 @@ import java.util.EnumMap;
 import java.util.Locale;
 import java.util.Map;
 
-/** What operators see of the collection. Thread-safe. */
+/** Meters for the duration, staleness and coverage of collections. Thread-safe. */
 public final class CollectorMetrics {
 
-  /** How a call to a shard ended. */
   enum Outcome {
-    /** It answered. */
     OK,
-    /** It did not, or not in time. */
+    /** The call failed or timed out. */
     FAILED
   }
 
   private final Map<Outcome, Timer> durations = new EnumMap<>(Outcome.class);
 
-  /** Registers the meters. */
-  public CollectorMetrics(MeterRegistry registry, CollectedRankings holdings, InstantSource clock) {
+  public CollectorMetrics(
+      MeterRegistry registry, CollectedRankings collected, InstantSource clock) {
     for (Outcome outcome : Outcome.values()) {
       durations.put(
           outcome,
@@ -31,21 +29,21 @@ public final class CollectorMetrics {
               .tag("outcome", outcome.name().toLowerCase(Locale.ROOT))
               .register(registry));
     }
-    Gauge.builder("tallyring.collection.staleness", () -> stalenessSeconds(holdings, clock))
+    Gauge.builder("tallyring.collection.staleness", () -> stalenessSeconds(collected, clock))
         .description("Age of the oldest collected ranking in use; NaN if there is none")
         .baseUnit("seconds")
         .register(registry);
-    Gauge.builder("tallyring.collection.ranges", () -> holdings.coverage().rangesTotal())
+    Gauge.builder("tallyring.collection.ranges", () -> collected.coverage().rangesTotal())
         .description("Number of ranges in the cluster")
         .register(registry);
     Gauge.builder(
-            "tallyring.collection.ranges.included", () -> holdings.coverage().rangesIncluded())
+            "tallyring.collection.ranges.included", () -> collected.coverage().rangesIncluded())
         .description("Ranges with collected rankings from their current owner")
         .register(registry);
   }
 
-  private static double stalenessSeconds(CollectedRankings holdings, InstantSource clock) {
-    Coverage coverage = holdings.coverage();
+  private static double stalenessSeconds(CollectedRankings collected, InstantSource clock) {
+    Coverage coverage = collected.coverage();
     return coverage.rangesIncluded() == 0
         ? Double.NaN
         : (clock.millis() - coverage.asOfMillis()) / 1000.0;
@@ -61,7 +59,7 @@ public final class CollectorMetrics {
     };
   }
 
-  /** A collection being timed. */
+  /** The running timer of one collection. */
   interface Sample {
     void end(Outcome outcome);
   }

@@ -3,21 +3,21 @@ package org.tallyring.aggregator.collect;
 /**
  * How much of the cluster the collected rankings cover.
  *
- * @param rangesTotal how many ranges there are; 0 while the topology is unknown
- * @param rangesIncluded for how many of them a recent publication is held
- * @param rangesOutdated for how many others the last that is known stands in, since their owners
- *     live and cannot tell whether they still are the owners
- * @param asOfMillis the oldest of those publications, in milliseconds since 1970-01-01T00:00:00Z;
- *     {@link Long#MAX_VALUE} if there are none
+ * @param rangesTotal the number of ranges; 0 while the topology is unknown
+ * @param rangesIncluded ranges with a recent publication
+ * @param rangesOutdated other ranges whose last publication is still used, because their owners are
+ *     live but disconnected from ZooKeeper
+ * @param asOfMillis the time of the oldest of these publications, in epoch milliseconds; {@link
+ *     Long#MAX_VALUE} if there are none
  */
 public record Coverage(int rangesTotal, int rangesIncluded, int rangesOutdated, long asOfMillis) {
 
-  /** Whether nothing is held that could be answered with. */
+  /** Whether no range has a usable publication. */
   public boolean isEmpty() {
     return rangesIncluded + rangesOutdated == 0;
   }
 
-  /** Whether every range is included. */
+  /** Whether the topology is known and every range is included. */
   public boolean isComplete() {
     return rangesTotal > 0 && rangesIncluded == rangesTotal;
   }

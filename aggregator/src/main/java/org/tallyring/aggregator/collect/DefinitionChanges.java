@@ -10,24 +10,23 @@ import org.tallyring.proto.v1.DeleteNamespaceResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * Changes of namespaces, handed on to a live shard. What was stored is taken into the directory, so
- * that the caller's next question knows of it. Thread-safe and never blocking.
+ * Forwards namespace changes to a live shard, and updates the {@link NamespaceDirectory} so that
+ * the caller's next query sees them. Thread-safe and never blocking.
  */
 public final class DefinitionChanges {
 
   private final ShardCalls calls;
   private final NamespaceDirectory namespaces;
 
-  /** Changes that a directory hears of. */
   public DefinitionChanges(ShardCalls calls, NamespaceDirectory namespaces) {
     this.calls = calls;
     this.namespaces = namespaces;
   }
 
   /**
-   * Hands on a call that may be repeated.
+   * Forwards an idempotent call.
    *
-   * @param stored the definition in its answer
+   * @param stored extracts the stored definition from the response
    */
   public <Q, R> CompletableFuture<R> change(
       MethodDescriptor<Q, R> method,
@@ -37,14 +36,14 @@ public final class DefinitionChanges {
     return calls
         .toAny(method, request, timeout, ShardCalls.Repeat.SAFE)
         .whenComplete(
-            (answer, failure) -> {
+            (response, failure) -> {
               if (failure == null) {
-                namespaces.put(stored.apply(answer));
+                namespaces.put(stored.apply(response));
               }
             });
   }
 
-  /** The same, unless it is a dry run, whose result was not stored. */
+  /** Forwards an idempotent call, and updates the directory unless it is a dry run. */
   public <Q, R> CompletableFuture<R> change(
       MethodDescriptor<Q, R> method,
       Q request,
@@ -56,17 +55,16 @@ public final class DefinitionChanges {
         : change(method, request, stored, timeout);
   }
 
-  /** Deletes a namespace. */
   public CompletableFuture<DeleteNamespaceResponse> delete(
       DeleteNamespaceRequest request, Duration timeout) {
     return calls
         .toAny(
             AdminServiceGrpc.getDeleteNamespaceMethod(), request, timeout, ShardCalls.Repeat.SAFE)
-        // After a failure too: it may have been deleted all the same.
-        .whenComplete((answer, failure) -> namespaces.remove(request.getName()));
+        // Also after a failure, because the deletion may have been applied.
+        .whenComplete((response, failure) -> namespaces.remove(request.getName()));
   }
 
-  /** A namespace is another one from now on, and has to be read anew. */
+  /** Evicts the definition of a namespace that a restore has replaced. */
   public void restored(String namespace) {
     namespaces.remove(namespace);
   }

@@ -8,6 +8,6 @@ import org.tallyring.proto.internal.v1.CollectTopKResponse;
 @FunctionalInterface
 public interface InProcessShard {
 
-  /** Answers or fails as the call {@code CollectTopK} does. Must not block. */
+  /** Behaves like the {@code CollectTopK} RPC, including its errors. Must not block. */
   CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request);
 }

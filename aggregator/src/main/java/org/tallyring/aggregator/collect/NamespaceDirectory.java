@@ -18,71 +18,70 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * The definitions of the namespaces, as the shards know them. Thread-safe.
+ * Caches the namespace definitions, which it reads from the shards. Thread-safe.
  *
- * <p>While somebody asks, all definitions are read again every second, which is how a deletion
- * becomes known. Who asks after a rest waits until they are read. What is not here is asked for at
- * once, so that a new namespace or metric can be used without delay.
+ * <p>While it is in use, all definitions are reloaded every second, which detects deletions. The
+ * first lookup after an idle period waits for a reload. A cache miss is fetched immediately, so
+ * that a new namespace or metric is usable at once.
  */
 public final class NamespaceDirectory implements AutoCloseable {
 
   private static final Duration REFRESH_PERIOD = Duration.ofSeconds(1);
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
-  /** How long somebody waits for that: a shard that hangs must not hold up what others answer. */
-  static final Duration LONGEST_WAIT = Duration.ofMillis(250);
+  /** How long a lookup waits for a reload, so that a hung shard does not block queries. */
+  static final Duration MAX_RELOAD_WAIT = Duration.ofMillis(250);
 
   private final ShardCalls calls;
   private final EventLoop loop;
   private volatile Map<String, NamespaceDefinition> definitions = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
-  /** Whether somebody has asked in this period. */
-  private volatile boolean wanted;
+  /** Whether there was a lookup in this refresh period. */
+  private volatile boolean used;
 
-  /** Whether nobody has asked for longer, so that the definitions may be old. */
-  private volatile boolean rested;
+  /** Whether a refresh was skipped for lack of lookups, so that the definitions may be stale. */
+  private volatile boolean idle;
 
-  /** Completes when the definitions are read or late; null while nobody reads them. */
-  private @Nullable CompletableFuture<Void> reading;
+  /** Completes when the reload ends or exceeds its wait limit; null if none is in flight. */
+  private @Nullable CompletableFuture<Void> pendingReload;
 
-  /** An empty directory. */
   public NamespaceDirectory(ShardCalls calls, EventLoop loop) {
     this.calls = calls;
     this.loop = loop;
   }
 
-  /** Begins to read definitions. To be called once. */
+  /** Starts the periodic refresh. Call it once. */
   public void start() {
-    wanted = true;
+    used = true;
     loop.execute(this::refresh);
   }
 
-  /** Takes no more answers. */
+  /** Stops the periodic refresh. */
   @Override
   public void close() {
     closed = true;
   }
 
   /**
-   * The definition of a namespace that has a metric.
+   * Returns the definition of a namespace, after checking that it has the metric.
    *
-   * @param namespace the namespace's name; empty for {@link Namespaces#DEFAULT}
-   * @param metric the metric's name; empty for the first of the namespace
-   * @return fails with NOT_FOUND if one of them does not exist, and with INVALID_ARGUMENT if its
-   *     name breaks the rule for names
+   * @param namespace empty for {@link Namespaces#DEFAULT}
+   * @param metric empty for the namespace's first metric
+   * @return fails with NOT_FOUND if either does not exist, and with INVALID_ARGUMENT if a name is
+   *     invalid
    */
   public CompletableFuture<NamespaceDefinition> resolve(String namespace, String metric) {
-    wanted = true;
-    return rested
-        ? read().thenCompose(done -> resolveKnown(namespace, metric))
-        : resolveKnown(namespace, metric);
+    used = true;
+    return idle
+        ? reloadAll().thenCompose(done -> resolveCached(namespace, metric))
+        : resolveCached(namespace, metric);
   }
 
-  private CompletableFuture<NamespaceDefinition> resolveKnown(String namespace, String metric) {
+  private CompletableFuture<NamespaceDefinition> resolveCached(String namespace, String metric) {
     String name = namespace.isEmpty() ? Namespaces.DEFAULT : namespace;
     NamespaceDefinition known = definitions.get(name);
-    if (known != null && has(known, metric)) {
+    if (known != null && hasMetric(known, metric)) {
       return CompletableFuture.completedFuture(known);
     }
     String violation = NameRules.violation("namespace", name);
@@ -98,14 +97,14 @@ public final class NamespaceDirectory implements AutoCloseable {
     return reload(name)
         .thenApply(
             definition -> {
-              if (!has(definition, metric)) {
+              if (!hasMetric(definition, metric)) {
                 throw MetricErrors.notFound(metric, definition.getMetricsList().stream());
               }
               return definition;
             });
   }
 
-  /** Reads a definition from a shard, for a request that names something which may be new. */
+  /** Reads a definition from a shard, bypassing the cache, and caches it. */
   public CompletableFuture<NamespaceDefinition> reload(String name) {
     return calls
         .toAny(
@@ -121,21 +120,22 @@ public final class NamespaceDirectory implements AutoCloseable {
   }
 
   /**
-   * The definition of a namespace that was resolved; only its name if it is deleted since.
+   * Returns the cached definition, or one with only a name if the namespace has been deleted since
+   * it was resolved.
    *
-   * @param namespace its name; empty for {@link Namespaces#DEFAULT}
+   * @param namespace empty for {@link Namespaces#DEFAULT}
    */
   public NamespaceDefinition known(String namespace) {
     String name = namespace.isEmpty() ? Namespaces.DEFAULT : namespace;
     return definitions.getOrDefault(name, NamespaceDefinition.newBuilder().setName(name).build());
   }
 
-  /** Takes in a definition that a shard has just answered with. */
+  /** Caches a definition that a shard has just returned. */
   public void put(NamespaceDefinition definition) {
     definitions.put(definition.getName(), definition);
   }
 
-  /** Forgets a definition that is deleted. */
+  /** Evicts a definition. */
   public void remove(String name) {
     definitions.remove(name);
   }
@@ -145,24 +145,24 @@ public final class NamespaceDirectory implements AutoCloseable {
       return;
     }
     loop.schedule(this::refresh, REFRESH_PERIOD);
-    if (wanted) {
-      wanted = false;
-      var unused = read();
+    if (used) {
+      used = false;
+      var unused = reloadAll();
     } else {
-      rested = true;
+      idle = true;
     }
   }
 
-  /** Reads all definitions, once for all who want it at the same time; whatever comes of it. */
-  private CompletableFuture<Void> read() {
-    CompletableFuture<Void> mine = new CompletableFuture<>();
+  /** Reloads all definitions. Concurrent callers share one call. The future never fails. */
+  private CompletableFuture<Void> reloadAll() {
+    CompletableFuture<Void> reloaded = new CompletableFuture<>();
     synchronized (this) {
-      if (reading != null) {
-        return reading;
+      if (pendingReload != null) {
+        return pendingReload;
       }
-      reading = mine;
+      pendingReload = reloaded;
     }
-    loop.schedule(() -> mine.complete(null), LONGEST_WAIT);
+    loop.schedule(() -> reloaded.complete(null), MAX_RELOAD_WAIT);
     calls
         .toAny(
             AdminServiceGrpc.getListNamespacesMethod(),
@@ -172,23 +172,23 @@ public final class NamespaceDirectory implements AutoCloseable {
         .thenAccept(this::replace)
         .whenComplete(
             (done, failure) -> {
-              // Old ones are better than none, and the next round tries again.
-              rested = false;
+              // After a failure, stale definitions are used until the next refresh.
+              idle = false;
               synchronized (this) {
-                reading = null;
+                pendingReload = null;
               }
-              mine.complete(null);
+              reloaded.complete(null);
             });
-    return mine;
+    return reloaded;
   }
 
-  private void replace(ListNamespacesResponse answer) {
+  private void replace(ListNamespacesResponse response) {
     Map<String, NamespaceDefinition> newer = new ConcurrentHashMap<>();
-    answer.getNamespacesList().forEach(definition -> newer.put(definition.getName(), definition));
+    response.getNamespacesList().forEach(definition -> newer.put(definition.getName(), definition));
     definitions = newer;
   }
 
-  private static boolean has(NamespaceDefinition definition, String metric) {
+  private static boolean hasMetric(NamespaceDefinition definition, String metric) {
     return definition.getMetricsList().stream()
         .anyMatch(each -> metric.isEmpty() || each.getName().equals(metric));
   }

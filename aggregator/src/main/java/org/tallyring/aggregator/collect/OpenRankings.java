@@ -15,117 +15,115 @@ import org.tallyring.proto.window.Windows;
 import org.tallyring.topology.window.WindowKey;
 
 /*
- * Merged once, read by any number, and asked for no more than is needed
- * ---------------------------------------------------------------------
- * A window is merged again only when a part of it is another object than at the last merge. Between two
- * collections nothing changes but the time, after which a range that is not heard of is too old; so until
- * then a reader takes what is here without looking at the ranges. When a collection comes in, the windows
- * that somebody asks for are merged at once, on the thread that brings it: readers do
- * not wait for it, unless they come just then.
+ * Merging. A window is merged again only if one of its parts is a different object than at the last
+ * merge. Between collections, readers share the cached merge until its oldest part expires. When a
+ * response arrives, recently queried windows are merged on the thread that delivers it, so that
+ * only a concurrent reader waits for a merge.
  *
- * The K-th best count of the last merge is also what the next collection can do with: counts rise, so
- * the K best of the next one will have that count or more, and a range of 64 sends some twenty keys of
- * each window instead of a thousand. If ranges are missing, because a shard has died, or counts fall
- * (corrections), fewer than K keys may reach the floor. Then the merge does not hold K, says so, and the
- * next collection is asked for half of the floor, and so on down to none. Half is what shards know without
- * looking at all counts (their leaders), and it brings back many more keys than a few ranges had. Were
- * everything asked for at once, all shards would rank and send a thousand keys of every window and range,
- * while others wait behind that to be taken over.
+ * Floors. The K-th highest count of the last merge is the floor of the next collection. Counts
+ * rise, so the next top K reach it, and each of 64 ranges sends about 20 keys per window instead of
+ * 1,000.
+ *
+ * If a shard dies or corrections lower counts, fewer than K keys may reach the floor. The merge
+ * then reports that it does not hold K keys, and each following collection halves the floor until
+ * it does or no floor is left. Shards can serve half the floor from their tracked leaders, without
+ * a full scan, and it returns many more keys than a few ranges held. Dropping the floor at once
+ * would make every shard rank and send 1,000 keys per window and range, which would delay a
+ * failover.
  */
 
 /** The merged rankings of the open windows. Thread-safe. */
 public final class OpenRankings {
 
-  /** How many keys are held of each window. */
+  /** The number of keys held per window. */
   static final int K = Limits.RANKED_KEYS;
 
-  /** A merge and what it is made of. */
+  /** A merge with its inputs. */
   private static final class Merged {
 
     final OpenWindow window;
     final Open open;
 
-    /** In which round somebody has asked for it last. */
-    volatile long askedIn;
+    /** The round in which the window was last queried. */
+    volatile long lastReadRound;
 
-    Merged(OpenWindow window, MergedTopK topK, long askedIn) {
+    Merged(OpenWindow window, MergedTopK topK, long lastReadRound) {
       this.window = window;
       this.open = new Open(topK, window.coverage());
-      this.askedIn = askedIn;
+      this.lastReadRound = lastReadRound;
     }
   }
 
   private static final long NEVER = -2;
 
-  /** A window that nobody asks for is merged once in so many rounds, for its floor. */
-  static final int ROUNDS_OF_FLOOR = 8;
+  /** A window that is not queried is merged once in this many rounds, to update its floor. */
+  static final int FLOOR_REFRESH_ROUNDS = 8;
 
-  private final CollectedRankings holdings;
+  private final CollectedRankings collected;
   private final Map<WindowKey, Merged> merged = new ConcurrentHashMap<>();
 
-  /** Counts the times that all shards are asked. */
+  /** Incremented for each collection round. */
   private final AtomicLong round = new AtomicLong();
 
-  /** Of what is held. */
-  public OpenRankings(CollectedRankings holdings) {
-    this.holdings = holdings;
+  public OpenRankings(CollectedRankings collected) {
+    this.collected = collected;
   }
 
   /**
-   * A window's best, merged.
+   * The merged top keys of a window.
    *
-   * @param coverage how much of the cluster is in it
+   * @param coverage the ranges that contributed
    */
   public record Open(MergedTopK topK, Coverage coverage) {}
 
-  /** What the ranges published about a window that was open when they did. */
+  /** Returns the merged ranking of a window that was open when the ranges published it. */
   public Open read(WindowKey window) {
-    Merged present = present(window);
+    Merged current = current(window);
     long now = round.get();
-    if (present.askedIn != now) {
-      present.askedIn = now;
+    if (current.lastReadRound != now) {
+      current.lastReadRound = now;
     }
-    return present.open;
+    return current.open;
   }
 
   /**
-   * Merges anew what has been asked for in this round or the one before. To be called when what is
-   * held has changed.
+   * Merges the windows that were queried in this round or the previous one. Call it after the
+   * collected rankings have changed.
    */
   void refresh() {
     long now = round.get();
     merged.forEach(
-        (window, known) -> {
-          if (now - known.askedIn <= 1) {
-            present(window);
+        (window, cached) -> {
+          if (now - cached.lastReadRound <= 1) {
+            current(window);
           }
         });
   }
 
-  /** Whether somebody who asks now finds it merged. */
+  /** Whether a query would find an up-to-date merge. */
   boolean isCurrent(WindowKey window) {
-    @Nullable Merged known = merged.get(window);
-    return known != null && isCurrent(known);
+    @Nullable Merged cached = merged.get(window);
+    return cached != null && isCurrent(cached);
   }
 
-  private boolean isCurrent(Merged known) {
-    return holdings.isStillSo(known.window);
+  private boolean isCurrent(Merged cached) {
+    return collected.isCurrent(cached.window);
   }
 
-  private Merged present(WindowKey window) {
-    @Nullable Merged known = merged.get(window);
-    if (known != null && isCurrent(known)) {
-      return known;
+  private Merged current(WindowKey window) {
+    @Nullable Merged cached = merged.get(window);
+    if (cached != null && isCurrent(cached)) {
+      return cached;
     }
-    OpenWindow held = holdings.read(window);
+    OpenWindow held = collected.read(window);
     Merged newer =
         new Merged(
             held,
-            known != null && held.isMadeOf(known.window.parts())
-                ? known.open.topK()
+            cached != null && held.hasSameParts(cached.window.parts())
+                ? cached.open.topK()
                 : RangeMerge.merge(held.parts(), K),
-            known == null ? NEVER : known.askedIn);
-    // Somebody may ask for a window that nobody counted in; that is not worth keeping.
+            cached == null ? NEVER : cached.lastReadRound);
+    // Queries can name windows without counts, which are not worth caching.
     if (newer.open.topK().ranking().size() > 0) {
       merged.put(window, newer);
     } else {
@@ -134,17 +132,14 @@ public final class OpenRankings {
     return newer;
   }
 
-  /**
-   * What the next collection can do with, which begins a round. Forgets the windows that nobody
-   * publishes any more.
-   */
+  /** Starts a round and returns its floors. Evicts the windows that are no longer published. */
   List<RankingFloor> floors() {
     long now = round.incrementAndGet();
-    Set<WindowKey> windows = holdings.windows();
+    Set<WindowKey> windows = collected.windows();
     merged.keySet().retainAll(windows);
     List<RankingFloor> floors = new ArrayList<>();
     for (WindowKey window : windows) {
-      long floor = next(forFloor(window, now));
+      long floor = nextFloor(forFloor(window, now));
       if (floor > 0) {
         floors.add(
             RankingFloor.newBuilder()
@@ -159,21 +154,25 @@ public final class OpenRankings {
     return floors;
   }
 
-  /** The floor of an earlier merge costs a few more keys in each answer, far less than a merge. */
+  /**
+   * Usually reuses an earlier merge: a stale floor costs a few extra keys, far less than merging.
+   */
   private MergedTopK forFloor(WindowKey window, long now) {
-    @Nullable Merged known = merged.get(window);
-    if (known != null && known.open.topK().ranking().size() == K && now % ROUNDS_OF_FLOOR != 0) {
-      return known.open.topK();
+    @Nullable Merged cached = merged.get(window);
+    if (cached != null
+        && cached.open.topK().ranking().size() == K
+        && now % FLOOR_REFRESH_ROUNDS != 0) {
+      return cached.open.topK();
     }
-    return present(window).open.topK();
+    return current(window).open.topK();
   }
 
-  /** Below which counts the next collection may leave keys out; 0 if it may not. */
-  private static long next(MergedTopK topK) {
+  /** Returns the count below which the next collection may omit keys, or 0 for no floor. */
+  private static long nextFloor(MergedTopK topK) {
     if (topK.ranking().size() == K) {
       return topK.ranking().count(K - 1);
     }
-    // While answers with a lower floor are on their way the merge has the one before, and this too.
+    // The merge retains the old floor until the responses arrive, so it is not halved twice.
     return topK.floor() > 1 ? topK.floor() - topK.floor() / 2 : 0;
   }
 }

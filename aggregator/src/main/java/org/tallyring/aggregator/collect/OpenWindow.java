@@ -4,17 +4,17 @@ import java.util.List;
 import org.tallyring.aggregator.merge.RangePart;
 
 /**
- * What the ranges published about one open window.
+ * The ranges' publications for one open window.
  *
- * @param parts one for each range included, with or without keys
- * @param coverage how much of the cluster that is
- * @param changes how often what is held had changed before this was read
- * @param validUntilNanos when the first of the parts will be too old, on our own monotonic clock
+ * @param parts one per contributing range, even if it has no keys
+ * @param coverage the ranges that contributed
+ * @param changes the modification count of {@link CollectedRankings} before this was read
+ * @param validUntilNanos when the first part expires, on the aggregator's monotonic clock
  */
 record OpenWindow(List<RangePart> parts, Coverage coverage, long changes, long validUntilNanos) {
 
-  /** Whether the parts are the very same. */
-  boolean isMadeOf(List<RangePart> others) {
+  /** Compares the parts by identity. */
+  boolean hasSameParts(List<RangePart> others) {
     if (parts.size() != others.size()) {
       return false;
     }

@@ -4,12 +4,12 @@ import java.util.OptionalLong;
 import org.tallyring.aggregator.merge.Quality;
 import org.tallyring.proto.internal.v1.CountQuality;
 
-/** How good the counts of ranges are, as shards say it. */
+/** Converts {@code CountQuality} messages to {@link Quality}. */
 final class QualityMessages {
 
   private QualityMessages() {}
 
-  /** A quality as received; one that was not set says that the counts are exact and whole. */
+  /** An unset message means that the counts are exact and complete. */
   static Quality of(CountQuality received) {
     return new Quality(
         received.getMaxError(),

@@ -9,21 +9,21 @@ import org.tallyring.client.channel.ShardChannels;
 import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.topology.TopologyFeed;
 
-/** A cluster found through the addresses of a few shards. Thread-safe. */
+/** Discovers the cluster through the addresses of seed shards. Thread-safe. */
 public final class SeededCluster implements Cluster, AutoCloseable {
 
   private final EventLoop loop;
   private final ShardChannels channels;
   private final TopologyFeed feed;
   private final List<Consumer<TopologySnapshot>> listeners = new CopyOnWriteArrayList<>();
-  private volatile TopologySnapshot picture = TopologySnapshot.UNKNOWN;
+  private volatile TopologySnapshot snapshot = TopologySnapshot.UNKNOWN;
 
   /**
-   * Begins to look for the cluster.
+   * Starts discovery.
    *
-   * @param seeds addresses of shards, {@code host:port}; at least one
-   * @param channels to the shards; closed when the cluster is left
-   * @param loop tells the pictures; it stays open when the cluster is left
+   * @param seeds shard addresses, {@code host:port}; at least one
+   * @param channels channels to the shards; closed by {@link #close}
+   * @param loop runs the topology listeners; not closed by {@link #close}
    */
   public SeededCluster(List<String> seeds, ShardChannels channels, EventLoop loop) {
     this.loop = loop;
@@ -31,15 +31,15 @@ public final class SeededCluster implements Cluster, AutoCloseable {
     feed = new TopologyFeed(seeds, channels, loop, new SecureRandom());
     feed.addListener(
         topology -> {
-          picture = TopologySnapshot.of(topology.picture());
-          listeners.forEach(listener -> listener.accept(picture));
+          snapshot = TopologySnapshot.of(topology.picture());
+          listeners.forEach(listener -> listener.accept(snapshot));
         });
     feed.start();
   }
 
   @Override
   public TopologySnapshot picture() {
-    return picture;
+    return snapshot;
   }
 
   @Override
@@ -47,8 +47,8 @@ public final class SeededCluster implements Cluster, AutoCloseable {
     loop.execute(
         () -> {
           listeners.add(listener);
-          if (picture.isKnown()) {
-            listener.accept(picture);
+          if (snapshot.isKnown()) {
+            listener.accept(snapshot);
           }
         });
     return () -> loop.execute(() -> listeners.remove(listener));
@@ -64,12 +64,12 @@ public final class SeededCluster implements Cluster, AutoCloseable {
     feed.resubscribe();
   }
 
-  /** Looks for it at once: a shard that is among the seeds has just started. */
+  /** Retries discovery immediately. Call it when a seed shard has just started. */
   public void lookNow() {
     feed.tryNow();
   }
 
-  /** Leaves the cluster; calls under way fail. */
+  /** Closes the topology feed and the channels. Calls in flight fail. */
   @Override
   public void close() {
     feed.close();

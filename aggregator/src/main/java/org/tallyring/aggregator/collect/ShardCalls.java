@@ -30,14 +30,14 @@ import org.tallyring.proto.v1.ErrorReason;
  */
 public final class ShardCalls {
 
-  /** After how long to try again when no shard is known to be alive. */
+  /** The suggested retry delay when no shard is available. */
   static final Duration RETRY_DELAY = Duration.ofMillis(250);
 
-  // Above what a shard answers at most: 1000 keys of 512 bytes for each of 64 ranges are 32 MiB.
-  private static final int MAX_ANSWER_BYTES = 256 << 20;
+  // Above a shard's largest response: 1,000 keys of 512 bytes for each of 64 ranges are 32 MiB.
+  private static final int MAX_RESPONSE_BYTES = 256 << 20;
 
-  /** How a call ends when its connection does. */
-  private static final Set<Status.Code> ENDS =
+  /** The status codes with which a call can end when its connection is lost. */
+  private static final Set<Status.Code> CONNECTION_LOSS_CODES =
       Set.of(
           Status.Code.UNAVAILABLE,
           Status.Code.CANCELLED,
@@ -45,34 +45,32 @@ public final class ShardCalls {
           Status.Code.UNKNOWN);
 
   private final Cluster cluster;
-  private final AtomicInteger turn = new AtomicInteger();
+  private final AtomicInteger nextIndex = new AtomicInteger();
 
   /**
-   * The shards to which the last call found no connection. They are being collected from all the
-   * time, so this is known seconds before their sessions end and the topology says so.
+   * The shards that the last call could not connect to. Because the collector polls constantly,
+   * this is known seconds before their ZooKeeper sessions expire and the topology changes.
    */
-  private final Set<String> away = ConcurrentHashMap.newKeySet();
+  private final Set<String> unreachableAddresses = ConcurrentHashMap.newKeySet();
 
-  /** Calls to the shards of a cluster. */
   public ShardCalls(Cluster cluster) {
     this.cluster = cluster;
   }
 
-  /** Whether a call may be made again at another shard when the first one cannot take it. */
+  /** Whether a call may be retried on another shard. */
   public enum Repeat {
-    /** The call changes nothing, or counts once however often it is made. */
+    /** The call is read-only or idempotent. */
     SAFE,
-    /** A second call might count twice, unless nobody heard the first. */
+    /** A retry could count twice, so only a call that was never sent is retried. */
     UNSAFE
   }
 
-  /** Calls a shard given by its address. */
   public <Q, R> CompletableFuture<R> to(
       String address, MethodDescriptor<Q, R> method, Q request, Duration timeout) {
     CallOptions options =
         CallOptions.DEFAULT
             .withDeadlineAfter(timeout.toNanos(), TimeUnit.NANOSECONDS)
-            .withMaxInboundMessageSize(MAX_ANSWER_BYTES);
+            .withMaxInboundMessageSize(MAX_RESPONSE_BYTES);
     return call(address, method, request, options);
   }
 
@@ -90,35 +88,38 @@ public final class ShardCalls {
               "shard at " + address + " is unreachable: " + unreachable.getMessage(),
               RETRY_DELAY));
     }
-    Answer<R> answer = new Answer<>(call, departure);
+    CallFuture<R> future = new CallFuture<>(call, departure);
     var unused =
-        answer.whenComplete(
+        future.whenComplete(
             (message, failure) -> {
               if (departure.wasPossible()) {
-                away.remove(address);
-              } else if (!answer.isCancelled()) {
-                away.add(address);
+                unreachableAddresses.remove(address);
+              } else if (!future.isCancelled()) {
+                unreachableAddresses.add(address);
               }
             });
     if (method.getType() == MethodDescriptor.MethodType.UNARY) {
-      ClientCalls.asyncUnaryCall(call, request, answer);
+      ClientCalls.asyncUnaryCall(call, request, future);
     } else {
-      ClientCalls.asyncServerStreamingCall(call, request, answer);
+      ClientCalls.asyncServerStreamingCall(call, request, future);
     }
-    return answer;
+    return future;
   }
 
-  /** As {@link #toAny(MethodDescriptor, Object, Duration, Repeat, String)}, preferring none. */
+  /**
+   * Like {@link #toAny(MethodDescriptor, Object, Duration, Repeat, String)}, with no preferred
+   * shard.
+   */
   public <Q, R> CompletableFuture<R> toAny(
       MethodDescriptor<Q, R> method, Q request, Duration timeout, Repeat repeat) {
     return toAny(method, request, timeout, repeat, null);
   }
 
   /**
-   * Calls a live shard, each time another one. One that is not there is passed over for the next,
-   * once around, and where that is safe, one that cannot take the call, too.
+   * Calls a live shard, chosen round-robin. Fails over if the shard is unreachable or, for a {@code
+   * SAFE} call, unavailable. Each shard is tried at most once.
    *
-   * @param preferred the address of the one to call first, if it is alive; null for any
+   * @param preferred the address to try first, if that shard is live; null for any
    */
   public <Q, R> CompletableFuture<R> toAny(
       MethodDescriptor<Q, R> method,
@@ -126,7 +127,7 @@ public final class ShardCalls {
       Duration timeout,
       Repeat repeat,
       @Nullable String preferred) {
-    List<String> addresses = addressesInTurn();
+    List<String> addresses = rotatedAddresses();
     if (preferred != null && addresses.remove(preferred)) {
       addresses.add(0, preferred);
     }
@@ -145,11 +146,11 @@ public final class ShardCalls {
   }
 
   /**
-   * Calls a live shard whose answer is many messages, the last of which counts. It takes as long as
-   * it takes. One that is not there is passed over for the next.
+   * Makes a server-streaming call without a deadline, and returns its last message. Fails over only
+   * if the shard is unreachable.
    */
   public <Q, R> CompletableFuture<R> toAnyForLast(MethodDescriptor<Q, R> method, Q request) {
-    List<String> addresses = addressesInTurn();
+    List<String> addresses = rotatedAddresses();
     if (addresses.isEmpty()) {
       return CompletableFuture.failedFuture(noShard());
     }
@@ -163,15 +164,15 @@ public final class ShardCalls {
   }
 
   /**
-   * The address of a live shard, each time another one; null if none is known. One that is not
-   * there is given only if all others are away, too.
+   * Returns the address of a live shard, round-robin, or null if none is known. An unreachable
+   * shard is returned only if all are unreachable.
    */
   public @Nullable String anyAddress() {
-    List<String> addresses = addressesInTurn();
+    List<String> addresses = rotatedAddresses();
     return addresses.isEmpty() ? null : addresses.get(0);
   }
 
-  /** What to tell a caller while no shard is known to be alive. */
+  /** Returns the error for a request that arrives while no live shard is known. */
   public static StatusRuntimeException noShard() {
     return Errors.retryable(
         Status.Code.UNAVAILABLE,
@@ -188,21 +189,19 @@ public final class ShardCalls {
         RETRY_DELAY);
   }
 
-  private List<String> addressesInTurn() {
+  private List<String> rotatedAddresses() {
     List<String> addresses = new ArrayList<>(cluster.picture().addresses().values());
     Collections.sort(addresses);
     if (!addresses.isEmpty()) {
-      Collections.rotate(addresses, -Math.floorMod(turn.getAndIncrement(), addresses.size()));
+      Collections.rotate(addresses, -Math.floorMod(nextIndex.getAndIncrement(), addresses.size()));
     }
-    away.retainAll(addresses);
-    addresses.sort(Comparator.comparing(away::contains));
+    unreachableAddresses.retainAll(addresses);
+    addresses.sort(Comparator.comparing(unreachableAddresses::contains));
     return addresses;
   }
 
-  /**
-   * Only a refusal of the whole shard; a range without an owner has none at other shards either.
-   */
-  private static boolean cannotTake(Throwable failure) {
+  /** Whether the whole shard is unavailable. Another shard cannot help with an unowned range. */
+  private static boolean isShardUnavailable(Throwable failure) {
     if (Status.fromThrowable(failure).getCode() != Status.Code.UNAVAILABLE) {
       return false;
     }
@@ -212,18 +211,18 @@ public final class ShardCalls {
     };
   }
 
-  /** A failure as the caller of the aggregator is to see it. */
-  static StatusRuntimeException readable(Throwable failure) {
+  /** Converts a failure to the error that the aggregator's client receives. */
+  static StatusRuntimeException toClientError(Throwable failure) {
     return Errors.fromProto(Errors.toProto(failure));
   }
 
-  /** Calls to one shard after the other, until one has taken the call. */
+  /** Tries the shards in order until a call succeeds or must not be retried. */
   private static final class Attempts<R> {
 
     private final Function<String, CompletableFuture<R>> call;
     private final Repeat repeat;
     private final Iterator<String> addresses;
-    private volatile @Nullable Throwable refusal;
+    private volatile @Nullable Throwable lastRejection;
     final CompletableFuture<R> result = new CompletableFuture<>();
 
     Attempts(Function<String, CompletableFuture<R>> call, Repeat repeat, List<String> addresses) {
@@ -235,61 +234,65 @@ public final class ShardCalls {
     void next() {
       CompletableFuture<R> attempt = call.apply(addresses.next());
       result.whenComplete(
-          (answer, failure) -> {
+          (response, failure) -> {
             if (result.isCancelled()) {
               attempt.cancel(false);
             }
           });
       attempt.whenComplete(
-          (answer, failure) -> {
+          (response, failure) -> {
             if (failure == null) {
-              result.complete(answer);
-            } else if (addresses.hasNext()
-                && mayBeMadeAgain(attempt, failure)
-                && !result.isDone()) {
-              if (!isUnheard(attempt)) {
-                refusal = failure;
+              result.complete(response);
+            } else if (addresses.hasNext() && isRetryable(attempt, failure) && !result.isDone()) {
+              if (!wasNeverSent(attempt)) {
+                lastRejection = failure;
               }
               next();
             } else {
-              result.completeExceptionally(toTell(attempt, failure));
+              result.completeExceptionally(errorToReport(attempt, failure));
             }
           });
     }
 
-    private boolean mayBeMadeAgain(CompletableFuture<R> attempt, Throwable failure) {
-      return isUnheard(attempt) || repeat == Repeat.SAFE && cannotTake(failure);
+    private boolean isRetryable(CompletableFuture<R> attempt, Throwable failure) {
+      return wasNeverSent(attempt) || repeat == Repeat.SAFE && isShardUnavailable(failure);
     }
 
-    private static boolean isUnheard(CompletableFuture<?> attempt) {
-      return attempt instanceof Answer<?> answer && answer.isUnheard();
+    private static boolean wasNeverSent(CompletableFuture<?> attempt) {
+      return attempt instanceof CallFuture<?> future && future.wasNeverSent();
     }
 
-    /** What a shard has said tells more than that the last one is not there. */
-    private Throwable toTell(CompletableFuture<R> attempt, Throwable last) {
-      if (repeat == Repeat.UNSAFE && attempt instanceof Answer<R> answer && answer.isInDoubt()) {
+    /**
+     * Chooses the error to report. An earlier rejection is more useful than a connection failure.
+     */
+    private Throwable errorToReport(CompletableFuture<R> attempt, Throwable last) {
+      if (repeat == Repeat.UNSAFE
+          && attempt instanceof CallFuture<R> future
+          && future.isInDoubt()) {
         return Errors.of(
             Status.Code.UNAVAILABLE,
             ErrorReason.ERROR_REASON_IN_DOUBT,
             "the connection to the shard was lost before it responded; the request may or may not have been applied");
       }
-      if (!isUnheard(attempt) || Status.fromThrowable(last).getCode() != Status.Code.UNAVAILABLE) {
+      if (!wasNeverSent(attempt)
+          || Status.fromThrowable(last).getCode() != Status.Code.UNAVAILABLE) {
         return last;
       }
-      Throwable said = refusal;
-      return said == null ? noneReached() : said;
+      Throwable rejection = lastRejection;
+      return rejection == null ? noneReached() : rejection;
     }
   }
 
-  /** The answer of one call. */
-  private static final class Answer<R> extends CompletableFuture<R> implements StreamObserver<R> {
+  /** The result of one call. */
+  private static final class CallFuture<R> extends CompletableFuture<R>
+      implements StreamObserver<R> {
 
     private final ClientCall<?, R> call;
     private final Departure departure;
-    private volatile boolean brokeOff;
+    private volatile boolean connectionLost;
     private @Nullable R message;
 
-    Answer(ClientCall<?, R> call, Departure departure) {
+    CallFuture(ClientCall<?, R> call, Departure departure) {
       this.call = call;
       this.departure = departure;
     }
@@ -299,23 +302,23 @@ public final class ShardCalls {
       message = value;
     }
 
-    /** Whether nobody can have heard the call, now that it has failed. */
-    boolean isUnheard() {
+    /** Whether the failed call certainly did not reach the shard. */
+    boolean wasNeverSent() {
       return !departure.wasPossible();
     }
 
-    /** Whether a shard may have heard the call, and ended without a word. */
+    /** Whether the connection was lost after the shard may have received the call. */
     boolean isInDoubt() {
-      return brokeOff && !isUnheard();
+      return connectionLost && !wasNeverSent();
     }
 
     @Override
     public void onError(Throwable failure) {
-      // What a shard says has a reason; without one it is the connection that ended.
-      brokeOff =
+      // A shard's errors have a reason, so an error without one comes from the transport.
+      connectionLost =
           Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
-              && ENDS.contains(Status.fromThrowable(failure).getCode());
-      completeExceptionally(readable(failure));
+              && CONNECTION_LOSS_CODES.contains(Status.fromThrowable(failure).getCode());
+      completeExceptionally(toClientError(failure));
     }
 
     @Override

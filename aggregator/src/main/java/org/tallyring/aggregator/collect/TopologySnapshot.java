@@ -10,19 +10,18 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Who is alive and which owner each range had last, at one moment. Immutable.
+ * The live shards and the ranges' latest owners at one moment. Immutable.
  *
- * @param topology the same as the shards tell it
- * @param addresses where each live shard serves, by shard id
+ * @param topology the message received from the shards
+ * @param addresses the address of each live shard, by shard id
  * @param epochs the epoch of each range's latest owner, by range id
  */
 public record TopologySnapshot(
     Topology topology, Map<String, String> addresses, Map<Integer, Long> epochs) {
 
-  /** Before anything is known: no range and no shard. */
+  /** The value before the first topology arrives. It has no ranges and no shards. */
   public static final TopologySnapshot UNKNOWN = of(Topology.getDefaultInstance());
 
-  /** The picture that a topology draws. */
   public static TopologySnapshot of(Topology topology) {
     return new TopologySnapshot(
         topology,
@@ -36,22 +35,20 @@ public record TopologySnapshot(
                     RangeOwnership::getRangeId, RangeOwnership::getEpoch, Math::max)));
   }
 
-  /** Whether anything is known yet. */
   public boolean isKnown() {
     return rangeCount() > 0;
   }
 
-  /** Into how many ranges the ring is cut; 0 while unknown. */
+  /** Returns 0 while the topology is unknown. */
   public int rangeCount() {
     return topology.getRangeCount();
   }
 
-  /** Whether a shard is alive. */
   public boolean isLive(String shardId) {
     return addresses.containsKey(shardId);
   }
 
-  /** How many ranges have no live owner that can write to them. */
+  /** Returns the number of ranges without a live owner that can write to them. */
   public long unwritableRanges() {
     return topology.getRangesList().stream()
         .filter(range -> !range.getServing() || range.getUnwritable())
@@ -59,9 +56,8 @@ public record TopologySnapshot(
   }
 
   /**
-   * Where the range of a key is served, as far as is known: what is sent there needs no forwarding.
-   *
-   * @return an address, or null if nobody known to be alive owns the range
+   * Returns the address of the shard that owns a key, or null if no live owner is known. Calling
+   * the owner avoids a forwarding hop.
    */
   public @Nullable String ownerAddress(String namespace, byte[] key) {
     if (!isKnown()) {
@@ -73,7 +69,7 @@ public record TopologySnapshot(
         : null;
   }
 
-  /** The epoch of a range's latest owner; 0 before the first. */
+  /** Returns the epoch of a range's latest owner, or 0 if it has had none. */
   public long epoch(int rangeId) {
     return epochs.getOrDefault(rangeId, 0L);
   }

@@ -6,12 +6,12 @@ import com.linecorp.armeria.common.stream.CancelledSubscriptionException;
 import com.linecorp.armeria.common.stream.ClosedStreamException;
 import org.tallyring.proto.error.Errors;
 
-/** Tells calls that fail because the client went away or gave up from those that we fail. */
+/** Distinguishes client disconnects and cancellations from server failures. */
 public final class ClientDisconnects {
 
   private ClientDisconnects() {}
 
-  /** Whether a call ended in this way because nobody waits for its answer any more. */
+  /** Whether the failure means that the client no longer waits for the response. */
   public static boolean isCauseOf(Throwable failure) {
     Throwable root = Errors.unwrap(failure);
     return root instanceof ClosedStreamException

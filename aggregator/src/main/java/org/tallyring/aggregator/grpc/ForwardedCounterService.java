@@ -22,15 +22,14 @@ import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
 /**
- * Hands calls on to a live shard. Any of them takes any key; a call about one key goes to the shard
- * that owns it, as far as is known, which saves one more forwarding.
+ * Forwards CounterService calls to a live shard. Any shard accepts any key, but a single-key call
+ * goes to the key's owner, if known, which saves a hop.
  */
 public final class ForwardedCounterService extends CounterServiceGrpc.CounterServiceImplBase {
 
   private final Cluster cluster;
   private final ShardCalls calls;
 
-  /** A service in front of the shards of a cluster. */
   public ForwardedCounterService(Cluster cluster, ShardCalls calls) {
     this.cluster = cluster;
     this.calls = calls;
@@ -88,7 +87,7 @@ public final class ForwardedCounterService extends CounterServiceGrpc.CounterSer
     UnaryReply.of(
         calls.toAny(
             CounterServiceGrpc.getGetSourcePositionsMethod(),
-            // A shard knows its own ranges only with this set, which says nothing here.
+            // This flag would restrict the result to the ranges of an arbitrary shard.
             request.toBuilder().clearLocalOnly().build(),
             UnaryReply.timeout(),
             Repeat.SAFE,

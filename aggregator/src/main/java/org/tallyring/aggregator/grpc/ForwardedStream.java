@@ -8,75 +8,73 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 
 /*
- * Flow control
- * ------------
- * Each side is asked for one message at a time, and for the next one only when the other side can take
- * more. So at most one message each way is held here, however slow the slower side is, and a shard
- * that pushes back pushes back the producer.
+ * Flow control: one message at a time is requested from each side, and only when the other side is
+ * ready. So at most one message per direction is buffered here, and a shard's backpressure reaches
+ * the producer.
  *
- * Both transports call in on threads of their own. One lock guards the calls on the observers, which
- * are not thread-safe; nothing blocks under it.
+ * Threading: each transport calls back on its own threads. One lock guards the observers, which are
+ * not thread-safe. Nothing blocks while holding it.
  */
 
 /**
- * A bidirectional stream of a producer, handed on to one shard.
+ * Proxies a producer's bidirectional stream to one shard.
  *
- * @param <Q> what the producer sends
- * @param <R> what the shard answers
+ * @param <Q> the request type
+ * @param <R> the response type
  */
 final class ForwardedStream<Q, R> {
 
   private final ServerCallStreamObserver<R> producer;
   private final Object lock = new Object();
   private @Nullable ClientCallStreamObserver<Q> shard;
-  // Whether a side has been asked for a message that has not come yet.
-  private boolean producerAsked;
-  private boolean shardAsked;
+  // Whether a message was requested from that side and has not arrived yet.
+  private boolean awaitingProducer;
+  private boolean awaitingShard;
   private boolean ended;
 
   ForwardedStream(ServerCallStreamObserver<R> producer) {
     this.producer = producer;
     producer.disableAutoRequest();
-    producer.setOnReadyHandler(this::askShard);
-    producer.setOnCancelHandler(this::producerGone);
+    producer.setOnReadyHandler(this::requestFromShard);
+    producer.setOnCancelHandler(this::onProducerDisconnect);
   }
 
-  /** A stream of answers alone: its one request was taken already. */
+  /** Creates a proxy for a server-streaming call, whose only request was already received. */
   static <Q, R> ForwardedStream<Q, R> ofAnswers(ServerCallStreamObserver<R> watcher) {
     ForwardedStream<Q, R> stream = new ForwardedStream<>(watcher);
-    stream.producerAsked = true;
+    stream.awaitingProducer = true;
     return stream;
   }
 
-  /** Ends the stream because there is no shard for it. */
-  void refuse(Throwable why) {
+  /** Ends the producer's stream with an error, unless it has ended. */
+  void refuse(Throwable error) {
     synchronized (lock) {
       if (!ended) {
         ended = true;
-        producer.onError(why);
+        producer.onError(error);
       }
     }
   }
 
-  private void askProducer() {
+  private void requestFromProducer() {
     synchronized (lock) {
-      if (shard != null && shard.isReady() && !producerAsked && !ended) {
-        producerAsked = true;
+      if (shard != null && shard.isReady() && !awaitingProducer && !ended) {
+        awaitingProducer = true;
         producer.request(1);
       }
     }
   }
 
-  private void askShard() {
+  private void requestFromShard() {
     synchronized (lock) {
-      if (shard != null && producer.isReady() && !shardAsked && !ended) {
-        shardAsked = true;
+      if (shard != null && producer.isReady() && !awaitingShard && !ended) {
+        awaitingShard = true;
         shard.request(1);
       }
     }
   }
 
-  private void producerGone() {
+  private void onProducerDisconnect() {
     synchronized (lock) {
       ended = true;
       if (shard != null) {
@@ -85,23 +83,22 @@ final class ForwardedStream<Q, R> {
     }
   }
 
-  /** Takes what the producer sends. */
   StreamObserver<Q> producerSide() {
     return new StreamObserver<>() {
       @Override
       public void onNext(Q message) {
         synchronized (lock) {
-          producerAsked = false;
+          awaitingProducer = false;
           if (shard != null && !ended) {
             shard.onNext(message);
           }
         }
-        askProducer();
+        requestFromProducer();
       }
 
       @Override
       public void onError(Throwable failure) {
-        producerGone();
+        onProducerDisconnect();
       }
 
       @Override
@@ -115,28 +112,27 @@ final class ForwardedStream<Q, R> {
     };
   }
 
-  /** Takes what the shard answers. */
   ClientResponseObserver<Q, R> shardSide() {
     return new ClientResponseObserver<>() {
       @Override
       public void beforeStart(ClientCallStreamObserver<Q> call) {
         call.disableAutoRequestWithInitial(1);
-        call.setOnReadyHandler(ForwardedStream.this::askProducer);
+        call.setOnReadyHandler(ForwardedStream.this::requestFromProducer);
         synchronized (lock) {
           shard = call;
-          shardAsked = true;
+          awaitingShard = true;
         }
       }
 
       @Override
       public void onNext(R message) {
         synchronized (lock) {
-          shardAsked = false;
+          awaitingShard = false;
           if (!ended) {
             producer.onNext(message);
           }
         }
-        askShard();
+        requestFromShard();
       }
 
       @Override

@@ -11,7 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 
-/** Gives every error that leaves over gRPC a code and, where it has one, a reason. */
+/** Maps every gRPC failure to a status code and, where one applies, an error reason. */
 public final class GrpcErrors implements GrpcExceptionHandlerFunction {
 
   private static final Metadata.Key<com.google.rpc.Status> DETAILS =
@@ -19,8 +19,9 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
           "grpc-status-details-bin",
           ProtoUtils.metadataMarshaller(com.google.rpc.Status.getDefaultInstance()));
 
-  /** Knows the exceptions of the framework itself, a connection that ended for one. */
-  private static final GrpcExceptionHandlerFunction FRAMEWORK = GrpcExceptionHandlerFunction.of();
+  /** Maps Armeria's own exceptions, such as a closed connection. */
+  private static final GrpcExceptionHandlerFunction DEFAULT_HANDLER =
+      GrpcExceptionHandlerFunction.of();
 
   private static final Logger logger = LoggerFactory.getLogger(GrpcErrors.class);
 
@@ -29,7 +30,8 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
     if (trailers.containsKey(DETAILS)) {
       return status;
     }
-    StatusRuntimeException error = Errors.fromProto(Errors.toProto(known(context, status, cause)));
+    StatusRuntimeException error =
+        Errors.fromProto(Errors.toProto(classify(context, status, cause)));
     if (error.getStatus().getCode() == Status.Code.INTERNAL) {
       logger.error("A call failed: {}", context, cause);
     }
@@ -40,7 +42,7 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
     return error.getStatus();
   }
 
-  private static Throwable known(RequestContext context, Status status, Throwable cause) {
+  private static Throwable classify(RequestContext context, Status status, Throwable cause) {
     if (ClientDisconnects.isCauseOf(cause)) {
       logger.debug("A caller disconnected before the response: {}", context, cause);
       return Status.CANCELLED.withDescription("the caller cancelled the call").asRuntimeException();
@@ -50,9 +52,9 @@ public final class GrpcErrors implements GrpcExceptionHandlerFunction {
     }
     Status mapped =
         status.getCode() == Status.Code.UNKNOWN
-            ? FRAMEWORK.apply(context, status, cause, new Metadata())
+            ? DEFAULT_HANDLER.apply(context, status, cause, new Metadata())
             : status;
-    // UNKNOWN is what the framework says of an exception that it knows nothing about.
+    // Armeria returns UNKNOWN for an exception that it does not recognize.
     return mapped.getCode() == Status.Code.UNKNOWN ? cause : mapped.asRuntimeException();
   }
 }

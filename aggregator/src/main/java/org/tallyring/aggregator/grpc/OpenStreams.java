@@ -3,9 +3,7 @@ package org.tallyring.aggregator.grpc;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * Tracks the streams that never end by themselves, so that a shutdown can end them. Thread-safe.
- */
+/** Tracks long-lived streams, so that a shutdown can end them. Thread-safe. */
 public final class OpenStreams {
   private final Set<Runnable> streams = ConcurrentHashMap.newKeySet();
   private volatile boolean ended;

@@ -8,13 +8,12 @@ import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
 
-/** QueryService. */
+/** Serves the QueryService RPCs. */
 public final class QueryService extends QueryServiceGrpc.QueryServiceImplBase {
 
   private final Queries queries;
   private final QueryWatches watches;
 
-  /** The service of an aggregator's queries. */
   public QueryService(Queries queries, QueryWatches watches) {
     this.queries = queries;
     this.watches = watches;

@@ -4,16 +4,15 @@ import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
 import java.util.function.Consumer;
 
-/** Looks at a shard's answers before they are handed on. */
+/** Passes each response of a shard to a callback before forwarding it. */
 final class ResponseInspector<Q, R> implements ClientResponseObserver<Q, R> {
 
   private final ClientResponseObserver<Q, R> next;
-  private final Consumer<R> look;
+  private final Consumer<R> inspector;
 
-  /** Answers on their way to {@code next}. */
-  ResponseInspector(ClientResponseObserver<Q, R> next, Consumer<R> look) {
+  ResponseInspector(ClientResponseObserver<Q, R> next, Consumer<R> inspector) {
     this.next = next;
-    this.look = look;
+    this.inspector = inspector;
   }
 
   @Override
@@ -22,9 +21,9 @@ final class ResponseInspector<Q, R> implements ClientResponseObserver<Q, R> {
   }
 
   @Override
-  public void onNext(R answer) {
-    look.accept(answer);
-    next.onNext(answer);
+  public void onNext(R response) {
+    inspector.accept(response);
+    next.onNext(response);
   }
 
   @Override

@@ -18,14 +18,14 @@ import org.tallyring.query.plan.RequestChecks;
 /** One subscriber of a query over gRPC. */
 final class ResultWatch<R> implements QueryWatches.Watcher {
 
-  private static final long UNCHANGED_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long UNCHANGED_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final QueryWatches watches;
   private final QueryRequest request;
-  private final ServerCallStreamObserver<R> reader;
+  private final ServerCallStreamObserver<R> subscriber;
   private final BiFunction<QueryResponse, Boolean, R> message;
 
-  /** The result that was sent last, without its times. */
+  /** The last result sent, without its as-of times. */
   private @Nullable QueryResponse sent;
 
   private long sentAtNanos;
@@ -34,11 +34,11 @@ final class ResultWatch<R> implements QueryWatches.Watcher {
   private ResultWatch(
       QueryWatches watches,
       QueryRequest request,
-      ServerCallStreamObserver<R> reader,
+      ServerCallStreamObserver<R> subscriber,
       BiFunction<QueryResponse, Boolean, R> message) {
     this.watches = watches;
     this.request = request;
-    this.reader = reader;
+    this.subscriber = subscriber;
     this.message = message;
   }
 
@@ -81,32 +81,32 @@ final class ResultWatch<R> implements QueryWatches.Watcher {
 
   @Override
   public synchronized void answered(QueryResponse response) {
-    if (ended || reader.isCancelled()) {
+    if (ended || subscriber.isCancelled()) {
       watches.end(request, this);
       return;
     }
-    if (!reader.isReady()) {
+    if (!subscriber.isReady()) {
       return;
     }
-    QueryResponse.Builder timeless = response.toBuilder();
-    timeless.getLabelBuilder().clearAsOfTime();
-    if (timeless.hasCompared()) {
-      timeless.getComparedBuilder().getLabelBuilder().clearAsOfTime();
+    QueryResponse.Builder withoutTimes = response.toBuilder();
+    withoutTimes.getLabelBuilder().clearAsOfTime();
+    if (withoutTimes.hasCompared()) {
+      withoutTimes.getComparedBuilder().getLabelBuilder().clearAsOfTime();
     }
-    QueryResponse content = timeless.build();
+    QueryResponse content = withoutTimes.build();
     boolean unchanged = content.equals(sent);
-    if (unchanged && System.nanoTime() - sentAtNanos < UNCHANGED_NANOS) {
+    if (unchanged && System.nanoTime() - sentAtNanos < UNCHANGED_INTERVAL_NANOS) {
       return;
     }
     sent = content;
     sentAtNanos = System.nanoTime();
-    reader.onNext(message.apply(response, unchanged));
+    subscriber.onNext(message.apply(response, unchanged));
   }
 
   @Override
   public synchronized void failed(Throwable failure) {
-    if (!ended && !reader.isCancelled()) {
-      reader.onError(Errors.fromProto(Errors.toProto(failure)));
+    if (!ended && !subscriber.isCancelled()) {
+      subscriber.onError(Errors.fromProto(Errors.toProto(failure)));
     }
     ended = true;
     watches.end(request, this);

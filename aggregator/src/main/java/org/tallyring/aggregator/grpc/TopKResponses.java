@@ -24,7 +24,7 @@ import org.tallyring.query.plan.QueryErrors;
 /** Converts the results of queries to the responses of TopKService. Thread-safe. */
 final class TopKResponses {
 
-  /** Readers of an open window share its root row until the next collection. */
+  /** Keyed by identity: queries of an open window share its root row until the next collection. */
   private final Cache<QueryRow, List<RankedKey>> items =
       Caffeine.newBuilder().weakKeys().maximumSize(64).build();
 

@@ -31,14 +31,13 @@ import org.tallyring.query.plan.QueryValidator;
 import org.tallyring.query.plan.RequestChecks;
 import org.tallyring.query.text.QueryForm;
 
-/** TopKService, whose calls are special cases of a query. */
+/** Serves the TopKService RPCs by translating each into a query. */
 public final class TopKService extends TopKServiceGrpc.TopKServiceImplBase {
 
   private final Queries queries;
   private final QueryWatches watches;
   private final TopKResponses responses = new TopKResponses();
 
-  /** The service of an aggregator's queries. */
   public TopKService(Queries queries, QueryWatches watches) {
     this.queries = queries;
     this.watches = watches;

@@ -13,12 +13,11 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 
-/** Tells the topology as the aggregator itself follows it. */
+/** Serves the aggregator's current view of the topology. */
 public final class TopologyService extends TopologyServiceGrpc.TopologyServiceImplBase {
 
   private final Cluster cluster;
 
-  /** A service that tells of a cluster. */
   public TopologyService(Cluster cluster) {
     this.cluster = cluster;
   }
@@ -26,12 +25,12 @@ public final class TopologyService extends TopologyServiceGrpc.TopologyServiceIm
   @Override
   public void getTopology(
       GetTopologyRequest request, StreamObserver<GetTopologyResponse> observer) {
-    TopologySnapshot picture = cluster.picture();
-    if (!picture.isKnown()) {
+    TopologySnapshot snapshot = cluster.picture();
+    if (!snapshot.isKnown()) {
       observer.onError(ShardCalls.noShard());
       return;
     }
-    observer.onNext(GetTopologyResponse.newBuilder().setTopology(picture.topology()).build());
+    observer.onNext(GetTopologyResponse.newBuilder().setTopology(snapshot.topology()).build());
     observer.onCompleted();
   }
 
@@ -40,39 +39,39 @@ public final class TopologyService extends TopologyServiceGrpc.TopologyServiceIm
       WatchTopologyRequest request, StreamObserver<WatchTopologyResponse> observer) {
     ServiceRequestContext context = ServiceRequestContext.currentOrNull();
     if (context != null) {
-      // A watch lives as long as its watcher.
+      // A watch lasts until the subscriber cancels it.
       context.clearRequestTimeout();
     }
     new Watcher((ServerCallStreamObserver<WatchTopologyResponse>) observer).begin();
   }
 
-  /** One reader. A picture that it has not taken when a newer one comes is replaced by it. */
+  /** One subscriber. If it is slow, a newer topology replaces the unsent one. */
   private final class Watcher {
 
-    private final ServerCallStreamObserver<WatchTopologyResponse> reader;
-    private @Nullable TopologySnapshot untold;
+    private final ServerCallStreamObserver<WatchTopologyResponse> subscriber;
+    private @Nullable TopologySnapshot unsent;
 
-    Watcher(ServerCallStreamObserver<WatchTopologyResponse> reader) {
-      this.reader = reader;
+    Watcher(ServerCallStreamObserver<WatchTopologyResponse> subscriber) {
+      this.subscriber = subscriber;
     }
 
     void begin() {
-      reader.setOnReadyHandler(this::send);
+      subscriber.setOnReadyHandler(this::send);
       Cluster.Watch watch = cluster.watch(this::update);
-      reader.setOnCancelHandler(watch::close);
+      subscriber.setOnCancelHandler(watch::close);
     }
 
     private synchronized void update(TopologySnapshot newest) {
-      untold = newest;
+      unsent = newest;
       send();
     }
 
     private synchronized void send() {
-      if (untold != null && reader.isReady() && !reader.isCancelled()) {
+      if (unsent != null && subscriber.isReady() && !subscriber.isCancelled()) {
         WatchTopologyResponse message =
-            WatchTopologyResponse.newBuilder().setTopology(untold.topology()).build();
-        untold = null;
-        reader.onNext(message);
+            WatchTopologyResponse.newBuilder().setTopology(unsent.topology()).build();
+        unsent = null;
+        subscriber.onNext(message);
       }
     }
   }

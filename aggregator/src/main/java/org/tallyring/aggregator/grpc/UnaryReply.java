@@ -7,26 +7,26 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import org.tallyring.proto.error.Errors;
 
-/** Ties the answer of a unary call to a future. */
+/** Completes a unary call from a future. */
 final class UnaryReply {
 
-  /** How long a call may take whose caller sets no deadline. */
+  /** The timeout of a call without a deadline. */
   private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
 
   private UnaryReply() {}
 
-  /** Answers with what the future comes to; a caller who gives up cancels it. */
+  /** Responds with the future's outcome. Cancelling the call cancels the future. */
   static <R> void of(CompletableFuture<R> future, StreamObserver<R> observer) {
     if (observer instanceof ServerCallStreamObserver<R> call) {
       call.setOnCancelHandler(() -> future.cancel(false));
     }
     future.whenComplete(
-        (answer, failure) -> {
+        (response, failure) -> {
           if (future.isCancelled()) {
             return;
           }
           if (failure == null) {
-            observer.onNext(answer);
+            observer.onNext(response);
             observer.onCompleted();
           } else {
             observer.onError(Errors.fromProto(Errors.toProto(failure)));
@@ -34,7 +34,7 @@ final class UnaryReply {
         });
   }
 
-  /** How much time the present call has. To be asked on the thread that handles the call. */
+  /** Returns the timeout of the current call. Must run on the thread that handles the call. */
   static Duration timeout() {
     ServiceRequestContext context = ServiceRequestContext.currentOrNull();
     long millis = context == null ? 0 : context.requestTimeoutMillis();

@@ -3,20 +3,20 @@ package org.tallyring.aggregator.merge;
 import java.util.OptionalLong;
 
 /**
- * One ranking over all ranges that contributed.
+ * The ranking merged from all contributing ranges.
  *
- * @param ranking the best keys; those below the floor are not among them
+ * @param ranking the top keys, excluding those below the floor
  * @param revision the sum of the ranges' revisions
- * @param rangesIncluded how many different ranges contributed
- * @param floor the highest count below which some range left out keys; {@link RangePart#NO_FLOOR}
- *     if none did
- * @param total the sum of the counts of all keys; empty if some range has none, or if it does not
- *     fit in 64 bits
+ * @param rangesIncluded the number of distinct contributing ranges
+ * @param floor the highest count below which any range omitted keys; {@link RangePart#NO_FLOOR} if
+ *     none did
+ * @param total the sum of the counts of all keys; empty if any range has no total, or if the sum
+ *     overflows 64 bits
  */
 public record MergedTopK(
     Ranking ranking, long revision, int rangesIncluded, long floor, OptionalLong total) {
 
-  /** Whether it holds the best {@code k}: they are there, or there are no others. */
+  /** Whether the ranking has the top {@code k} keys, or all keys if there are fewer. */
   public boolean holds(int k) {
     return ranking.size() >= k || floor == RangePart.NO_FLOOR;
   }

@@ -3,23 +3,23 @@ package org.tallyring.aggregator.merge;
 import java.util.OptionalLong;
 
 /**
- * How good counts are.
+ * The error bounds and completeness of counts.
  *
- * @param maxError no count differs by more from the true one, what {@code standardError} says apart
+ * @param maxError the maximum absolute error of a count, in addition to {@code standardError}
  * @param standardError the relative standard error of large counts; 0 unless they are approximate
- * @param sinceMillis counts of earlier event times are missing; empty if none are
+ * @param sinceMillis increments with earlier event times are missing; empty if none are
  */
 public record Quality(long maxError, double standardError, OptionalLong sinceMillis) {
 
-  /** Exact, and nothing is missing. */
+  /** Exact and complete. */
   public static final Quality EXACT = new Quality(0, 0, OptionalLong.empty());
 
-  /** Whether the counts are the true ones, of what is not missing. */
+  /** Whether the counts have no error. They may still be incomplete. */
   public boolean isExact() {
     return maxError == 0 && standardError == 0;
   }
 
-  /** The quality of counts of which each is one of two such. */
+  /** Returns the worse value of each component, which holds for counts from either source. */
   public Quality or(Quality other) {
     return new Quality(
         Math.max(maxError, other.maxError),

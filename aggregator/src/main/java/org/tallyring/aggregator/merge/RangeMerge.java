@@ -10,31 +10,27 @@ import java.util.OptionalLong;
 import java.util.PriorityQueue;
 
 /*
- * Why the merge is exact
- * ----------------------
- * A key lives wholly in one range, so its count in that range is its count. If a key is among the K
- * best of the cluster, fewer than K keys come before it anywhere, hence fewer than K in its own range,
- * so it is among the K best of its range: the K best of every range contain the K best of all. Nothing
- * is added up and no key appears twice, which leaves a merge of sorted lists.
+ * Why the merge is exact: a key lives in one range, so its count there is its total. A key in the
+ * cluster's top K has fewer than K keys ahead of it, so it is also in its range's top K. Nothing is
+ * summed and no key appears twice, which leaves a k-way merge of sorted lists.
  *
- * A range may leave out keys below a floor that whoever asks does not need. Among the keys that reach
- * the highest floor of all ranges nobody is missing, so these are the best of all as far as they go, and
- * the merge ends there. It is the threshold algorithm (Fagin, Lotem, Naor: "Optimal aggregation algorithms
- * for middleware", 2003) where each object stands in one list only.
+ * A range may omit keys below a requested floor. No key is missing at or above the highest floor of
+ * all ranges, so the merge is truncated there. This is the threshold algorithm (Fagin, Lotem, Naor:
+ * "Optimal aggregation algorithms for middleware", 2003), with each object in only one list.
  *
- * Two answers for one range would break the second half of the argument. They occur while a range
- * moves, when the old owner has not noticed yet; the epochs tell which of them is the owner.
+ * Two parts for one range would duplicate keys. They occur during a move, before the old owner
+ * notices it; the higher epoch wins.
  *
- * Cost: a heap with one cursor per range; K removals and additions, each log2(ranges) comparisons. K
- * = 1000 of 64 ranges are about 6,000 comparisons.
+ * Cost: a heap with one cursor per range, and K removals and insertions of log2(ranges) comparisons
+ * each. K = 1,000 over 64 ranges takes about 6,000 comparisons.
  */
 
-/** Merges what ranges contribute into one ranking. Pure functions. */
+/** Merges per-range rankings into one. Pure functions. */
 public final class RangeMerge {
 
   private RangeMerge() {}
 
-  /** The {@code k} best over all parts; of several parts of a range the highest epoch counts. */
+  /** Returns the top {@code k} of all parts. If a range has several, the highest epoch wins. */
   public static MergedTopK merge(Collection<RangePart> parts, int k) {
     Map<Integer, RangePart> newest = new HashMap<>();
     parts.forEach(
@@ -64,7 +60,7 @@ public final class RangeMerge {
         : OptionalLong.empty();
   }
 
-  /** The {@code k} best of rankings that have no key in common. */
+  /** Returns the top {@code k} of rankings whose keys are disjoint. */
   static Ranking top(List<Ranking> rankings, int k) {
     PriorityQueue<Cursor> heap = new PriorityQueue<>(Math.max(1, rankings.size()));
     int rows = 0;
@@ -77,25 +73,25 @@ public final class RangeMerge {
         rows += ranking.size();
       }
     }
-    Ranking.Builder best = new Ranking.Builder(Math.min(k, rows));
-    while (best.size() < k) {
+    Ranking.Builder merged = new Ranking.Builder(Math.min(k, rows));
+    while (merged.size() < k) {
       Cursor cursor = heap.poll();
       if (cursor == null) {
         break;
       }
-      best.add(cursor.ranking, cursor.place);
-      if (++cursor.place < cursor.ranking.size()) {
+      merged.add(cursor.ranking, cursor.index);
+      if (++cursor.index < cursor.ranking.size()) {
         heap.add(cursor);
       }
     }
-    return best.build().with(quality);
+    return merged.build().with(quality);
   }
 
-  /** The best row of a ranking that has not been taken yet. */
+  /** Points to the next unmerged row of a ranking. */
   private static final class Cursor implements Comparable<Cursor> {
 
     final Ranking ranking;
-    int place;
+    int index;
 
     Cursor(Ranking ranking) {
       this.ranking = ranking;
@@ -103,7 +99,7 @@ public final class RangeMerge {
 
     @Override
     public int compareTo(Cursor other) {
-      return ranking.compare(place, other.ranking, other.place);
+      return ranking.compare(index, other.ranking, other.index);
     }
   }
 }

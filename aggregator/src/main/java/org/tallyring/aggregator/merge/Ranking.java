@@ -4,15 +4,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Keys with their counts, best first: a higher count before a lower one, equal counts by the keys'
- * bytes, ascending and unsigned. Immutable.
+ * Keys with their counts, ordered by descending count, then by ascending unsigned key bytes.
+ * Immutable.
  *
- * <p>The keys lie in one block, as they travel, because an aggregator holds a thousand of them for
- * each range, metric and window: an object per key would cost three times the bytes of the key.
+ * <p>The keys are stored in one array, as on the wire. An aggregator holds 1,000 per range, metric
+ * and window, and an object per key would take three times the key's size.
  */
 public final class Ranking {
 
-  /** The ranking of nothing. */
   public static final Ranking EMPTY =
       new Ranking(new byte[0], new int[] {0}, new long[0], Quality.EXACT);
 
@@ -31,22 +30,21 @@ public final class Ranking {
     this.quality = quality;
   }
 
-  /** The same with counts of another quality. */
+  /** Returns the same rows with a different quality. */
   public Ranking with(Quality other) {
     return new Ranking(keys, offsets, counts, other);
   }
 
-  /** How good the counts are. */
   public Quality quality() {
     return quality;
   }
 
   /**
-   * A ranking of columns that came from elsewhere.
+   * Creates a ranking from received columns.
    *
-   * @param keys all keys, one after the other; not copied, so the caller gives it away
-   * @throws IllegalArgumentException if the columns do not fit each other or are not in order: a
-   *     merge of such columns would be wrong without a sign of it
+   * @param keys the concatenated keys; not copied, so the caller must not modify them
+   * @throws IllegalArgumentException if the columns are inconsistent or unsorted, which would
+   *     silently corrupt a merge
    */
   public static Ranking of(byte[] keys, List<Integer> keyLengths, List<Long> counts) {
     int size = keyLengths.size();
@@ -80,22 +78,21 @@ public final class Ranking {
     return ranking;
   }
 
-  /** How many keys. */
   public int size() {
     return counts.length;
   }
 
-  /** A copy of the key at a place, 0 being the best. */
-  public byte[] key(int place) {
-    return Arrays.copyOfRange(keys, offsets[place], offsets[place + 1]);
+  /** Returns a copy of the key at an index; 0 is the top rank. */
+  public byte[] key(int index) {
+    return Arrays.copyOfRange(keys, offsets[index], offsets[index + 1]);
   }
 
-  /** The count at a place, 0 being the best. */
-  public long count(int place) {
-    return counts[place];
+  /** Returns the count at an index; 0 is the top rank. */
+  public long count(int index) {
+    return counts[index];
   }
 
-  /** Those with at least this count. */
+  /** Returns the rows with a count of at least {@code lowest}. */
   Ranking downTo(long lowest) {
     int size = size();
     while (size > 0 && counts[size - 1] < lowest) {
@@ -104,7 +101,7 @@ public final class Ranking {
     return first(size);
   }
 
-  /** The best {@code k}, or all of them when there are fewer. */
+  /** Returns the top {@code k} rows, or all if there are fewer. */
   Ranking first(int k) {
     return k >= size()
         ? this
@@ -115,21 +112,23 @@ public final class Ranking {
             quality);
   }
 
-  /** Negative if the row here comes before the other ranking's row, positive if after. */
-  int compare(int place, Ranking other, int otherPlace) {
-    int byCount = Long.compare(other.counts[otherPlace], counts[place]);
+  /**
+   * Returns a negative value if this ranking's row ranks ahead of the other's, positive if behind.
+   */
+  int compare(int index, Ranking other, int otherIndex) {
+    int byCount = Long.compare(other.counts[otherIndex], counts[index]);
     return byCount != 0
         ? byCount
         : Arrays.compareUnsigned(
             keys,
-            offsets[place],
-            offsets[place + 1],
+            offsets[index],
+            offsets[index + 1],
             other.keys,
-            other.offsets[otherPlace],
-            other.offsets[otherPlace + 1]);
+            other.offsets[otherIndex],
+            other.offsets[otherIndex + 1]);
   }
 
-  /** Collects rows that are added in order. Not thread-safe. */
+  /** Builds a ranking from rows that are added in rank order. Not thread-safe. */
   static final class Builder {
 
     private byte[] keys = new byte[256];
@@ -147,15 +146,15 @@ public final class Ranking {
       return size;
     }
 
-    void add(Ranking from, int place) {
-      int start = from.offsets[place];
-      int length = from.offsets[place + 1] - start;
+    void add(Ranking from, int index) {
+      int start = from.offsets[index];
+      int length = from.offsets[index + 1] - start;
       int end = offsets[size] + length;
       if (end > keys.length) {
         keys = Arrays.copyOf(keys, Math.max(end, 2 * keys.length));
       }
       System.arraycopy(from.keys, start, keys, offsets[size], length);
-      counts[size] = from.counts[place];
+      counts[size] = from.counts[index];
 
       offsets[++size] = end;
     }

@@ -9,17 +9,16 @@ import org.tallyring.access.ServerLimits;
 import org.tallyring.access.ServerSecurity;
 
 /**
- * What an aggregator needs to know.
+ * The configuration of an aggregator.
  *
  * @param host the address to listen on
  * @param port the port to listen on; 0 for any free one
- * @param seeds addresses of a few shards, {@code host:port}; at least one
- * @param clock decides which windows are open and which are final
- * @param metrics the registry that {@code /metrics} shows
- * @param sites whose pages in a browser may use this server besides its own, {@code
- *     https://shop.example}
- * @param security whom it lets in, and how it shows who it is
- * @param limits how much it takes at a time
+ * @param seeds shard addresses for discovery, {@code host:port}; at least one
+ * @param clock determines which windows are open and which are final
+ * @param metrics the registry that {@code /metrics} exposes
+ * @param sites allowed CORS origins, such as {@code https://shop.example}
+ * @param security TLS, authentication and authorization settings
+ * @param limits limits on concurrent calls, connections and header size
  */
 public record AggregatorConfig(
     String host,
@@ -31,7 +30,7 @@ public record AggregatorConfig(
     ServerSecurity security,
     ServerLimits limits) {
 
-  /** Refuses a port that cannot be, and an empty list of seeds. */
+  /** Rejects an invalid port and an empty seed list. */
   public AggregatorConfig {
     if (port < 0 || port > 65_535) {
       throw new IllegalArgumentException("port: " + port + " (expected: 0..65535)");
@@ -43,7 +42,7 @@ public record AggregatorConfig(
     sites = Set.copyOf(sites);
   }
 
-  /** Lets everybody in. */
+  /** Uses default limits, and no TLS or authentication. */
   public AggregatorConfig(
       String host,
       int port,
@@ -54,7 +53,7 @@ public record AggregatorConfig(
     this(host, port, seeds, clock, metrics, sites, ServerSecurity.NONE, ServerLimits.DEFAULT);
   }
 
-  /** For its own pages only. */
+  /** Allows no cross-origin requests. */
   public AggregatorConfig(
       String host,
       int port,
@@ -64,7 +63,7 @@ public record AggregatorConfig(
     this(host, port, seeds, clock, metrics, Set.of());
   }
 
-  /** With the clock of the machine and a registry of its own. */
+  /** Uses the system clock and a new meter registry. */
   public AggregatorConfig(String host, int port, List<String> seeds) {
     this(
         host,

@@ -45,38 +45,34 @@ import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
 /*
- * Start: looking for the cluster begins first and goes on by itself while the HTTP server is put
- * together, which takes longer. The server listens before anything is known and says so (UNAVAILABLE,
- * 503 from /healthz) until it is.
+ * Startup: discovery starts first, and runs concurrently with the slower construction of the HTTP
+ * server. The server listens before the cluster is known, and returns UNAVAILABLE (503 from
+ * /healthz) until then.
  *
- * Threads: nothing here waits, so that everything runs on the event loops of Armeria and gRPC and on
- * one loop of our own for timers. Armeria's executor for blocking work would make up to 200 threads;
- * it gets four, for what Armeria itself runs there.
+ * Threading: nothing blocks, so everything runs on the Armeria and gRPC event loops and on one
+ * timer loop. Armeria's blocking executor, which only Armeria uses, gets 4 threads instead of 200.
  *
- * Stop: Armeria ends by letting the one event loop that accepts connections rest for Netty's two
- * seconds of quiet, after the ports and all connections are closed. Nobody needs that loop any more,
- * so close() returns when the ports are closed.
+ * Shutdown: after closing the ports and connections, Armeria waits for Netty's 2 s quiet period on
+ * the acceptor loop. close() does not wait for that, and returns when the ports are closed.
  */
 
 /**
- * An aggregator: a cache in front of the shards that answers over gRPC and HTTP on one port. It
- * holds nothing that the shards do not, so it can be stopped at any time.
- *
- * <p>Thread-safe.
+ * The aggregator: a cache in front of the shards that serves gRPC and HTTP on one port. It is
+ * stateless, so it can be stopped at any time. Thread-safe.
  */
 public final class AggregatorServer implements AutoCloseable {
 
-  /** The largest message taken over gRPC. */
+  /** The maximum size of a gRPC request message. */
   static final int MAX_MESSAGE_BYTES = 4 << 20;
 
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(1);
-  private static final Duration STOP_POLL = Duration.ofMillis(10);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration STOP_POLL_INTERVAL = Duration.ofMillis(10);
 
   /** How long a load balancer has to stop routing to a server whose readiness fails. */
-  private static final Duration DEREGISTRATION = Duration.ofSeconds(3);
+  private static final Duration DEREGISTRATION_DELAY = Duration.ofSeconds(3);
 
-  /** The timeout of a unary call. */
-  private static final Duration IN_FLIGHT_LIMIT = Duration.ofSeconds(10);
+  /** How long a shutdown waits for calls in flight; equals the timeout of a unary call. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Logger logger = LoggerFactory.getLogger(AggregatorServer.class);
 
@@ -93,23 +89,23 @@ public final class AggregatorServer implements AutoCloseable {
     var unused = services.complete().thenRun(() -> health.setHealthy(true));
 
     ServerLimits limits = config.limits();
-    InFlightCalls underWay = new InFlightCalls(limits.calls());
+    InFlightCalls inFlight = new InFlightCalls(limits.calls());
     OpenStreams streams = new OpenStreams();
     shutdown = new GracefulShutdown(streams);
     DeniedCallLog denials = new DeniedCallLog(security, config.clock());
     ServerBuilder builder =
-        listening(new InetSocketAddress(config.host(), config.port()), security)
+        serverBuilder(new InetSocketAddress(config.host(), config.port()), security)
             .blockingTaskExecutor(4)
             .disableServerHeader()
-            // Its own meters would go to the registry of the whole process.
+            // By default, Armeria's meters would go to the global registry.
             .meterRegistry(NoopMeterRegistry.get())
             .gracefulShutdownTimeoutMillis(0, 0)
             .maxNumConnections(limits.mostConnections())
-            // A key of 2,048 bytes can take three times as many in a path.
+            // Percent-encoding can triple the length of a 2,048-byte key in a path.
             .http1MaxInitialLineLength(limits.headerBytes())
             .http1MaxHeaderSize(limits.headerBytes())
             .http2MaxHeaderListSize(limits.headerBytes())
-            // Streams have no length; unary calls are bounded by the size of their message.
+            // Streams are unbounded; unary calls are limited by their message size.
             .maxRequestLength(0)
             .service(
                 GrpcService.builder()
@@ -124,49 +120,50 @@ public final class AggregatorServer implements AutoCloseable {
                         new AuthInterceptor(security.gate()),
                         new DeniedCallInterceptor(denials),
                         new TransportAttributes(),
-                        new CallLimitInterceptor(underWay),
+                        new CallLimitInterceptor(inFlight),
                         shutdown)
                     .exceptionHandler(new GrpcErrors())
                     .build());
-    services.addRest(builder, underWay, streams, denials);
-    // Looked up once: the host may be a name.
-    Optional<String> open = security.warning(config.host());
-    open.ifPresent(logger::warn);
-    builder.decorator("/healthz", new HealthWarning(() -> either(warning.get(), open)));
+    services.addRest(builder, inFlight, streams, denials);
+    // Evaluated once, because it may resolve a host name.
+    Optional<String> securityWarning = security.warning(config.host());
+    securityWarning.ifPresent(logger::warn);
+    builder.decorator(
+        "/healthz", new HealthWarning(() -> joinWarnings(warning.get(), securityWarning)));
     builder.decorator(shutdown);
     server = builder.build();
-    LoadMeters.register(config.metrics(), "aggregator", limits, underWay, server::numConnections);
+    LoadMeters.register(config.metrics(), "aggregator", limits, inFlight, server::numConnections);
     if (security.isFromFiles()) {
-      readAgain(security);
+      scheduleReload(security);
     }
   }
 
   /**
-   * Loads what takes longest of a start and needs nothing that a start would give it, for a program
-   * that has something else to do first. It is no part of a start, only sooner.
+   * Preloads the classes that dominate startup time. Optional: a process can call it while it does
+   * other work before {@link #start}.
    */
   public static void loadBeforehand() {
-    // Armeria makes translators of errors into JSON when it is first asked for this.
+    // On first use, Armeria builds its JSON marshallers for errors.
     var unusedGrpc = GrpcService.builder();
     var unusedServer = Server.builder();
   }
 
-  private static Optional<String> either(Optional<String> one, Optional<String> other) {
+  private static Optional<String> joinWarnings(Optional<String> one, Optional<String> other) {
     return one.isPresent() && other.isPresent()
         ? Optional.of(one.get() + "; " + other.get())
         : one.or(() -> other);
   }
 
-  private void readAgain(ServerSecurity security) {
+  private void scheduleReload(ServerSecurity security) {
     services.schedule(
         () -> {
           security.readAgain();
-          readAgain(security);
+          scheduleReload(security);
         },
         Credentials.READ_EVERY);
   }
 
-  private static ServerBuilder listening(InetSocketAddress address, ServerSecurity security) {
+  private static ServerBuilder serverBuilder(InetSocketAddress address, ServerSecurity security) {
     CertificateFiles certificates = security.certificates();
     if (certificates == null) {
       return Server.builder().http(address);
@@ -184,10 +181,10 @@ public final class AggregatorServer implements AutoCloseable {
   }
 
   /**
-   * Starts an aggregator. It listens when this returns; when it can answer is told by {@link
-   * #complete()}.
+   * Starts an aggregator and returns once it listens. {@link #complete()} signals when it can serve
+   * queries.
    *
-   * @throws IllegalStateException if the port cannot be listened on
+   * @throws IllegalStateException if the port cannot be bound
    */
   public static AggregatorServer start(AggregatorConfig config) {
     return start(config, Optional::empty);
@@ -196,8 +193,8 @@ public final class AggregatorServer implements AutoCloseable {
   /**
    * Starts an aggregator that is part of a larger process.
    *
-   * @param warning what {@code /healthz} warns of besides; empty if there is nothing
-   * @throws IllegalStateException if the port cannot be listened on
+   * @param warning supplies an additional warning for {@code /healthz}; empty if there is none
+   * @throws IllegalStateException if the port cannot be bound
    */
   public static AggregatorServer start(
       AggregatorConfig config, Supplier<Optional<String>> warning) {
@@ -217,17 +214,19 @@ public final class AggregatorServer implements AutoCloseable {
     return aggregator;
   }
 
-  /** The port it listens on. */
+  /** Returns the bound port. */
   public int port() {
     return server.activeLocalPort();
   }
 
-  /** Looks for the cluster at once, since one of its shards has just started. */
+  /** Retries discovery immediately. Call it when a seed shard has just started. */
   public void lookNow() {
     services.lookNow();
   }
 
-  /** Tells of a shard of this process, which listens on an address, {@code host:port}. */
+  /**
+   * Registers a shard of this process, to be polled without gRPC. Its address is {@code host:port}.
+   */
   public void meet(String address, InProcessShard shard) {
     services.meet(address, shard);
   }
@@ -250,12 +249,11 @@ public final class AggregatorServer implements AutoCloseable {
     shutdown.begin();
     try {
       if (!loopback) {
-        Thread.sleep(DEREGISTRATION.toMillis());
+        Thread.sleep(DEREGISTRATION_DELAY.toMillis());
       }
-      shutdown.rejectNewCalls().get(IN_FLIGHT_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException late) {
-      logger.warn(
-          "Calls are still in flight after {} s and will fail", IN_FLIGHT_LIMIT.toSeconds());
+      shutdown.rejectNewCalls().get(DRAIN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException timedOut) {
+      logger.warn("Calls are still in flight after {} s and will fail", DRAIN_TIMEOUT.toSeconds());
     } catch (InterruptedException interrupted) {
       Thread.currentThread().interrupt();
     } catch (ExecutionException impossible) {
@@ -264,7 +262,10 @@ public final class AggregatorServer implements AutoCloseable {
     close();
   }
 
-  /** Stops listening and ends all connections; calls under way fail. Takes well under a second. */
+  /**
+   * Stops listening and closes all connections; calls in flight fail. Waits at most 1 s for the
+   * port to close.
+   */
   @Override
   public void close() {
     health.setHealthy(false);
@@ -272,8 +273,8 @@ public final class AggregatorServer implements AutoCloseable {
     CompletableFuture<Void> portsClosed = new CompletableFuture<>();
     awaitPortsClosed(portsClosed);
     try {
-      portsClosed.get(STOP_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (TimeoutException late) {
+      portsClosed.get(STOP_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (TimeoutException timedOut) {
       logger.warn(
           "The aggregator's port did not close in time; it will be released when the process exits");
     } catch (InterruptedException interrupted) {
@@ -302,7 +303,7 @@ public final class AggregatorServer implements AutoCloseable {
     if (server.activePorts().isEmpty()) {
       portsClosed.complete(null);
     } else {
-      services.schedule(() -> awaitPortsClosed(portsClosed), STOP_POLL);
+      services.schedule(() -> awaitPortsClosed(portsClosed), STOP_POLL_INTERVAL);
     }
   }
 }

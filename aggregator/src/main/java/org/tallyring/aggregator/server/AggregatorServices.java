@@ -35,14 +35,14 @@ import org.tallyring.client.loop.EventLoop;
 import org.tallyring.client.loop.NetworkLoop;
 
 /**
- * What an aggregator knows and answers, for a server that lets callers in. {@link AggregatorServer}
- * is the usual one. Thread-safe.
+ * Wires together an aggregator's state and services. A server, usually {@link AggregatorServer},
+ * exposes them and authenticates the callers. Thread-safe.
  */
 public final class AggregatorServices implements AutoCloseable {
 
   /**
-   * From here on gRPC keeps a connection that has no calls. A shard of this process may get none
-   * for long, and may have no room for a new connection then.
+   * An idle timeout this long disables gRPC's idle mode. An in-process shard may get no calls for a
+   * long time, and may then be at its connection limit.
    */
   private static final long NEVER_IDLE_DAYS = 30;
 
@@ -50,7 +50,7 @@ public final class AggregatorServices implements AutoCloseable {
   private final EventLoop loop;
   private final SeededCluster cluster;
   private final ShardCalls calls;
-  private final CollectedRankings holdings;
+  private final CollectedRankings collected;
   private final NamespaceDirectory namespaces;
   private final Collector collector;
   private final DefinitionChanges changes;
@@ -70,16 +70,16 @@ public final class AggregatorServices implements AutoCloseable {
                         .intercept(new CallerPropagation())),
             loop);
     calls = new ShardCalls(cluster);
-    holdings = new CollectedRankings(System::nanoTime);
-    OpenRankings rankings = new OpenRankings(holdings);
+    collected = new CollectedRankings(System::nanoTime);
+    OpenRankings rankings = new OpenRankings(collected);
     namespaces = new NamespaceDirectory(calls, loop);
     collector =
         new Collector(
             cluster,
             calls,
-            holdings,
+            collected,
             rankings,
-            new CollectorMetrics(config.metrics(), holdings, config.clock()),
+            new CollectorMetrics(config.metrics(), collected, config.clock()),
             loop);
     namespaces.start();
     collector.start();
@@ -88,7 +88,7 @@ public final class AggregatorServices implements AutoCloseable {
         new Queries(
             config.clock(),
             namespaces,
-            holdings,
+            collected,
             rankings,
             calls,
             new ClusterScans(cluster, calls, loop),
@@ -97,12 +97,12 @@ public final class AggregatorServices implements AutoCloseable {
     watches = new QueryWatches(queries, loop);
   }
 
-  /** Begins to look for the cluster and to collect; the host and port are not used. */
+  /** Starts discovery and collection. The configured host and port are not used. */
   public static AggregatorServices start(AggregatorConfig config) {
     return new AggregatorServices(config);
   }
 
-  /** The services that are called over gRPC. */
+  /** Returns the gRPC services. */
   public List<BindableService> overGrpc() {
     return List.of(
         new QueryService(queries, watches),
@@ -112,9 +112,8 @@ public final class AggregatorServices implements AutoCloseable {
         new TopologyService(cluster));
   }
 
-  /** Adds the services that are called over plain HTTP. */
   void addRest(
-      ServerBuilder server, InFlightCalls underWay, OpenStreams streams, DeniedCallLog denials) {
+      ServerBuilder server, InFlightCalls inFlight, OpenStreams streams, DeniedCallLog denials) {
     RestServices.addTo(
         server,
         queries,
@@ -123,22 +122,22 @@ public final class AggregatorServices implements AutoCloseable {
         changes,
         calls,
         cluster,
-        holdings,
+        collected,
         config.metrics(),
         config.sites(),
         config.security().gate(),
-        underWay,
+        inFlight,
         streams,
         denials);
   }
 
-  /** Looks for the cluster at once, since one of its shards has just started. */
+  /** Retries discovery immediately. Call it when a seed shard has just started. */
   public void lookNow() {
     cluster.lookNow();
   }
 
   void meet(String address, InProcessShard shard) {
-    collector.meet(address, shard);
+    collector.addInProcessShard(address, shard);
   }
 
   /** Completes when the topology is known and a collection has covered every range. */
@@ -146,12 +145,12 @@ public final class AggregatorServices implements AutoCloseable {
     return collector.complete();
   }
 
-  /** Runs a task later, on the loop that all of them share; it must not block. */
+  /** Schedules a task on the shared event loop. The task must not block. */
   void schedule(Runnable task, Duration delay) {
     loop.schedule(task, delay);
   }
 
-  /** Ends the collecting. Who asks after that has no answer. */
+  /** Stops collection and closes the channels to the shards. Later requests are not served. */
   @Override
   public void close() {
     collector.close();

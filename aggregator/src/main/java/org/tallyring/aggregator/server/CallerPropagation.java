@@ -17,8 +17,8 @@ import org.tallyring.access.RpcPermissions;
 import org.tallyring.aggregator.web.RestAuthorizer;
 
 /**
- * Tells a shard for whom a change is made, which its audit log is to have. To the shard it is this
- * server that calls.
+ * Passes the original caller of an admin call to the shard for its audit log. Otherwise the shard
+ * would see only the aggregator.
  */
 final class CallerPropagation implements ClientInterceptor {
 
@@ -26,8 +26,8 @@ final class CallerPropagation implements ClientInterceptor {
   public <Q, R> ClientCall<Q, R> interceptCall(
       MethodDescriptor<Q, R> method, CallOptions options, Channel next) {
 
-    RequiredPermission need = RpcPermissions.of(method.getFullMethodName());
-    CallContext caller = need != null && need.role() == Role.ADMIN ? caller() : null;
+    RequiredPermission permission = RpcPermissions.of(method.getFullMethodName());
+    CallContext caller = permission != null && permission.role() == Role.ADMIN ? caller() : null;
     if (caller == null) {
       return next.newCall(method, options);
     }
@@ -51,13 +51,13 @@ final class CallerPropagation implements ClientInterceptor {
   }
 
   private static @Nullable CallContext caller() {
-    CallContext overGrpc = CallContext.current();
+    CallContext grpcCaller = CallContext.current();
     ServiceRequestContext request = ServiceRequestContext.currentOrNull();
     if (request == null) {
-      return overGrpc;
+      return grpcCaller;
     }
     return new CallContext(
-        overGrpc == null ? RestAuthorizer.callerOf(request).name() : overGrpc.caller(),
+        grpcCaller == null ? RestAuthorizer.callerOf(request).name() : grpcCaller.caller(),
         request.clientAddress().getHostAddress());
   }
 }

@@ -60,7 +60,7 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
     streams.endAll();
   }
 
-  /** Returns a future that completes when the last response has been written. */
+  /** Rejects new calls. The future completes when the last response has been written. */
   CompletableFuture<Void> rejectNewCalls() {
     rejecting = true;
     if (inFlight.get() == 0) {

@@ -16,8 +16,8 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Adds to what {@code /healthz} says what the rest of the process warns of, as {@code warning}. The
- * status stays: whoever restarts a process for it would lose time and gain nothing.
+ * Adds the process's warnings to the {@code /healthz} response, as {@code warning}. The status is
+ * unchanged, because a restart would not fix them.
  */
 final class HealthWarning implements DecoratingHttpServiceFunction {
 
@@ -36,18 +36,19 @@ final class HealthWarning implements DecoratingHttpServiceFunction {
     Optional<String> text = warning.get();
     return text.isEmpty()
         ? response
-        : HttpResponse.of(response.aggregate().thenApply(said -> with(said, text.get())));
+        : HttpResponse.of(
+            response.aggregate().thenApply(original -> withWarning(original, text.get())));
   }
 
-  private static HttpResponse with(AggregatedHttpResponse said, String text) {
+  private static HttpResponse withWarning(AggregatedHttpResponse original, String text) {
     try {
-      JsonNode document = MAPPER.readTree(said.content().array());
+      JsonNode document = MAPPER.readTree(original.content().array());
       if (!(document instanceof ObjectNode fields)) {
-        return said.toHttpResponse();
+        return original.toHttpResponse();
       }
       return HttpResponse.of(
-          said.status(),
-          said.contentType(),
+          original.status(),
+          original.contentType(),
           HttpData.wrap(MAPPER.writeValueAsBytes(fields.put("warning", text))));
     } catch (IOException unreadable) {
       throw new UncheckedIOException(unreadable);

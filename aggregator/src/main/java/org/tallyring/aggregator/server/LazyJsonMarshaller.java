@@ -9,9 +9,8 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The messages of a service as JSON, for who calls gRPC with it. What translates them is generated
- * at the first such call: for all services it takes a sixth of a start, and few callers use JSON.
- * Thread-safe.
+ * Creates a service's gRPC JSON marshaller on first use. Creating all of them eagerly takes about
+ * 17% of startup time, and few clients use JSON. Thread-safe.
  */
 final class LazyJsonMarshaller implements GrpcJsonMarshaller {
 

@@ -13,7 +13,7 @@ import java.util.concurrent.Executor;
  * Defers {@code onReady} of the reflection service to the next turn of the event loop.
  *
  * <p>Armeria may call it from within {@code sendMessage}. The service then responds to its current
- * request again, and the client takes the copy for the response to its next request.
+ * request again, and the client mistakes the duplicate for the response to its next request.
  */
 final class ReflectionReadyDeferral implements ServerInterceptor {
   @Override

@@ -18,17 +18,19 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Which pages in a browser may use this server besides its own. A browser lets any page send
- * requests to any server, the one on its user's machine too, and only says where they come from. So
- * whatever changes something is refused to pages of other sites, unless these are configured; they
- * may read the answers then, too. Programs say nothing of the kind and notice nothing.
+ * Protects against cross-site request forgery, and configures CORS.
+ *
+ * <p>A browser lets any page send requests to any server, including localhost, and only reports
+ * their origin. So state-changing requests from other origins are rejected unless the origin is
+ * allowed. Allowed origins may also read responses. Other clients send no origin, and are
+ * unaffected.
  */
 final class AllowedOrigins extends SimpleDecoratingHttpService {
 
-  private static final Set<HttpMethod> HARMLESS =
+  private static final Set<HttpMethod> SAFE_METHODS =
       Set.of(HttpMethod.GET, HttpMethod.HEAD, HttpMethod.OPTIONS);
   private static final String FETCH_SITE = "sec-fetch-site";
-  private static final Duration KNOWN_FOR = Duration.ofMinutes(10);
+  private static final Duration PREFLIGHT_MAX_AGE = Duration.ofMinutes(10);
 
   private final Set<String> allowed;
 
@@ -38,9 +40,9 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
   }
 
   /**
-   * Guards a server that is being built.
+   * Installs the decorators on a server.
    *
-   * @param allowed sites as a browser names them, {@code https://shop.example}
+   * @param allowed origins, such as {@code https://shop.example}
    */
   static void guard(ServerBuilder server, Set<String> allowed) {
     server.decorator(service -> new AllowedOrigins(service, allowed));
@@ -54,21 +56,21 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
                   HttpMethod.PATCH,
                   HttpMethod.DELETE)
               .allowRequestHeaders(
-                  // A cookie of this site is not sent from theirs.
+                  // The session cookie is not sent with cross-site requests.
                   HttpHeaderNames.AUTHORIZATION,
                   HttpHeaderNames.CONTENT_TYPE,
                   HttpHeaderNames.IF_NONE_MATCH,
                   TopKStreamResource.LAST_EVENT_ID,
                   EventsDocument.REQUEST_ID_HEADER)
               .exposeHeaders(HttpHeaderNames.ETAG, HttpHeaderNames.RETRY_AFTER)
-              .maxAge(KNOWN_FOR)
+              .maxAge(PREFLIGHT_MAX_AGE)
               .newDecorator());
     }
   }
 
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
-    if (!HARMLESS.contains(request.method()) && isForeign(request.headers())) {
+    if (!SAFE_METHODS.contains(request.method()) && isForbiddenOrigin(request.headers())) {
       throw Errors.of(
           Status.Code.PERMISSION_DENIED,
           ErrorReason.ERROR_REASON_FOREIGN_SITE,
@@ -79,19 +81,19 @@ final class AllowedOrigins extends SimpleDecoratingHttpService {
     return unwrap().serve(context, request);
   }
 
-  private boolean isForeign(RequestHeaders headers) {
+  private boolean isForbiddenOrigin(RequestHeaders headers) {
     String origin = headers.get(HttpHeaderNames.ORIGIN, "");
     if (allowed.contains(origin)) {
       return false;
     }
     String site = headers.get(FETCH_SITE, "");
-    // "none" is the user's own doing: an address typed in, a bookmark.
+    // "none" marks a user-initiated request, such as a typed URL or a bookmark.
     return site.isEmpty()
-        ? !origin.isEmpty() && !isOwn(origin, headers.authority())
+        ? !origin.isEmpty() && !isSameOrigin(origin, headers.authority())
         : !(site.equals("same-origin") || site.equals("none"));
   }
 
-  private static boolean isOwn(String origin, @Nullable String authority) {
+  private static boolean isSameOrigin(String origin, @Nullable String authority) {
     int host = origin.indexOf("://");
     return host >= 0 && origin.substring(host + 3).equalsIgnoreCase(authority);
   }

@@ -15,7 +15,7 @@ import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ListBookiesRequest;
 import org.tallyring.proto.v1.RemoveBookieRequest;
 
-/** Who keeps the journals. */
+/** The routes that list and decommission bookies. */
 final class BookiesResource {
 
   private final ShardCalls calls;
@@ -24,7 +24,7 @@ final class BookiesResource {
     this.calls = calls;
   }
 
-  /** The bookies, those included that have gone and were not removed. */
+  /** Lists the bookies, including those that are down but not decommissioned. */
   @Get("/v1/bookies")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
@@ -35,10 +35,10 @@ final class BookiesResource {
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
         .thenApply(
-            answer -> {
+            response -> {
               ObjectNode document = Json.object();
               ArrayNode rows = document.putArray("bookies");
-              for (Bookie bookie : answer.getBookiesList()) {
+              for (Bookie bookie : response.getBookiesList()) {
                 rows.addObject()
                     .put("bookie", bookie.getId())
                     .put("address", bookie.getAddress())
@@ -49,7 +49,7 @@ final class BookiesResource {
             });
   }
 
-  /** Forgets one that has gone, unless something has yet to be copied; then that is the answer. */
+  /** Decommissions a bookie that is down, or reports how many ledgers still need re-replication. */
   @Delete("/v1/bookies/{bookie}")
   public CompletableFuture<HttpResponse> remove(
       ServiceRequestContext context, @Param("bookie") String bookie) {
@@ -61,13 +61,13 @@ final class BookiesResource {
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
         .thenApply(
-            answer ->
+            response ->
                 parameters
                     .reply()
                     .with(
                         Json.object()
                             .put("bookie", bookie)
-                            .put("ledgers_left", answer.getLedgersLeft())
-                            .put("removed", answer.getLedgersLeft() == 0)));
+                            .put("ledgers_left", response.getLedgersLeft())
+                            .put("removed", response.getLedgersLeft() == 0)));
   }
 }

@@ -22,7 +22,7 @@ import org.tallyring.proto.v1.RangeStatus;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 
-/** The cluster and the aggregator's view of it. */
+/** The routes for the topology, range statistics and health probes. */
 final class ClusterResource {
 
   private final Cluster cluster;
@@ -122,7 +122,8 @@ final class ClusterResource {
   }
 
   /**
-   * Returns 200 while any query can be served, so that a write outage leaves it in a load balancer.
+   * Returns 200 while any query can be served, so that a write outage does not remove the
+   * aggregator from a load balancer.
    */
   @Get("/healthz")
   public HttpResponse health(ServiceRequestContext context) {

@@ -7,12 +7,12 @@ import com.linecorp.armeria.server.encoding.EncodingService;
 import java.util.List;
 
 /**
- * Packs answers for those who say that they can unpack them. Streams of events are left alone: a
- * packer waits until it has enough.
+ * Compresses responses with gzip if the client accepts it. Event streams are excluded, because the
+ * compressor would buffer their events.
  */
 final class Compression {
 
-  private static final List<MediaType> PACKED =
+  private static final List<MediaType> COMPRESSIBLE_TYPES =
       List.of(
           MediaType.JSON,
           MediaType.HTML_UTF_8.withoutParameters(),
@@ -22,11 +22,10 @@ final class Compression {
 
   private Compression() {}
 
-  /** The same service, packing what it answers with. */
   static HttpService of(HttpService service) {
     return EncodingService.builder()
         .encoderFactories(StreamEncoderFactories.GZIP)
-        .encodableContentTypes(type -> PACKED.contains(type.withoutParameters()))
+        .encodableContentTypes(type -> COMPRESSIBLE_TYPES.contains(type.withoutParameters()))
         .newDecorator()
         .apply(service);
   }

@@ -23,7 +23,7 @@ import org.tallyring.proto.v1.DeleteMetricResponse;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
 import org.tallyring.proto.v1.UpdateNamespaceResponse;
 
-/** The routes that change what a namespace has counted. */
+/** The routes that delete keys and metrics, add labels and update a namespace. */
 final class CorrectionsResource {
 
   private static final String DRY_RUN = "dry_run";

@@ -28,12 +28,12 @@ import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.proto.v1.UpdateNamespaceRequest;
 
 /**
- * Namespaces and metrics as documents: what is answered can be sent to define another one. What the
- * bounds of parameters are, the shards say.
+ * Converts namespace and metric definitions to and from JSON. A response is a valid request body
+ * for creating another one. The shards validate the bounds of the parameters.
  */
 final class DefinitionDocument {
 
-  /** The limits that a namespace can have. */
+  /** The field names of the namespace limits. */
   static final List<String> LIMITS =
       Arrays.stream(NamespaceLimit.values()).map(NamespaceLimit::text).toList();
 
@@ -45,13 +45,13 @@ final class DefinitionDocument {
   static final List<String> DURATIONS =
       List.of("lateness", "retention", "event_id_horizon", "key_ttl");
 
-  /** The fields of a namespace; what it uses is not heeded when another one is defined. */
+  /** The fields of a namespace. {@code used} is ignored in requests. */
   static final List<String> NAMESPACE =
       Stream.of(List.of("name", "metrics", "time_zone"), DURATIONS, List.of(USED), LIMITS)
           .flatMap(List::stream)
           .toList();
 
-  /** The fields of a way of counting. */
+  /** The fields of a strategy. */
   static final List<String> STRATEGY =
       List.of("strategy", "bucket", "horizon", "base", "map_size", "log2_registers");
 
@@ -66,7 +66,6 @@ final class DefinitionDocument {
 
   private DefinitionDocument() {}
 
-  /** Adds what a namespace is. */
   static void write(ObjectNode document, NamespaceDefinition namespace) {
     document.put("name", namespace.getName());
     ArrayNode metrics = document.putArray("metrics");
@@ -87,18 +86,18 @@ final class DefinitionDocument {
     }
   }
 
-  /** Adds what a namespace uses of the limits that it has. */
-  static void writeUse(
+  /** Writes the current usage for each limit that is set. */
+  static void writeUsage(
       ObjectNode document, NamespaceDefinition namespace, GetNamespaceUseResponse used) {
-    ObjectNode uses = document.putObject(USED);
+    ObjectNode usage = document.putObject(USED);
     for (NamespaceLimit limit : NamespaceLimit.values()) {
       if (limit.isSet(namespace.getLimits())) {
-        uses.put(limit.text(), limit.useIn(used));
+        usage.put(limit.text(), limit.useIn(used));
       }
     }
   }
 
-  /** The limits that a body has as numbers. */
+  /** Returns the limits that the body sets to a number. */
   static NamespaceLimits limits(RequestBody body) {
     NamespaceLimits.Builder limits = NamespaceLimits.newBuilder();
     for (NamespaceLimit limit : NamespaceLimit.values()) {
@@ -112,7 +111,7 @@ final class DefinitionDocument {
     return limits.build();
   }
 
-  /** The names of the limits that are to be none. */
+  /** Returns the names of the limits that the body sets to {@code "none"}. */
   static List<String> removedLimits(RequestBody body) {
     return Arrays.stream(NamespaceLimit.values())
         .filter(limit -> !isLimited(body, limit))
@@ -125,7 +124,7 @@ final class DefinitionDocument {
     return value == null || !NONE.equals(value.textValue());
   }
 
-  /** Adds how a metric counts, with the parameters that its definition has. */
+  /** Writes a metric with its strategy. Unset parameters are omitted. */
   static void write(ObjectNode document, MetricDefinition metric) {
     document.put("name", metric.getName());
     switch (metric.getStrategyCase()) {
@@ -169,7 +168,6 @@ final class DefinitionDocument {
     }
   }
 
-  /** The namespace that a body defines. */
   static NamespaceDefinition namespace(RequestBody body) {
     NamespaceDefinition.Builder namespace =
         NamespaceDefinition.newBuilder().setName(body.required("name"));
@@ -196,7 +194,7 @@ final class DefinitionDocument {
     return namespace.build();
   }
 
-  /** The durations that a body has. */
+  /** Parses the {@link #DURATIONS} fields that are present. */
   static UpdateNamespaceRequest.Builder update(RequestBody body) {
     UpdateNamespaceRequest.Builder update = UpdateNamespaceRequest.newBuilder();
     Long lateness = body.millis("lateness");
@@ -222,12 +220,12 @@ final class DefinitionDocument {
     return update;
   }
 
-  /** The metric that a body defines, name included. */
+  /** Parses a complete metric definition, including its name. */
   static MetricDefinition metric(RequestBody body) {
     MetricDefinition.Builder metric =
         metric(body, body.required("name"), body.text("strategy")).toBuilder()
             .addAllLabels(labels(body));
-    int scale = Objects.requireNonNullElse(body.smallNumber("scale"), 0);
+    int scale = Objects.requireNonNullElse(body.int32("scale"), 0);
     if (scale < 0 || scale > Decimals.MAX_SCALE) {
       throw RequestBody.bad("scale", scale + " (expected: 0 to " + Decimals.MAX_SCALE + ")");
     }
@@ -238,7 +236,7 @@ final class DefinitionDocument {
     return metric.setScale(scale).build();
   }
 
-  /** The names of a metric's labels: an array, or a text with commas as on the command line. */
+  /** Parses label names from an array or, as in the CLI, a comma-separated string. */
   private static List<String> labels(RequestBody body) {
     JsonNode value = body.value("labels");
     if (value == null) {
@@ -258,17 +256,17 @@ final class DefinitionDocument {
   }
 
   /**
-   * The metric that a body defines.
+   * Parses a metric's strategy parameters.
    *
-   * @param strategy null for the default one
+   * @param strategy null for the default
    */
   static MetricDefinition metric(RequestBody body, String name, @Nullable String strategy) {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName(name);
-    refuseUnless("fixed_window", strategy, "bucket", body);
-    refuseUnless("sliding_window", strategy, "horizon", body);
-    refuseUnless("morris", strategy, "base", body);
-    refuseUnless("heavy_hitters", strategy, "map_size", body);
-    refuseUnless("distinct", strategy, "log2_registers", body);
+    requireStrategyForField("fixed_window", strategy, "bucket", body);
+    requireStrategyForField("sliding_window", strategy, "horizon", body);
+    requireStrategyForField("morris", strategy, "base", body);
+    requireStrategyForField("heavy_hitters", strategy, "map_size", body);
+    requireStrategyForField("distinct", strategy, "log2_registers", body);
     if (strategy == null) {
       return metric.build();
     }
@@ -282,7 +280,7 @@ final class DefinitionDocument {
     };
   }
 
-  /** The metric that a body gives another strategy, which must be said. */
+  /** Parses the body of a strategy swap, in which {@code strategy} is required. */
   static MetricDefinition swapped(RequestBody body, String name) {
     String strategy = body.text("strategy");
     if (strategy == null) {
@@ -312,23 +310,23 @@ final class DefinitionDocument {
   }
 
   private static HeavyHitters heavyHitters(RequestBody body) {
-    Integer mapSize = body.smallNumber("map_size");
+    Integer mapSize = body.int32("map_size");
     return mapSize == null
         ? HeavyHitters.getDefaultInstance()
         : HeavyHitters.newBuilder().setMaxMapSize(mapSize).build();
   }
 
   private static Distinct distinct(RequestBody body) {
-    Integer log2Registers = body.smallNumber("log2_registers");
+    Integer log2Registers = body.int32("log2_registers");
     return log2Registers == null
         ? Distinct.getDefaultInstance()
         : Distinct.newBuilder().setLog2Registers(log2Registers).build();
   }
 
-  private static void refuseUnless(
-      String wanted, @Nullable String strategy, String field, RequestBody body) {
-    if (body.value(field) != null && !wanted.equals(strategy)) {
-      throw RequestBody.bad(field, "requires the strategy " + wanted);
+  private static void requireStrategyForField(
+      String owningStrategy, @Nullable String strategy, String field, RequestBody body) {
+    if (body.value(field) != null && !owningStrategy.equals(strategy)) {
+      throw RequestBody.bad(field, "requires the strategy " + owningStrategy);
     }
   }
 

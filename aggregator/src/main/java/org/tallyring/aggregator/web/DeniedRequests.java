@@ -40,7 +40,7 @@ final class DeniedRequests implements DecoratingHttpServiceFunction {
   private String caller(ServiceRequestContext context) {
     Caller known = RestAuthorizer.callerOf(context);
     return known.equals(Caller.ANYBODY)
-        ? log.callerOf(RestAuthorizer.shown(context.request().headers()), context.sslSession())
+        ? log.callerOf(RestAuthorizer.credential(context.request().headers()), context.sslSession())
         : known.name();
   }
 

@@ -22,22 +22,22 @@ import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 
 /**
- * One who reads events over HTTP, from the shard that tells them. The shard is asked for the next
- * message when the reader has taken the one before.
+ * Relays a shard's events to one HTTP client as server-sent events. The next message is requested
+ * from the shard only after the client has consumed the previous one.
  *
- * <p>The id of an event is the token with which a reader goes on after it. A message of the shard
- * has one token for all its events, so it is the id of the last: who connects again in between is
- * told some of them twice, with the same range and number.
+ * <p>An SSE id is a resume token. A shard's message has one token for all its events, so only the
+ * last event carries it. A client that reconnects in mid-message receives duplicates, with the same
+ * range and number.
  */
 final class EventStream implements ClientResponseObserver<WatchEventsRequest, WatchEventsResponse> {
 
-  /** How often a silent stream shows that it is alive: proxies cut off what says nothing. */
+  /** Proxies close idle connections, so a heartbeat is sent at this interval. */
   private static final long HEARTBEAT_SECONDS = 15;
 
   private static final HttpData HEARTBEAT = HttpData.ofUtf8(": still here\n\n");
 
   private final HttpResponseWriter response = HttpResponse.streaming();
-  private final CompletableFuture<HttpResponse> begun = new CompletableFuture<>();
+  private final CompletableFuture<HttpResponse> started = new CompletableFuture<>();
   private final ScheduledExecutorService timer;
   private final Reply reply;
   private @Nullable ClientCallStreamObserver<WatchEventsRequest> shard;
@@ -47,9 +47,9 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
     this.reply = reply;
   }
 
-  /** The response, once the shard has agreed; its refusal otherwise. */
-  CompletableFuture<HttpResponse> begun() {
-    return begun;
+  /** Completes with the response when the shard accepts the watch, or fails with its error. */
+  CompletableFuture<HttpResponse> started() {
+    return started;
   }
 
   /** Ends the response, which cancels the watch at the shard. */
@@ -69,13 +69,13 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
 
   @Override
   public void onNext(WatchEventsResponse message) {
-    if (!begun.isDone()) {
+    if (!started.isDone()) {
       response.write(TopKStreamResource.STREAM);
       ScheduledFuture<?> heartbeat =
           timer.scheduleAtFixedRate(
-              this::showLife, HEARTBEAT_SECONDS, HEARTBEAT_SECONDS, TimeUnit.SECONDS);
+              this::sendHeartbeat, HEARTBEAT_SECONDS, HEARTBEAT_SECONDS, TimeUnit.SECONDS);
       var unused = response.whenComplete().whenComplete((done, failure) -> heartbeat.cancel(false));
-      begun.complete(response);
+      started.complete(response);
     }
     List<Map<String, Object>> events = new ArrayList<>();
     message.getGapsList().forEach(gap -> events.add(EventText.fields(gap)));
@@ -92,30 +92,30 @@ final class EventStream implements ClientResponseObserver<WatchEventsRequest, Wa
           .append("\n\n");
     }
     if (events.isEmpty() && !message.getResumeToken().isEmpty()) {
-      // Without data it is no event, but the reader keeps the id.
+      // Without data, no event is dispatched, but the client still stores the id.
       text.append("id: ").append(message.getResumeToken()).append("\n\n");
     }
     if (text.length() == 0 || response.tryWrite(HttpData.ofUtf8(text.toString()))) {
-      var unused = response.whenConsumed().thenRun(this::askForMore);
+      var unused = response.whenConsumed().thenRun(this::requestNext);
     }
   }
 
-  private void showLife() {
-    // False once the reader has gone, which ends this timer anyway.
+  private void sendHeartbeat() {
+    // Returns false after the client disconnects, which also cancels this timer.
     boolean unused = response.tryWrite(HEARTBEAT);
   }
 
-  private void askForMore() {
+  private void requestNext() {
     ClientCallStreamObserver<WatchEventsRequest> call = shard;
     if (call != null) {
       call.request(1);
     }
   }
 
-  /** A reader whose stream ends connects again, to another shard if need be. */
+  /** Closes the stream. The client then reconnects, possibly through another shard. */
   @Override
   public void onError(Throwable failure) {
-    begun.completeExceptionally(Errors.fromProto(Errors.toProto(failure)));
+    started.completeExceptionally(Errors.fromProto(Errors.toProto(failure)));
     response.close();
   }
 

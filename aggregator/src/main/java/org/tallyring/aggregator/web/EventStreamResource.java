@@ -13,7 +13,7 @@ import org.tallyring.proto.v1.AdminServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.WatchEventsRequest;
 
-/** What happens in the ranges, as server-sent events. */
+/** Streams the events of {@code WatchEvents} as server-sent events. */
 final class EventStreamResource {
 
   private static final List<String> PARAMETERS =
@@ -29,14 +29,14 @@ final class EventStreamResource {
     this.calls = calls;
   }
 
-  /** Events from now on, or from where an earlier stream ended. */
+  /** Streams new events, or resumes an earlier stream. */
   @Get("/v1/events")
   public CompletableFuture<HttpResponse> events(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, PARAMETERS);
     WatchEventsRequest.Builder request =
         WatchEventsRequest.newBuilder()
             .setNamespace(parameters.text("namespace", ""))
-            // A browser that connects again knows better than the address that it began with.
+            // When a browser reconnects, its header is newer than the token in the URL.
             .setResumeToken(
                 context
                     .request()
@@ -62,7 +62,7 @@ final class EventStreamResource {
     EventStream stream = new EventStream(context.eventLoop(), parameters.reply());
     AdminServiceGrpc.newStub(cluster.channel(address)).watchEvents(request.build(), stream);
     return stream
-        .begun()
+        .started()
         .thenApply(
             response -> {
               lifetime.limit(context, stream::close);
@@ -78,7 +78,7 @@ final class EventStreamResource {
     }
   }
 
-  private static RuntimeException bad(String name, String what) {
-    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + what);
+  private static RuntimeException bad(String name, String problem) {
+    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + problem);
   }
 }

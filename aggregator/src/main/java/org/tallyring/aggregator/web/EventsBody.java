@@ -17,24 +17,23 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * The JSON objects that a request carries: one, an array, or one after the other, packed by gzip or
- * not. A CloudEvent whose attributes are in headers becomes the object that it is in a body.
+ * The JSON objects in a request body: one object, an array or a sequence, optionally gzipped. A
+ * binary-mode CloudEvent is converted to its JSON format.
  *
  * @param objects at least one
- * @param alone whether the body is one object, which may say more than one of many
+ * @param alone whether the body is a single object, which may also have a {@code request_id}
  */
 record EventsBody(List<JsonNode> objects, boolean alone) {
 
-  /** The most events of a request. */
   private static final int MAX_EVENTS = 10_000;
 
   /**
-   * Reads the body of a request.
+   * Parses a request body.
    *
-   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if it has another form
+   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if it is malformed
    */
   static EventsBody of(AggregatedHttpRequest request) {
-    byte[] bytes = unpack(request);
+    byte[] bytes = decompress(request);
     boolean binaryMode = request.headers().contains("ce-specversion");
     List<JsonNode> objects;
     try {
@@ -70,8 +69,8 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
     return new EventsBody(objects, alone);
   }
 
-  /** What is packed may hold a thousand times as much, so it is read no further than it may go. */
-  private static byte[] unpack(AggregatedHttpRequest request) {
+  /** Stops reading at the body size limit, because gzip data can expand 1,000-fold. */
+  private static byte[] decompress(AggregatedHttpRequest request) {
     byte[] bytes = request.content().array();
     String encoding = request.headers().get(HttpHeaderNames.CONTENT_ENCODING, "identity");
     switch (encoding.strip().toLowerCase(Locale.ROOT)) {
@@ -79,13 +78,13 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
         return bytes;
       }
       case "gzip", "x-gzip" -> {
-        try (GZIPInputStream packed = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
-          byte[] unpacked = packed.readNBytes(RestServices.MAX_BODY_BYTES + 1);
-          if (unpacked.length > RestServices.MAX_BODY_BYTES) {
+        try (GZIPInputStream gzip = new GZIPInputStream(new ByteArrayInputStream(bytes))) {
+          byte[] decompressed = gzip.readNBytes(RestServices.MAX_BODY_BYTES + 1);
+          if (decompressed.length > RestServices.MAX_BODY_BYTES) {
             throw HttpStatusException.of(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
           }
-          return unpacked;
-        } catch (IOException damaged) {
+          return decompressed;
+        } catch (IOException corrupt) {
           throw bad(
               ErrorReason.ERROR_REASON_BAD_PARAMETER,
               "body",
@@ -100,13 +99,13 @@ record EventsBody(List<JsonNode> objects, boolean alone) {
     }
   }
 
-  private static RuntimeException bad(ErrorReason reason, String field, String what) {
+  private static RuntimeException bad(ErrorReason reason, String field, String problem) {
     String rule =
-        what.contains("expected")
+        problem.contains("expected")
             ? ""
             : " (expected: an event "
                 + EventsDocument.FORM
                 + ", an array of them, or one per line)";
-    return Errors.invalid(reason, field, field + ": " + what + rule);
+    return Errors.invalid(reason, field, field + ": " + problem + rule);
   }
 }

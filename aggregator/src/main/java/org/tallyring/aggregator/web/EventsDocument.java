@@ -30,28 +30,28 @@ import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * What people send to record increments: an event {@code {key, metric, delta?, time?, user?,
- * event_id?}} or an array of them. A lone event may carry its {@code request_id}; for an array it
- * goes into a header.
+ * Parses the JSON format for increments: an event {@code {key, metric, delta?, time?, user?,
+ * event_id?, labels?}} or an array of them. A single event may carry a {@code request_id}; an array
+ * needs the header.
  *
- * <p>Everything is checked before anything is sent on, and a field that nobody expects is refused.
+ * <p>All events are validated before any is forwarded. Unknown fields are rejected.
  */
 final class EventsDocument {
 
-  /** The header that makes a request repeatable: a UUID, random and new for each request. */
+  /** The header with the request's idempotency key: a new random UUID for each request. */
   static final String REQUEST_ID_HEADER = "tallyring-request-id";
 
   private static final String FIELDS = "key, metric, delta, time, user, event_id, labels";
 
-  private static final double EXACT_DOUBLES = 1L << 53;
+  private static final double EXACT_DOUBLE_LIMIT = 1L << 53;
 
-  /** What an event looks like, for messages. */
+  /** The fields of an event, for error messages. */
   static final String FORM = "{" + FIELDS + "}";
 
   private static final Pattern UUID_TEXT =
       Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
-  /** ISO-8601, with a blank for the T and other spellings of an offset, as many databases write. */
+  /** ISO-8601, also with a space for the T and the offset formats that many databases write. */
   private static final DateTimeFormatter TIME =
       new DateTimeFormatterBuilder()
           .parseCaseInsensitive()
@@ -61,15 +61,15 @@ final class EventsDocument {
           .appendPattern("[ ][XXXXX][XX][X]['UTC']['GMT']")
           .parseDefaulting(ChronoField.OFFSET_SECONDS, 0)
           .toFormatter(Locale.ROOT)
-          // Otherwise the 30th of February would be the 28th.
+          // Otherwise February 30 would be parsed as February 28.
           .withResolverStyle(ResolverStyle.STRICT);
 
   private EventsDocument() {}
 
   /**
-   * The request that objects mean.
+   * Converts the events to a request.
    *
-   * @param requestId what makes it repeatable, unless a lone event says so; null for nothing
+   * @param requestId the idempotency key from the header; null if absent
    * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT, naming the event and the field
    */
   static RecordRequest read(String namespace, @Nullable String requestId, EventsBody body) {
@@ -109,11 +109,11 @@ final class EventsDocument {
         .setNamespace(namespace)
         .setOutcomesByRow(true)
         .setMajorUnits(true)
-        // Numbers are looked at here, and a text has no unit to mistake.
+        // Numeric times are checked for a wrong unit here, and strings are unambiguous.
         .setAllowEarly1970(true);
   }
 
-  /** One event; {@code at} names it in messages. */
+  /** Parses one event. {@code at} is its position in error messages. */
   static Increment event(String at, JsonNode event, boolean alone) {
     if (!event.isObject()) {
       throw bad(
@@ -140,30 +140,30 @@ final class EventsDocument {
         Increment.newBuilder()
             .setKey(key(prefix + "key", event.get("key")))
             .setMetric(metric(prefix + "metric", event.get("metric")));
-    JsonNode delta = given(event, "delta");
+    JsonNode delta = optionalField(event, "delta");
     if (delta != null) {
       Decimals.setDelta(increment, delta(prefix + "delta", delta));
     }
-    JsonNode time = given(event, "time");
+    JsonNode time = optionalField(event, "time");
     if (time != null) {
       increment.setEventTimeMillis(time(prefix + "time", time));
     }
-    JsonNode user = given(event, "user");
+    JsonNode user = optionalField(event, "user");
     if (user != null) {
       increment.setUser(user(prefix + "user", user));
     }
-    JsonNode eventId = given(event, "event_id");
+    JsonNode eventId = optionalField(event, "event_id");
     if (eventId != null) {
       increment.setEventId(eventId(prefix + "event_id", eventId));
     }
-    JsonNode labels = given(event, "labels");
+    JsonNode labels = optionalField(event, "labels");
     if (labels != null) {
       increment.putAllLabels(labels(prefix + "labels", labels));
     }
     return increment.build();
   }
 
-  /** Values by the names of labels; numbers and truth values are taken as they are written. */
+  /** Parses label values by name. Numbers and booleans are converted to strings. */
   private static Map<String, String> labels(String field, JsonNode labels) {
     if (!labels.isObject()) {
       throw bad(
@@ -192,19 +192,19 @@ final class EventsDocument {
     return values;
   }
 
-  /** A field that may be left out, which many say with nothing or an empty text. */
-  private static @Nullable JsonNode given(JsonNode event, String name) {
+  /** Returns an optional field, or null if it is absent, null or an empty string. */
+  private static @Nullable JsonNode optionalField(JsonNode event, String name) {
     JsonNode value = event.get(name);
     return value == null || value.isNull() || (value.isTextual() && value.textValue().isEmpty())
         ? null
         : value;
   }
 
-  /** A number, however it is written: {@code 3}, {@code 3.0} and {@code "3"} are one. */
+  /** Parses a delta. {@code 3}, {@code 3.0} and {@code "3"} are equivalent. */
   private static BigDecimal delta(String field, JsonNode value) {
-    // A sender that writes such a number with a point has a double, which is exact up to there
-    // only.
-    boolean exact = !value.isFloatingPointNumber() || Math.abs(value.doubleValue()) < EXACT_DOUBLES;
+    // A floating-point literal probably comes from a double, which is exact only below 2^53.
+    boolean exact =
+        !value.isFloatingPointNumber() || Math.abs(value.doubleValue()) < EXACT_DOUBLE_LIMIT;
     return Decimals.parse(value.asText())
         .filter(
             delta -> exact && delta.signum() != 0 && delta.toBigInteger().bitLength() < Long.SIZE)
@@ -271,9 +271,9 @@ final class EventsDocument {
   }
 
   private static long time(String field, JsonNode value) {
-    boolean fits = value.isFloatingPointNumber() || value.isIntegralNumber();
-    if (fits && value.canConvertToLong()) {
-      // Some write whole numbers with a point, and some times with parts of a millisecond.
+    boolean isNumber = value.isFloatingPointNumber() || value.isIntegralNumber();
+    if (isNumber && value.canConvertToLong()) {
+      // Some senders write integers with a decimal point, or fractions of a millisecond.
       long number = value.longValue();
       String unit = EpochUnits.mistaken(number);
       if (unit != null) {
@@ -312,7 +312,7 @@ final class EventsDocument {
             + " \"2012-07-04T07:00:00Z\")");
   }
 
-  private static RuntimeException bad(ErrorReason reason, String field, String what) {
-    return Errors.invalid(reason, field, field + ": " + what);
+  private static RuntimeException bad(ErrorReason reason, String field, String problem) {
+    return Errors.invalid(reason, field, field + ": " + problem);
   }
 }

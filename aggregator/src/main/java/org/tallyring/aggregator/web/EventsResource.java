@@ -40,9 +40,9 @@ final class EventsResource {
   }
 
   /**
-   * Records one event or many, of this API or of other systems. An invalid event keeps all from
-   * being sent, except in Segment's format. After any other failure, the response says which are
-   * counted.
+   * Records one or more events, in the native or a third-party format. One invalid event fails the
+   * whole request, except in Segment's format. After any other failure, the response reports which
+   * events were counted.
    */
   @Post("/v1/namespaces/{namespace}/events")
   public CompletableFuture<HttpResponse> record(
@@ -57,8 +57,8 @@ final class EventsResource {
           namespace,
           new ForeignEvents(fields).read(events),
           ForeignEvents.isSegment(events.objects().get(0)));
-    } catch (StatusRuntimeException refused) {
-      return RecordedEvents.nothing(context, refused);
+    } catch (StatusRuntimeException rejection) {
+      return RecordedEvents.nothing(context, rejection);
     }
   }
 
@@ -81,8 +81,8 @@ final class EventsResource {
           context, authenticator.identify(authorization(request, key), context.sslSession()));
       RestAuthorizer.require(context, Role.WRITE, key.namespace());
       return record(context, key.namespace(), new ForeignEvents(fields).readSegment(body), true);
-    } catch (StatusRuntimeException refused) {
-      return RecordedEvents.nothing(context, refused);
+    } catch (StatusRuntimeException rejection) {
+      return RecordedEvents.nothing(context, rejection);
     }
   }
 
@@ -111,27 +111,27 @@ final class EventsResource {
     return basic.token() == null ? null : "Bearer " + basic.token();
   }
 
-  private static StatusRuntimeException badWriteKey(String what) {
+  private static StatusRuntimeException badWriteKey(String problem) {
     return Errors.invalid(
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
         "writeKey",
-        "writeKey: " + what + " (expected: NAMESPACE or NAMESPACE:TOKEN)");
+        "writeKey: " + problem + " (expected: NAMESPACE or NAMESPACE:TOKEN)");
   }
 
   private CompletableFuture<HttpResponse> record(
       ServiceRequestContext context, String namespace, SentEvents sent, boolean segment) {
-    if (sent.places().isEmpty()) {
+    if (sent.indexes().isEmpty()) {
       return RecordedEvents.of(context, RecordResponse.getDefaultInstance(), sent);
     }
     String requestId = context.request().headers().get(EventsDocument.REQUEST_ID_HEADER);
-    // A request id stands for one set of increments, so none can be taken out of it.
+    // A request id identifies a fixed set of increments, so invalid ones cannot be removed.
     CompletableFuture<RecordResponse> recorded =
         requestId == null && segment
             ? SegmentBatch.record(namespace, sent, request -> send(context, request))
                 .thenApply(this::meterRejections)
             : send(context, EventsDocument.read(namespace, requestId, sent.events()));
     return recorded
-        .thenCompose(answer -> RecordedEvents.of(context, answer, sent))
+        .thenCompose(response -> RecordedEvents.of(context, response, sent))
         .exceptionallyCompose(failure -> RecordedEvents.failure(context, failure));
   }
 

@@ -18,41 +18,40 @@ import org.tallyring.topology.name.EventIdRules;
 import org.tallyring.topology.name.MetricSpelling;
 
 /**
- * Makes events of this API of what other systems send: CloudEvents, the calls of Segment, and any
- * other object whose fields the request names.
+ * Converts third-party events to the native format: CloudEvents, Segment calls, and any object
+ * whose fields are mapped by query parameters.
  *
  * <table>
- *   <caption>Where things are, unless a parameter says another field</caption>
- *   <tr><th></th><th>CloudEvent</th><th>Segment's track</th></tr>
- *   <tr><td>key</td><td>subject</td><td>properties.product_id</td></tr>
- *   <tr><td>metric</td><td>type</td><td>event</td></tr>
- *   <tr><td>time</td><td>time</td><td>timestamp</td></tr>
- *   <tr><td>user</td><td></td><td>userId, else anonymousId</td></tr>
- *   <tr><td>event_id</td><td>id, within source</td><td>messageId</td></tr>
+ * <caption>Default source fields, which parameters override</caption>
+ * <tr><th></th><th>CloudEvent</th><th>Segment's track</th></tr>
+ * <tr><td>key</td><td>subject</td><td>properties.product_id</td></tr>
+ * <tr><td>metric</td><td>type</td><td>event</td></tr>
+ * <tr><td>time</td><td>time</td><td>timestamp</td></tr>
+ * <tr><td>user</td><td></td><td>userId, else anonymousId</td></tr>
+ * <tr><td>event_id</td><td>id, within source</td><td>messageId</td></tr>
  * </table>
  */
 final class ForeignEvents {
 
-  /** The parameters that name fields; {@code a.b} is field b of the object in field a. */
+  /** The parameters that map fields; {@code a.b} is field b of the object in field a. */
   static final List<String> PARAMETERS =
       List.of("key", "metric", "metric_column", "delta", "time", "user", "event_id");
 
-  /** What can be a time of today in some unit since 1970. */
-  private static final Pattern NUMBER = Pattern.compile("[0-9]{9,19}([.][0-9]{1,9})?");
+  /** Matches a plausible epoch timestamp in any unit from seconds to nanoseconds. */
+  private static final Pattern EPOCH_NUMBER = Pattern.compile("[0-9]{9,19}([.][0-9]{1,9})?");
 
   private static final int MILLI_DIGITS = 3;
   private static final int NANO_DIGITS = 9;
 
   private final Parameters fields;
 
-  /** Reads as the parameters of a request say. */
   ForeignEvents(Parameters fields) {
     this.fields = fields;
   }
 
-  /** What a request carries, as events of this API. */
+  /** Converts a body to native events, unless it already is in that format. */
   SentEvents read(EventsBody body) {
-    return areIn(body) ? read(body, this::read) : SentEvents.all(body);
+    return isForeign(body) ? read(body, this::read) : SentEvents.all(body);
   }
 
   /** Reads a request to Segment's own routes, where a call need not have a type or a message id. */
@@ -61,24 +60,24 @@ final class ForeignEvents {
   }
 
   private SentEvents read(EventsBody body, Function<JsonNode, @Nullable ObjectNode> reader) {
-    List<JsonNode> objects = apart(body);
+    List<JsonNode> objects = flattenBatches(body);
     List<JsonNode> events = new ArrayList<>();
-    List<Integer> places = new ArrayList<>();
+    List<Integer> indexes = new ArrayList<>();
     for (int i = 0; i < objects.size(); i++) {
       ObjectNode event = reader.apply(objects.get(i));
       if (event != null) {
         events.add(event);
-        places.add(i);
+        indexes.add(i);
       }
     }
     return new SentEvents(
         new EventsBody(events, body.alone() && objects.size() == 1),
-        places,
+        indexes,
         objects.size() - events.size());
   }
 
-  /** Whether the objects are other systems' events. */
-  private boolean areIn(EventsBody body) {
+  /** Whether the body needs conversion. */
+  private boolean isForeign(EventsBody body) {
     JsonNode first = body.objects().get(0);
     return PARAMETERS.stream().anyMatch(name -> fields.text(name) != null)
         || isCloudEvent(first)
@@ -89,15 +88,15 @@ final class ForeignEvents {
     return event.has("specversion");
   }
 
-  /** A call of its libraries, or some of them at once. */
+  /** Whether the object is a Segment call or a batch of them. */
   static boolean isSegment(JsonNode event) {
     return !event.has("key")
         && (event.path("batch").isArray()
             || (event.has("messageId") && event.path("type").isTextual()));
   }
 
-  /** Calls that came together, each for itself. */
-  private static List<JsonNode> apart(EventsBody body) {
+  /** Flattens Segment batches into single calls. */
+  private static List<JsonNode> flattenBatches(EventsBody body) {
     List<JsonNode> objects = new ArrayList<>();
     for (JsonNode object : body.objects()) {
       if (isSegment(object) && object.path("batch").isArray()) {
@@ -110,12 +109,13 @@ final class ForeignEvents {
   }
 
   /**
-   * The event that an object is; null if it is a call that nobody counts, such as {@code identify}.
+   * Converts one object. Returns null for a Segment call that is not counted, such as {@code
+   * identify}.
    */
   private @Nullable ObjectNode read(JsonNode object) {
     if (isCloudEvent(object)) {
       ObjectNode event = event(object, "subject", "type", "time", null, null);
-      // Without an id all events of a source would be one.
+      // Without an id, all events of a source would be deduplicated as one.
       if (fields.text("event_id") == null && !object.path("id").asText().isEmpty()) {
         byte[] id = EventIdRules.within(object.path("source").asText(), object.path("id").asText());
         event.put("event_id", "0x" + HexFormat.of().formatHex(id));
@@ -155,9 +155,9 @@ final class ForeignEvents {
     return event;
   }
 
-  private @Nullable JsonNode find(JsonNode object, String parameter, @Nullable String usual) {
+  private @Nullable JsonNode find(JsonNode object, String parameter, @Nullable String defaultPath) {
     String given = fields.text(parameter);
-    String path = given == null ? usual : given;
+    String path = given == null ? defaultPath : given;
     JsonNode value = path == null ? null : at(object, path);
     if (value == null && path != null && given != null) {
       requireNoList(object, parameter, path);
@@ -165,7 +165,7 @@ final class ForeignEvents {
     return value == null || value.isNull() ? null : value;
   }
 
-  /** An object is one event, which a list in it cannot be. */
+  /** Rejects a path that leads through an array, because one object maps to one event. */
   private static void requireNoList(JsonNode object, String parameter, String path) {
     for (int dot = path.indexOf('.'); dot > 0; dot = path.indexOf('.', dot + 1)) {
       String list = path.substring(0, dot);
@@ -193,11 +193,11 @@ final class ForeignEvents {
   }
 
   /**
-   * Other systems count from 1970 in other units, which their receiver cannot change. A number of
-   * today's size has one unit only.
+   * Converts an epoch timestamp to milliseconds, since a third party's unit cannot be configured.
+   * The magnitude of a present-day timestamp determines its unit.
    */
   private static @Nullable JsonNode millis(@Nullable JsonNode value) {
-    if (value == null || !NUMBER.matcher(plain(value)).matches()) {
+    if (value == null || !EPOCH_NUMBER.matcher(plain(value)).matches()) {
       return value;
     }
     BigDecimal number = new BigDecimal(plain(value));
@@ -209,14 +209,14 @@ final class ForeignEvents {
     return value;
   }
 
-  /** A number without an exponent, as far as it can be a time. */
+  /** Formats a number without an exponent, if it is small enough to be a timestamp. */
   private static String plain(JsonNode value) {
     return value.isFloatingPointNumber() && Math.abs(value.doubleValue()) < Long.MAX_VALUE
         ? String.format(Locale.ROOT, "%.6f", value.doubleValue())
         : value.asText();
   }
 
-  /** Other systems write ids as numbers, too; here they are texts. */
+  /** Converts a numeric id to a string. */
   private static @Nullable JsonNode text(@Nullable JsonNode value) {
     return value != null && value.isNumber() ? Json.text(value.asText()) : value;
   }

@@ -27,12 +27,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** JSON as this API writes and reads it. */
+/** Reads and writes the JSON of the REST API. */
 final class Json {
 
   private static final JsonMapper MAPPER =
       JsonMapper.builder()
-          // Of two values under one name one would be ignored in silence.
+          // Otherwise one value of a duplicate field would be silently ignored.
           .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)
           .enable(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
           .enable(DeserializationFeature.USE_BIG_INTEGER_FOR_INTS)
@@ -46,7 +46,7 @@ final class Json {
 
   private Json() {}
 
-  /** Makes a number a double, unless that would round it. */
+  /** Parses a decimal as a double, unless that would lose precision. */
   private static final class ExactNodes extends JsonNodeFactory {
 
     private static final long serialVersionUID = 1;
@@ -64,7 +64,7 @@ final class Json {
     return MAPPER.createObjectNode();
   }
 
-  /** A document of maps and lists. Lists, which hold its bulk, are not copied. */
+  /** Converts nested maps to a JSON object. Lists, which hold most of the data, are not copied. */
   static ObjectNode of(Map<?, ?> document) {
     ObjectNode object = object();
     document.forEach(
@@ -79,18 +79,18 @@ final class Json {
   }
 
   /**
-   * Reads a document.
+   * Parses one JSON value.
    *
-   * @throws IOException if it is not well-formed
+   * @throws IOException if it is malformed
    */
   static JsonNode read(byte[] document) throws IOException {
     return READER.readTree(PercentDecoder.text(document));
   }
 
   /**
-   * Reads documents that follow each other, such as one a line.
+   * Parses a sequence of JSON values, such as NDJSON.
    *
-   * @throws IOException if one is not well-formed
+   * @throws IOException if one is malformed
    */
   static List<JsonNode> readAll(byte[] documents) throws IOException {
     ObjectReader reader = READER.without(DeserializationFeature.FAIL_ON_TRAILING_TOKENS);
@@ -115,10 +115,8 @@ final class Json {
     }
   }
 
-  /**
-   * The same, with every count as a string: integers of 64 bits, and decimals other than scores.
-   */
-  static byte[] bytesWithTexts(JsonNode document) {
+  /** Serializes counts as strings: 64-bit integers, and decimals other than scores. */
+  static byte[] bytesWithStringCounts(JsonNode document) {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (JsonGenerator json =
         new JsonGeneratorDelegate(MAPPER.createGenerator(bytes), false) {
@@ -150,7 +148,7 @@ final class Json {
     return TextNode.valueOf(text);
   }
 
-  /** A moment; null if it is absent. */
+  /** Writes an ISO-8601 time, or null if it is absent. */
   static void time(ObjectNode document, String name, boolean present, Timestamp time) {
     if (present) {
       document.put(name, Instant.ofEpochSecond(time.getSeconds(), time.getNanos()).toString());

@@ -9,13 +9,13 @@ import com.linecorp.armeria.server.docs.DocService;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The pages that describe all services. What is in them is put together when somebody looks at them
- * for the first time: at each start it would keep a core busy for a third of a second. Thread-safe.
+ * Initializes Armeria's {@link DocService} on first use, which saves about 0.3 s of CPU time at
+ * startup. Thread-safe.
  */
 final class LazyDocService extends SimpleDecoratingHttpService {
 
-  /** Where the pages are in the server; null when they know it. */
-  private @Nullable ServiceConfig place;
+  /** The configuration to initialize the delegate with; null once that is done. */
+  private @Nullable ServiceConfig pendingConfig;
 
   LazyDocService() {
     super(new DocService());
@@ -23,19 +23,19 @@ final class LazyDocService extends SimpleDecoratingHttpService {
 
   @Override
   public synchronized void serviceAdded(ServiceConfig config) {
-    place = config;
+    pendingConfig = config;
   }
 
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
-    describe();
+    initialize();
     return unwrap().serve(context, request);
   }
 
-  private synchronized void describe() throws Exception {
-    if (place != null) {
-      unwrap().serviceAdded(place);
-      place = null;
+  private synchronized void initialize() throws Exception {
+    if (pendingConfig != null) {
+      unwrap().serviceAdded(pendingConfig);
+      pendingConfig = null;
     }
   }
 }

@@ -24,7 +24,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SwapMetricRequest;
 import org.tallyring.proto.v1.SwapMetricResponse;
 
-/** The metrics of a namespace: how they count, and what they hold. */
+/** The routes for a namespace's metrics: their definitions and statistics. */
 final class MetricsResource {
 
   private final ShardCalls calls;
@@ -35,7 +35,6 @@ final class MetricsResource {
     this.changes = changes;
   }
 
-  /** All metrics of a namespace. */
   @Get("/v1/namespaces/{namespace}/metrics")
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
@@ -50,7 +49,6 @@ final class MetricsResource {
             });
   }
 
-  /** One metric. */
   @Get("/v1/namespaces/{namespace}/metrics/{metric}")
   public CompletableFuture<HttpResponse> describe(
       ServiceRequestContext context,
@@ -72,7 +70,7 @@ final class MetricsResource {
             });
   }
 
-  /** Adds a metric; one that is there stays as it is. */
+  /** Adds a metric. An existing one is not changed. */
   @Post("/v1/namespaces/{namespace}/metrics")
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context,
@@ -90,10 +88,10 @@ final class MetricsResource {
             request,
             CreateMetricResponse::getNamespace,
             NamespacesResource.timeout(context))
-        .thenApply(answer -> stored(parameters, answer.getNamespace()));
+        .thenApply(response -> stored(parameters, response.getNamespace()));
   }
 
-  /** Gives a metric another strategy while the cluster runs. */
+  /** Swaps a metric's strategy online. */
   @Put("/v1/namespaces/{namespace}/metrics/{metric}")
   public CompletableFuture<HttpResponse> swap(
       ServiceRequestContext context,
@@ -114,7 +112,7 @@ final class MetricsResource {
             request,
             SwapMetricResponse::getNamespace,
             NamespacesResource.timeout(context))
-        .thenApply(answer -> stored(parameters, answer.getNamespace()));
+        .thenApply(response -> stored(parameters, response.getNamespace()));
   }
 
   static HttpResponse stored(Parameters parameters, NamespaceDefinition namespace) {

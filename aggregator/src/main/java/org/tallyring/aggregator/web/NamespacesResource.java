@@ -29,7 +29,7 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SetNamespaceLimitsRequest;
 import org.tallyring.proto.v1.SetNamespaceLimitsResponse;
 
-/** What can be counted in. */
+/** The routes that list, create, limit and delete namespaces. */
 final class NamespacesResource {
 
   private final ShardCalls calls;
@@ -42,7 +42,7 @@ final class NamespacesResource {
     this.watches = watches;
   }
 
-  /** All namespaces with their metrics. */
+  /** Lists the namespaces that the caller may see, with their metrics. */
   @Get("/v1/namespaces")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
@@ -53,17 +53,17 @@ final class NamespacesResource {
             timeout(context),
             Repeat.SAFE)
         .thenApply(
-            answer -> {
+            response -> {
               ObjectNode document = Json.object();
               ArrayNode namespaces = document.putArray("namespaces");
-              answer.getNamespacesList().stream()
+              response.getNamespacesList().stream()
                   .filter(each -> RestAuthorizer.callerOf(context).knows(each.getName()))
                   .forEach(each -> DefinitionDocument.write(namespaces.addObject(), each));
               return parameters.reply().with(document);
             });
   }
 
-  /** One namespace, and what it uses of its limits. */
+  /** Returns a namespace with the usage of its limits. */
   @Get("/v1/namespaces/{namespace}")
   public CompletableFuture<HttpResponse> describe(
       ServiceRequestContext context, @Param("namespace") String namespace) {
@@ -74,10 +74,10 @@ final class NamespacesResource {
             GetNamespaceRequest.newBuilder().setName(namespace).build(),
             timeout(context),
             Repeat.SAFE)
-        .thenCompose(answer -> shown(answer.getNamespace(), parameters, context));
+        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters, context));
   }
 
-  private CompletableFuture<HttpResponse> shown(
+  private CompletableFuture<HttpResponse> respondWithUsage(
       NamespaceDefinition namespace, Parameters parameters, ServiceRequestContext context) {
     ObjectNode document = document(namespace);
     if (!namespace.hasLimits()) {
@@ -92,12 +92,12 @@ final class NamespacesResource {
             Repeat.SAFE)
         .thenApply(
             used -> {
-              DefinitionDocument.writeUse(document, namespace, watches.added(name, used));
+              DefinitionDocument.writeUsage(document, namespace, watches.added(name, used));
               return parameters.reply().with(document);
             });
   }
 
-  /** Sets limits of a namespace, or takes them away; those not given stay as they are. */
+  /** Sets or removes limits. Limits that the body omits are unchanged. */
   @Put("/v1/namespaces/{namespace}/limits")
   public CompletableFuture<HttpResponse> limit(
       ServiceRequestContext context,
@@ -115,10 +115,10 @@ final class NamespacesResource {
                 .build(),
             SetNamespaceLimitsResponse::getNamespace,
             timeout(context))
-        .thenCompose(answer -> shown(answer.getNamespace(), parameters, context));
+        .thenCompose(response -> respondWithUsage(response.getNamespace(), parameters, context));
   }
 
-  /** Creates a namespace; the same one again changes nothing. */
+  /** Creates a namespace. Repeating the same definition has no effect. */
   @Post("/v1/namespaces")
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context, AggregatedHttpRequest body) {
@@ -132,17 +132,17 @@ final class NamespacesResource {
             CreateNamespaceRequest.newBuilder().setNamespace(definition).build(),
             CreateNamespaceResponse::getNamespace,
             timeout(context))
-        .thenApply(answer -> parameters.reply().with(document(answer.getNamespace())));
+        .thenApply(response -> parameters.reply().with(document(response.getNamespace())));
   }
 
-  /** Deletes a namespace and all its counts, at once and for good. */
+  /** Deletes a namespace and all its counts, immediately and irreversibly. */
   @Delete("/v1/namespaces/{namespace}")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context, @Param("namespace") String namespace) {
     Parameters parameters = new Parameters(context, List.of());
     return changes
         .delete(DeleteNamespaceRequest.newBuilder().setName(namespace).build(), timeout(context))
-        .thenApply(answer -> parameters.reply().with(Json.object().put("deleted", namespace)));
+        .thenApply(response -> parameters.reply().with(Json.object().put("deleted", namespace)));
   }
 
   private static ObjectNode document(NamespaceDefinition namespace) {
@@ -151,7 +151,6 @@ final class NamespacesResource {
     return document;
   }
 
-  /** How much time a request has. */
   static Duration timeout(ServiceRequestContext context) {
     return Duration.ofMillis(context.requestTimeoutMillis());
   }

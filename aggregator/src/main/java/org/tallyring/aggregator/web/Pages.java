@@ -18,7 +18,7 @@ final class Pages {
   private static final String DIRECTORY = "org/tallyring/aggregator/page/";
   private static final String UPLOT = "META-INF/resources/webjars/uplot/1.6.30/dist/";
 
-  /** The pages besides the dashboard. Each has an HTML file and a module of its name. */
+  /** The pages other than the dashboard. Each has an HTML file and a module of the same name. */
   private static final List<String> PAGES = List.of("key", "users", "cluster", "alerts", "docs");
 
   /** The other files under {@code /page/}. */

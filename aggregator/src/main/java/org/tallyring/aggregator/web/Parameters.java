@@ -18,10 +18,9 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.query.text.QueryForm;
 
 /**
- * The parameters of a request, from the query and nowhere else. A parameter that nobody expects, or
- * one that is there twice, is refused: a misspelt {@code widnow=day} answered with another window's
- * counts would be a wrong answer. Lists are the exception: {@code where=a>1&where=b>2} is {@code
- * where=a>1,b>2}.
+ * The query parameters of a request. Unknown and duplicate parameters are rejected, because
+ * ignoring a misspelled {@code widnow=day} would return the counts of another window. Only lists
+ * may be repeated: {@code where=a>1&where=b>2} equals {@code where=a>1,b>2}.
  *
  * <p>All methods fail with INVALID_ARGUMENT, naming the parameter.
  */
@@ -29,10 +28,10 @@ final class Parameters {
 
   private static final Set<String> LISTS = Sets.union(QueryForm.REPEATABLE, Set.of("kinds"));
 
-  /** What every question may have. */
+  /** Accepted by every GET request. */
   private static final String NUMBERS = "numbers";
 
-  /** Terms of a score are joined by a plus, which elsewhere in a query means a space. */
+  /** In this parameter, a plus sign joins terms and is not decoded as a space. */
   private static final String SCORE = "score";
 
   private static final List<String> WINDOWS = List.of("hour", "day", "month", "all");
@@ -40,7 +39,7 @@ final class Parameters {
   private final Map<String, List<String>> values = new TreeMap<>();
   private final Reply reply;
 
-  /** Reads the query of a request that may have the parameters {@code expected}. */
+  /** Parses the query string, allowing only the {@code expected} parameters. */
   Parameters(ServiceRequestContext context, List<String> expected) {
     read(context, context.method() == HttpMethod.GET ? withNumbers(expected) : expected);
     reply = new Reply(context.request().headers(), choice(NUMBERS, "text"));
@@ -53,8 +52,8 @@ final class Parameters {
   }
 
   /**
-   * The first value of a parameter, read as here and not as the framework would: who may ask about
-   * a namespace must be asked about the one that is answered about.
+   * Returns the first value of a parameter, or null. Uses this class's decoder instead of
+   * Armeria's, so that authorization checks the same namespace that the request then reads.
    */
   static @Nullable String first(ServiceRequestContext context, String name) {
     String target = context.request().path();
@@ -99,28 +98,25 @@ final class Parameters {
     }
   }
 
-  /** How to reply. */
   Reply reply() {
     return reply;
   }
 
-  /** A text; null if not given. */
+  /** Returns the value, or null if absent. Repeated values are joined by commas. */
   @Nullable String text(String name) {
     List<String> given = values.get(name);
     return given == null ? null : String.join(",", given);
   }
 
-  /** All values, by name. */
   Map<String, List<String>> all() {
     return values;
   }
 
-  /** A text, or another if not given. */
-  String text(String name, String otherwise) {
-    return Objects.requireNonNullElse(text(name), otherwise);
+  String text(String name, String defaultValue) {
+    return Objects.requireNonNullElse(text(name), defaultValue);
   }
 
-  /** {@code true} or {@code false}; false if not given. */
+  /** Parses {@code true} or {@code false}; false if absent. */
   boolean flag(String name) {
     String value = text(name, "false");
     return switch (value) {
@@ -130,7 +126,7 @@ final class Parameters {
     };
   }
 
-  /** Whether the only value that a parameter can have is given. */
+  /** Returns whether a parameter is present, and rejects any value but {@code only}. */
   boolean choice(String name, String only) {
     String value = text(name);
     if (value != null && !value.equals(only)) {
@@ -139,13 +135,13 @@ final class Parameters {
     return value != null;
   }
 
-  /** The names of a list; empty if not given. */
+  /** Parses a list of names; empty if absent. */
   List<String> names(String name) {
     String value = text(name);
     return value == null ? List.of() : CriterionText.names(value);
   }
 
-  /** A decimal number; null if not given. */
+  /** Parses an integer; null if absent. */
   @Nullable Integer number(String name, ErrorReason reason, String expected) {
     String value = text(name);
     if (value == null) {
@@ -158,7 +154,7 @@ final class Parameters {
     }
   }
 
-  /** The window of a threshold rule. */
+  /** Parses the window of a threshold rule. */
   static Window window(String name, String kind) {
     if (!WINDOWS.contains(kind)) {
       throw Errors.invalid(
@@ -169,8 +165,7 @@ final class Parameters {
     return Window.valueOf("WINDOW_" + kind.toUpperCase(Locale.ROOT));
   }
 
-  /** The error of a parameter. */
-  static RuntimeException bad(String name, String what) {
-    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + what);
+  static RuntimeException bad(String name, String problem) {
+    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + problem);
   }
 }

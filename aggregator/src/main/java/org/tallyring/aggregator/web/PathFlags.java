@@ -3,23 +3,22 @@ package org.tallyring.aggregator.web;
 import com.linecorp.armeria.common.FlagsProvider;
 
 /**
- * Settings of Armeria that exist only for the whole process. Found through {@code
- * META-INF/services}.
+ * Sets the Armeria flags that can only be set JVM-wide. Loaded through {@code META-INF/services}.
  */
 public final class PathFlags implements FlagsProvider {
 
-  /** Made by Armeria. */
+  /** Called by the service loader. */
   public PathFlags() {}
 
-  /** Above Armeria's own defaults, below what an operator sets on the command line. */
+  /** Overrides Armeria's defaults, but not an operator's system properties. */
   @Override
   public int priority() {
     return 100;
   }
 
   /**
-   * By default everything from a semicolon to the next slash is dropped from a path before anybody
-   * sees it, and the count of {@code a} would be given out as the one of {@code a;b}.
+   * By default, Armeria strips a path segment from the semicolon on, so the key {@code a;b} would
+   * return the count of {@code a}.
    */
   @Override
   public Boolean allowSemicolonInPathComponent() {
@@ -27,8 +26,8 @@ public final class PathFlags implements FlagsProvider {
   }
 
   /**
-   * By default a query with {@code ../} in it is refused before anybody sees it, and a key may hold
-   * that. No parameter here names a file.
+   * By default, Armeria rejects a query string with {@code ../}, which a key may contain. No
+   * parameter here names a file.
    */
   @Override
   public Boolean allowDoubleDotsInQueryString() {
@@ -36,8 +35,8 @@ public final class PathFlags implements FlagsProvider {
   }
 
   /**
-   * By default routes are remembered by path and method, but not whether a browser asked which
-   * methods it may use: anybody else's OPTIONS for the same path then failed.
+   * Armeria caches routes by path and method, ignoring whether a request is a CORS preflight. After
+   * a preflight, a plain OPTIONS request for the same path would fail.
    */
   @Override
   public String routeCacheSpec() {

@@ -12,7 +12,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.name.KeyRules;
 
-/** The key that the last segment of a path holds, percent-encoded. */
+/** Extracts the percent-encoded key from the last segment of a path. */
 final class PathKey {
 
   private static final String PARAMETER = "key";
@@ -21,10 +21,10 @@ final class PathKey {
   private PathKey() {}
 
   /**
-   * The key as it was sent. The framework would put replacement characters where it finds no UTF-8,
-   * which would be another key.
+   * Decodes the key from the raw path. Armeria would replace invalid UTF-8 with U+FFFD, which
+   * yields a different key.
    *
-   * @throws io.grpc.StatusRuntimeException BAD_KEY, if it cannot be one
+   * @throws io.grpc.StatusRuntimeException BAD_KEY if the key is invalid
    */
   static ByteString of(ServiceRequestContext context) {
     String target = context.request().path();
@@ -43,10 +43,10 @@ final class PathKey {
   }
 
   /**
-   * A request with the key moved from the parameter {@code key} to the end of its path, where
-   * {@link #of} finds it and nobody else finds an unknown parameter.
+   * Moves the {@code key} parameter to the end of the path, so that {@link #of} finds it and it is
+   * not rejected as an unknown parameter.
    *
-   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT, if there is no key or more than one
+   * @throws io.grpc.StatusRuntimeException INVALID_ARGUMENT if there is no key, or more than one
    */
   static ServiceRequestContext fromQuery(ServiceRequestContext context) {
     HttpRequest request = context.request();
@@ -71,7 +71,7 @@ final class PathKey {
     HttpRequest moved =
         request.withHeaders(request.headers().toBuilder().path(path + "/" + segment(key) + others));
     return new ServiceRequestContextWrapper(context) {
-      // Not by updateRequest(), which refuses what may be in a key and not in a path.
+      // updateRequest() would reject some keys as invalid paths.
       @Override
       public HttpRequest request() {
         return moved;
@@ -79,12 +79,12 @@ final class PathKey {
     };
   }
 
-  /** Whether a request has the parameter {@code key}, however malformed its value. */
+  /** Whether the request has a {@code key} parameter, even a malformed one. */
   static boolean isInQuery(ServiceRequestContext context) {
     return context.queryParams().contains(PARAMETER);
   }
 
-  /** A value of a query as a segment of a path, every byte encoded. */
+  /** Converts a query value to a path segment, with every byte percent-encoded. */
   private static String segment(@Nullable String value) {
     if (value == null) {
       throw Errors.invalid(

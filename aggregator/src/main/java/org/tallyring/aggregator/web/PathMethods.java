@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** Which methods the paths of a server take, as its routes have it. */
+/** Derives the allowed HTTP methods of a path from the server's routes. */
 final class PathMethods {
 
-  /** How the framework writes {@code {name}}. */
+  /** Matches Armeria's internal form of {@code {name}}. */
   private static final Pattern PARAMETER = Pattern.compile(":[^/]+");
 
   private static final String REGEX_PREFIX = "regex:";
@@ -21,9 +21,9 @@ final class PathMethods {
   private PathMethods() {}
 
   /**
-   * The methods of a path, for the header {@code allow}; empty if there is no such path.
+   * Returns the value of the {@code Allow} header; empty if the path does not exist.
    *
-   * @param path without a query
+   * @param path without the query string
    */
   static String allowed(Server server, String path) {
     Set<HttpMethod> methods = EnumSet.noneOf(HttpMethod.class);

@@ -7,14 +7,14 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Strict percent-decoding. The framework's own decoder puts replacement characters where it finds
- * no UTF-8, which for a key would mean another key.
+ * Strict percent-decoding. Armeria's decoder replaces invalid UTF-8 with U+FFFD, which would turn a
+ * key into a different one.
  */
 final class PercentDecoder {
 
   private PercentDecoder() {}
 
-  /** The bytes meant; null if there is a '%' without two hexadecimal digits after it. */
+  /** Returns the decoded bytes, or null if a '%' is not followed by two hexadecimal digits. */
   static byte @Nullable [] bytes(String encoded, boolean plusIsSpace) {
     byte[] raw = encoded.getBytes(StandardCharsets.UTF_8);
     ByteBuffer decoded = ByteBuffer.allocate(raw.length);
@@ -36,7 +36,7 @@ final class PercentDecoder {
     return bytes;
   }
 
-  /** The text meant; null if it is not percent-encoded UTF-8. */
+  /** Returns the decoded string, or null if the input is not percent-encoded UTF-8. */
   static @Nullable String text(String encoded, boolean plusIsSpace) {
     byte[] bytes = bytes(encoded, plusIsSpace);
     if (bytes == null) {
@@ -50,23 +50,23 @@ final class PercentDecoder {
   }
 
   /**
-   * The text that bytes mean in UTF-8. Overlong forms and encoded surrogates, which some parsers
-   * take, are other spellings of a character that has one already.
+   * Decodes UTF-8 strictly. Overlong forms and encoded surrogates, which some parsers accept, are
+   * rejected because they would give a character a second encoding.
    *
-   * @throws CharacterCodingException if they are no UTF-8
+   * @throws CharacterCodingException if the bytes are not valid UTF-8
    */
   static String text(byte[] utf8) throws CharacterCodingException {
     return StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(utf8)).toString();
   }
 
-  /** The UTF-8 of a text; null if it holds half a surrogate pair, for which there is none. */
+  /** Encodes a string as UTF-8; null if it has an unpaired surrogate. */
   static byte @Nullable [] utf8(String text) {
     try {
       ByteBuffer encoded = StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(text));
       byte[] bytes = new byte[encoded.remaining()];
       encoded.get(bytes);
       return bytes;
-    } catch (CharacterCodingException halfAPair) {
+    } catch (CharacterCodingException unpairedSurrogate) {
       return null;
     }
   }

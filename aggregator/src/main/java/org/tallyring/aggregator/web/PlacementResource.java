@@ -27,7 +27,7 @@ import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 
-/** Which shard has which ranges, and what changes that. */
+/** The routes that show and change the assignment of ranges to shards. */
 final class PlacementResource {
 
   private final Cluster cluster;
@@ -38,15 +38,15 @@ final class PlacementResource {
     this.calls = calls;
   }
 
-  /** The shards and how they stand, those included that are gone but not forgotten. */
+  /** Lists the shards with their states, including those that are down but not removed. */
   @Get("/v1/shards")
   public HttpResponse shards(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
-    TopologySnapshot picture = cluster.picture();
-    if (!picture.isKnown()) {
+    TopologySnapshot snapshot = cluster.picture();
+    if (!snapshot.isKnown()) {
       throw ShardCalls.noShard();
     }
-    Topology topology = picture.topology();
+    Topology topology = snapshot.topology();
     Map<String, Integer> serving = new HashMap<>();
     for (RangeOwnership range : topology.getRangesList()) {
       if (range.getServing()) {
@@ -73,7 +73,7 @@ final class PlacementResource {
         .put("state", shard.getState().name().replace("MEMBER_STATE_", ""));
   }
 
-  /** Has a shard hand its ranges on; {@code /v1/shards} shows how far it is. */
+  /** Starts draining a shard. {@code /v1/shards} shows the progress. */
   @Post("/v1/shards/{shard}/drain")
   public CompletableFuture<HttpResponse> drain(
       ServiceRequestContext context, @Param("shard") String shard, AggregatedHttpRequest body) {
@@ -86,13 +86,13 @@ final class PlacementResource {
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
         .thenApply(
-            answer ->
+            response ->
                 parameters
                     .reply()
-                    .with(Json.object().put("shard", shard).put("left", answer.getRangesLeft())));
+                    .with(Json.object().put("shard", shard).put("left", response.getRangesLeft())));
   }
 
-  /** Evens out who owns what, or only says what would move. */
+  /** Rebalances the ranges, or only returns the planned moves in a dry run. */
   @Post("/v1/rebalance")
   public CompletableFuture<HttpResponse> rebalance(
       ServiceRequestContext context, AggregatedHttpRequest body) {
@@ -100,10 +100,10 @@ final class PlacementResource {
     boolean dryRun = RequestBody.of(body, List.of("dry_run")).flag("dry_run");
     return plan(context, dryRun)
         .thenApply(
-            answer -> {
+            response -> {
               ObjectNode document = Json.object();
               ArrayNode moves = document.putArray("moves");
-              for (RangeMove move : answer.getMovesList()) {
+              for (RangeMove move : response.getMovesList()) {
                 moves
                     .addObject()
                     .put("range", move.getRangeId())
@@ -111,22 +111,22 @@ final class PlacementResource {
                     .put("to", move.getTo())
                     .put("reason", move.getReason().name().replace("MOVE_REASON_", ""));
               }
-              document.put("ranges_moving", answer.getRangesMoving());
-              document.put("loads_known", answer.getLoadsKnown());
+              document.put("ranges_moving", response.getRangesMoving());
+              document.put("loads_known", response.getLoadsKnown());
               return parameters.reply().with(document);
             });
   }
 
-  /** The last decisions of controllers, the newest first. */
+  /** Lists the controllers' recent decisions, newest first. */
   @Get("/v1/decisions")
   public CompletableFuture<HttpResponse> decisions(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
     return plan(context, true)
         .thenApply(
-            answer -> {
+            response -> {
               ObjectNode document = Json.object();
               ArrayNode decisions = document.putArray("decisions");
-              for (Decision decision : answer.getDecisionsList()) {
+              for (Decision decision : response.getDecisionsList()) {
                 decisions
                     .addObject()
                     .put("time", EventText.time(ProtoTimes.millis(decision.getDecisionTime())))

@@ -25,8 +25,8 @@ import org.tallyring.proto.v1.RowFailure;
 import org.tallyring.proto.v1.RowOutcome;
 
 /**
- * What the sender of events is told: {@code {applied, duplicate}} if all count, else the error of
- * any other path with what counts beside it, and each event that does not.
+ * Builds the response to a write: {@code {applied, duplicate}} on success, otherwise the standard
+ * error document with the outcome counts and the events that were not counted.
  */
 final class RecordedEvents {
 
@@ -35,40 +35,41 @@ final class RecordedEvents {
 
   private RecordedEvents() {}
 
-  /** The answer to what a shard has answered. */
+  /** Converts a shard's response. */
   static CompletableFuture<HttpResponse> of(
-      ServiceRequestContext context, RecordResponse answer, SentEvents sent) {
-    if (!answer.hasError()) {
+      ServiceRequestContext context, RecordResponse result, SentEvents sent) {
+    if (!result.hasError()) {
       ObjectNode document = Json.object();
-      countEach(document, answer.getApplied(), answer.getDuplicate());
+      putSuccessCounts(document, result.getApplied(), result.getDuplicate());
       if (sent.ignored() > 0) {
         document.put("ignored", sent.ignored());
       }
-      if (answer.getRejected() > 0) {
-        document.put("rejected", answer.getRejected());
-        addRows(document.putArray("rows"), answer, sent.places());
+      if (result.getRejected() > 0) {
+        document.put("rejected", result.getRejected());
+        addRows(document.putArray("rows"), result, sent.indexes());
       }
       return CompletableFuture.completedFuture(Json.response(HttpStatus.OK, document));
     }
     return error(
         context,
-        Errors.fromProto(answer.getError()),
+        Errors.fromProto(result.getError()),
         document -> {
-          countEach(document, answer.getApplied(), answer.getDuplicate());
-          countOthers(document, answer.getRejected(), answer.getLeftOut(), answer.getInDoubt());
-          addRows(document.putArray("rows"), answer, sent.places());
+          putSuccessCounts(document, result.getApplied(), result.getDuplicate());
+          putFailureCounts(
+              document, result.getRejected(), result.getLeftOut(), result.getInDoubt());
+          addRows(document.putArray("rows"), result, sent.indexes());
         });
   }
 
-  /** The answer to a request none of whose events was sent to a shard. */
+  /** Builds the response to a request that was rejected before any event was sent to a shard. */
   static CompletableFuture<HttpResponse> nothing(
-      ServiceRequestContext context, StatusRuntimeException refused) {
-    return error(context, refused, document -> countEach(document, 0, 0));
+      ServiceRequestContext context, StatusRuntimeException rejection) {
+    return error(context, rejection, document -> putSuccessCounts(document, 0, 0));
   }
 
   /**
-   * The answer to a call of a shard that failed as a whole. Without numbers nobody knows what
-   * counts: the connection broke, for example.
+   * Builds the response to a failed shard call. If the error has no summary, as after a lost
+   * connection, the outcome is unknown and no counts are reported.
    */
   static CompletableFuture<HttpResponse> failure(ServiceRequestContext context, Throwable failure) {
     for (Any detail : Errors.toProto(failure).getDetailsList()) {
@@ -81,11 +82,11 @@ final class RecordedEvents {
             context,
             failure,
             document -> {
-              countEach(document, summary.getApplied(), summary.getDuplicate());
-              countOthers(
+              putSuccessCounts(document, summary.getApplied(), summary.getDuplicate());
+              putFailureCounts(
                   document, summary.getRejected(), summary.getLeftOut(), summary.getInDoubt());
             });
-      } catch (InvalidProtocolBufferException damaged) {
+      } catch (InvalidProtocolBufferException corrupt) {
         break;
       }
     }
@@ -109,35 +110,36 @@ final class RecordedEvents {
             });
   }
 
-  private static void countEach(ObjectNode document, int applied, int duplicate) {
+  private static void putSuccessCounts(ObjectNode document, int applied, int duplicate) {
     document.put("applied", Integer.toUnsignedLong(applied));
     document.put("duplicate", Integer.toUnsignedLong(duplicate));
   }
 
-  private static void countOthers(ObjectNode document, int rejected, int leftOut, int inDoubt) {
+  private static void putFailureCounts(
+      ObjectNode document, int rejected, int leftOut, int inDoubt) {
     document.put("rejected", Integer.toUnsignedLong(rejected));
     document.put("left_out", Integer.toUnsignedLong(leftOut));
     document.put("in_doubt", Integer.toUnsignedLong(inDoubt));
   }
 
-  /** The events that do not count, or may not; the first of them described. */
-  private static void addRows(ArrayNode rows, RecordResponse answer, List<Integer> places) {
+  /** Lists the events that were not counted or are in doubt. Only the first ones have messages. */
+  private static void addRows(ArrayNode rows, RecordResponse result, List<Integer> indexes) {
     Map<Integer, String> messages = new HashMap<>();
-    for (RowFailure failure : answer.getFailuresList()) {
+    for (RowFailure failure : result.getFailuresList()) {
       messages.put(failure.getRow(), failure.getMessage());
     }
-    for (int row = 0; row < answer.getOutcomesCount(); row++) {
-      RowOutcome outcome = answer.getOutcomes(row);
+    for (int row = 0; row < result.getOutcomesCount(); row++) {
+      RowOutcome outcome = result.getOutcomes(row);
       if (outcome == RowOutcome.ROW_OUTCOME_APPLIED
           || outcome == RowOutcome.ROW_OUTCOME_DUPLICATE) {
         continue;
       }
       ObjectNode event = rows.addObject();
-      event.put("index", places.get(row));
+      event.put("index", indexes.get(row));
       event.put("outcome", name(outcome.name(), OUTCOME_PREFIX).toLowerCase(Locale.ROOT));
       ErrorReason reason =
-          row < answer.getReasonsCount()
-              ? answer.getReasons(row)
+          row < result.getReasonsCount()
+              ? result.getReasons(row)
               : ErrorReason.ERROR_REASON_UNSPECIFIED;
       event.put("reason", name(reason.name(), REASON_PREFIX));
       String message = messages.get(row);
@@ -147,7 +149,9 @@ final class RecordedEvents {
     }
   }
 
-  /** A constant as this API writes it; one of a later version is UNRECOGNIZED. */
+  /**
+   * Strips an enum constant's prefix. A value from a newer release is UNRECOGNIZED, which has none.
+   */
   private static String name(String constant, String prefix) {
     return constant.startsWith(prefix) ? constant.substring(prefix.length()) : constant;
   }

@@ -14,62 +14,56 @@ import java.util.Arrays;
 import java.util.HexFormat;
 
 /**
- * How an answer is sent to who asked: with counts as texts where that was wanted, and not at all to
- * somebody who has it. It is known by a tag that is the same as long as nothing but {@code as_of}
- * has changed.
+ * Builds a JSON response with an ETag, or a 304 if the client already has the document. The ETag
+ * ignores {@code as_of}. Counts are written as strings if the request asks for it.
  */
 final class Reply {
 
   private static final int TAG_BYTES = 12;
 
-  private final String knownTags;
+  private final String ifNoneMatch;
   private final boolean countsAsTexts;
 
-  /**
-   * Replies to one request.
-   *
-   * @param countsAsTexts for JavaScript, which rounds numbers over 2^53
-   */
+  /** With {@code countsAsTexts}, counts are strings: JavaScript rounds numbers above 2^53. */
   Reply(RequestHeaders request, boolean countsAsTexts) {
-    this.knownTags = request.get(HttpHeaderNames.IF_NONE_MATCH, "");
+    this.ifNoneMatch = request.get(HttpHeaderNames.IF_NONE_MATCH, "");
     this.countsAsTexts = countsAsTexts;
   }
 
-  /** The response with a document. */
   HttpResponse with(ObjectNode document) {
     String tag = "W/\"" + tag(document) + (countsAsTexts ? "t" : "") + "\"";
-    boolean isKnown = Arrays.stream(knownTags.split(",")).map(String::strip).anyMatch(tag::equals);
+    boolean notModified =
+        Arrays.stream(ifNoneMatch.split(",")).map(String::strip).anyMatch(tag::equals);
     ResponseHeaders headers =
-        ResponseHeaders.builder(isKnown ? HttpStatus.NOT_MODIFIED : HttpStatus.OK)
+        ResponseHeaders.builder(notModified ? HttpStatus.NOT_MODIFIED : HttpStatus.OK)
             .contentType(MediaType.JSON_UTF_8)
             .set(HttpHeaderNames.ETAG, tag)
-            // May be kept, but only to be asked about.
+            // May be cached, but must be revalidated.
             .set(HttpHeaderNames.CACHE_CONTROL, "no-cache")
             .build();
-    return isKnown
+    return notModified
         ? HttpResponse.of(headers)
         : HttpResponse.of(headers, HttpData.wrap(bytes(document)));
   }
 
-  /** A document as this request wants it. */
+  /** Serializes a document in the requested number format. */
   byte[] bytes(ObjectNode document) {
-    return countsAsTexts ? Json.bytesWithTexts(document) : Json.bytes(document);
+    return countsAsTexts ? Json.bytesWithStringCounts(document) : Json.bytes(document);
   }
 
-  /** Whether counts are to be texts. */
   boolean countsAsTexts() {
     return countsAsTexts;
   }
 
-  /** A hash of all of a document but the moment that it is of. */
+  /** Hashes a document without its {@code as_of} fields. */
   static String tag(ObjectNode document) {
-    ObjectNode timeless = Json.object().setAll(document);
-    timeless.remove("as_of");
+    ObjectNode withoutTimes = Json.object().setAll(document);
+    withoutTimes.remove("as_of");
     if (document.get("compared") instanceof ObjectNode compared) {
-      timeless.putObject("compared").<ObjectNode>setAll(compared).remove("as_of");
+      withoutTimes.putObject("compared").<ObjectNode>setAll(compared).remove("as_of");
     }
     try {
-      byte[] hash = MessageDigest.getInstance("SHA-256").digest(Json.bytes(timeless));
+      byte[] hash = MessageDigest.getInstance("SHA-256").digest(Json.bytes(withoutTimes));
       return HexFormat.of().formatHex(hash, 0, TAG_BYTES);
     } catch (NoSuchAlgorithmException impossible) {
       throw new IllegalStateException("every Java has SHA-256", impossible);

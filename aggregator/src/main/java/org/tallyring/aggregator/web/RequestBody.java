@@ -13,8 +13,8 @@ import org.tallyring.proto.time.DurationText;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * The object that a request carries, with the names and spellings of the command line's options. A
- * field that nobody expects is refused. All methods fail with INVALID_ARGUMENT, naming the field.
+ * A JSON request body, whose field names and value formats match the CLI's options. Unknown fields
+ * are rejected. All methods fail with INVALID_ARGUMENT, naming the field.
  */
 final class RequestBody {
 
@@ -24,7 +24,7 @@ final class RequestBody {
     this.object = object;
   }
 
-  /** Reads a body that may have these fields; none at all is an empty object. */
+  /** Parses a body, allowing only the {@code expected} fields. An empty body is an empty object. */
   static RequestBody of(AggregatedHttpRequest request, List<String> expected) {
     byte[] bytes = request.content().array();
     JsonNode object = Json.object();
@@ -38,7 +38,7 @@ final class RequestBody {
     return of("body", object, expected);
   }
 
-  /** Reads an object in a body. */
+  /** Wraps a nested object. {@code at} is its path in error messages. */
   static RequestBody of(String at, JsonNode object, List<String> expected) {
     if (!object.isObject()) {
       throw bad(at, "not an object (expected: an object with " + names(expected) + ")");
@@ -56,13 +56,13 @@ final class RequestBody {
     return expected.isEmpty() ? "no fields" : String.join(", ", expected);
   }
 
-  /** A field as it is; null if not given. */
+  /** Returns the raw value; null if absent or JSON null. */
   @Nullable JsonNode value(String name) {
     JsonNode value = object.get(name);
     return value == null || value.isNull() ? null : value;
   }
 
-  /** A text; null if not given. */
+  /** Returns a string; null if absent. */
   @Nullable String text(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isTextual()) {
@@ -71,7 +71,7 @@ final class RequestBody {
     return value == null ? null : value.textValue();
   }
 
-  /** A text that must be given. */
+  /** Returns a required string. */
   String required(String name) {
     String text = text(name);
     if (text == null) {
@@ -80,7 +80,7 @@ final class RequestBody {
     return text;
   }
 
-  /** A whole number; null if not given. */
+  /** Returns a 64-bit integer; null if absent. */
   @Nullable Long number(String name) {
     JsonNode value = value(name);
     if (value != null && !(value.isIntegralNumber() && value.canConvertToLong())) {
@@ -89,8 +89,8 @@ final class RequestBody {
     return value == null ? null : value.longValue();
   }
 
-  /** A whole number of 32 bits; null if not given. */
-  @Nullable Integer smallNumber(String name) {
+  /** Returns a 32-bit integer; null if absent. */
+  @Nullable Integer int32(String name) {
     Long value = number(name);
     if (value != null && value != value.intValue()) {
       throw bad(name, value + " (expected: a 32-bit integer)");
@@ -99,7 +99,7 @@ final class RequestBody {
   }
 
   /**
-   * A count of a metric, converted to minor units; null if not given. A decimal may be a string.
+   * Returns a metric's count in minor units; null if absent. A decimal may be given as a string.
    */
   @Nullable Long amount(String name, int scale) {
     JsonNode value = value(name);
@@ -110,7 +110,7 @@ final class RequestBody {
         .orElseThrow(() -> bad(name, value + " (expected: " + Decimals.rule(scale) + ")"));
   }
 
-  /** Any number; null if not given. */
+  /** Returns a floating-point number; null if absent. */
   @Nullable Double fraction(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isNumber()) {
@@ -119,7 +119,7 @@ final class RequestBody {
     return value == null ? null : value.doubleValue();
   }
 
-  /** True or false; false if not given. */
+  /** Returns a boolean; false if absent. */
   boolean flag(String name) {
     JsonNode value = value(name);
     if (value != null && !value.isBoolean()) {
@@ -128,22 +128,21 @@ final class RequestBody {
     return value != null && value.booleanValue();
   }
 
-  /** A span of time in milliseconds; null if not given. */
+  /** Returns a duration in milliseconds; null if absent. */
   @Nullable Long millis(String name) {
     String text = text(name);
     if (text == null) {
       return null;
     }
     try {
-      Duration span = DurationText.parse(text);
-      return span.toMillis();
-    } catch (IllegalArgumentException noSpan) {
-      throw bad(name, String.valueOf(noSpan.getMessage()));
+      Duration duration = DurationText.parse(text);
+      return duration.toMillis();
+    } catch (IllegalArgumentException malformed) {
+      throw bad(name, String.valueOf(malformed.getMessage()));
     }
   }
 
-  /** The error of a field. */
-  static RuntimeException bad(String name, String what) {
-    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + what);
+  static RuntimeException bad(String name, String problem) {
+    return Errors.invalid(ErrorReason.ERROR_REASON_BAD_PARAMETER, name, name + ": " + problem);
   }
 }

@@ -25,12 +25,12 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Lets requests pass whose callers have what is needed. They show a token in {@code Authorization}
- * or, as pages do, in a cookie; or a certificate.
+ * Authenticates and authorizes REST requests. The credential is a token in {@code Authorization}, a
+ * token in the web UI's cookie, or a client certificate.
  */
 public final class RestAuthorizer extends SimpleDecoratingHttpService {
 
-  /** What a page is given for its token; no script can read it, and no other site can use it. */
+  /** The cookie with the web UI's token. It is HttpOnly and SameSite=Strict. */
   static final String COOKIE = "tallyring-token";
 
   private static final AttributeKey<Caller> CALLER = AttributeKey.valueOf("tallyring-caller");
@@ -38,63 +38,64 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
   private static final AttributeKey<AuthorizationContext> AUTHORIZATION =
       AttributeKey.valueOf("tallyring-authorization");
 
-  private final Authenticator gate;
+  private final Authenticator authenticator;
 
-  private RestAuthorizer(HttpService service, Authenticator gate) {
+  private RestAuthorizer(HttpService service, Authenticator authenticator) {
     super(service);
-    this.gate = gate;
+    this.authenticator = authenticator;
   }
 
-  /** Guards a server that is being built; gRPC has a gate of its own. */
-  static void guard(ServerBuilder server, Authenticator gate) {
-    if (!gate.isOpen()) {
-      server.decorator(service -> new RestAuthorizer(service, gate));
+  /** Installs the decorator if authentication is enabled. gRPC calls have their own interceptor. */
+  static void guard(ServerBuilder server, Authenticator authenticator) {
+    if (!authenticator.isOpen()) {
+      server.decorator(service -> new RestAuthorizer(service, authenticator));
     }
   }
 
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
-    // What browsers ask before they send anything; it carries no token.
+    // A CORS preflight carries no token.
     if (context.method() == HttpMethod.OPTIONS
         || context.config().service().as(GrpcService.class) != null) {
       return unwrap().serve(context, request);
     }
-    RequiredPermission need =
+    RequiredPermission permission =
         RestPermissions.of(context.method(), context.config().route().patternString());
-    if (need == null) {
+    if (permission == null) {
       throw Errors.of(
           Status.Code.PERMISSION_DENIED,
           ErrorReason.ERROR_REASON_NOT_PERMITTED,
           context.method() + " " + context.path() + " (expected: a route that this server allows)");
     }
-    if (need.where() == RequiredPermission.Where.NOWHERE) {
+    if (permission.where() == RequiredPermission.Where.NOWHERE) {
       return unwrap().serve(context, request);
     }
-    AuthorizationContext passage =
-        AuthorizationContext.through(gate, need, shown(request.headers()), context.sslSession());
-    if (need.dependsOnNamespace()) {
-      passage.require(namespace(context, need));
+    AuthorizationContext authContext =
+        AuthorizationContext.through(
+            authenticator, permission, credential(request.headers()), context.sslSession());
+    if (permission.dependsOnNamespace()) {
+      authContext.require(namespace(context, permission));
     }
-    context.setAttr(CALLER, passage.caller());
-    context.setAttr(AUTHORIZATION, passage);
+    context.setAttr(CALLER, authContext.caller());
+    context.setAttr(AUTHORIZATION, authContext);
     return unwrap().serve(context, request);
   }
 
-  private static String namespace(ServiceRequestContext context, RequiredPermission need) {
+  private static String namespace(ServiceRequestContext context, RequiredPermission permission) {
     String inPath = context.pathParam("namespace");
     if (inPath != null) {
       return inPath;
     }
-    String ifNone =
-        need.where() == RequiredPermission.Where.NAMESPACE_OR_ALL
+    String fallback =
+        permission.where() == RequiredPermission.Where.NAMESPACE_OR_ALL
             ? Grant.EVERYWHERE
             : Namespaces.DEFAULT;
-    String asked = Parameters.first(context, "namespace");
-    return asked == null || asked.isEmpty() ? ifNone : asked;
+    String inQuery = Parameters.first(context, "namespace");
+    return inQuery == null || inQuery.isEmpty() ? fallback : inQuery;
   }
 
-  /** The header, or what it would be for the cookie. */
-  static @Nullable String shown(RequestHeaders headers) {
+  /** Returns the token from the header or the cookie as an Authorization value; null if none. */
+  static @Nullable String credential(RequestHeaders headers) {
     String authorization = headers.get(HttpHeaderNames.AUTHORIZATION);
     WriteKey basic = WriteKey.ofBasic(authorization);
     if (basic != null) {
@@ -112,7 +113,7 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
     return null;
   }
 
-  /** Who makes a request; anybody where nobody is asked. */
+  /** Returns the request's caller, or {@link Caller#ANYBODY} if it was not authenticated. */
   public static Caller callerOf(ServiceRequestContext context) {
     Caller caller = context.attr(CALLER);
     return caller == null ? Caller.ANYBODY : caller;
@@ -129,9 +130,9 @@ public final class RestAuthorizer extends SimpleDecoratingHttpService {
   }
 
   /**
-   * Refuses a caller who lacks a role in a namespace that only the request's body names.
+   * Checks the caller's role in a namespace that only the request body names.
    *
-   * @throws io.grpc.StatusRuntimeException if he does
+   * @throws io.grpc.StatusRuntimeException if the caller lacks the role
    */
   static void require(ServiceRequestContext context, Role role, String namespace) {
     RequiredPermission.require(callerOf(context), role, namespace);

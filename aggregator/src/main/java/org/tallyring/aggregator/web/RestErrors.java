@@ -29,8 +29,7 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * Every error of the REST interface as {@code {code, reason, message}}, with the HTTP status that
- * belongs to the code.
+ * Renders every REST error as {@code {code, reason, message}}, with the HTTP status of its code.
  */
 public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHandler {
 
@@ -47,8 +46,8 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
   @Override
   public HttpResponse onServiceException(ServiceRequestContext context, Throwable cause) {
     Throwable root = Errors.unwrap(cause);
-    if (root instanceof HttpStatusException refused) {
-      return ofHttp(context.request().headers(), refused.httpStatus()).toHttpResponse();
+    if (root instanceof HttpStatusException rejection) {
+      return ofHttp(context.request().headers(), rejection.httpStatus()).toHttpResponse();
     }
     if (root instanceof ContentTooLargeException) {
       return ofHttp(context.request().headers(), HttpStatus.REQUEST_ENTITY_TOO_LARGE)
@@ -79,7 +78,7 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
         .toHttpResponse();
   }
 
-  /** What the framework itself refuses, before a service is found or while a request is read. */
+  /** Renders Armeria's own rejections, which occur during routing or while a request is read. */
   @Override
   public AggregatedHttpResponse renderStatus(
       @Nullable ServiceRequestContext context,
@@ -93,18 +92,17 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
         : ofHttp(headers, status);
   }
 
-  /** The path takes other methods, which is all that OPTIONS asks for. */
+  /** Responds with the {@code Allow} header: 204 for OPTIONS, otherwise 405. */
   private static AggregatedHttpResponse ofMethod(ServiceRequestContext context) {
     String allowed = PathMethods.allowed(context.config().server(), context.path());
     if (context.method() == HttpMethod.OPTIONS) {
       return AggregatedHttpResponse.of(
           ResponseHeaders.of(HttpStatus.NO_CONTENT, HttpHeaderNames.ALLOW, allowed));
     }
-    AggregatedHttpResponse refusal =
+    AggregatedHttpResponse error =
         ofHttp(context.request().headers(), HttpStatus.METHOD_NOT_ALLOWED);
     return AggregatedHttpResponse.of(
-        refusal.headers().toBuilder().set(HttpHeaderNames.ALLOW, allowed).build(),
-        refusal.content());
+        error.headers().toBuilder().set(HttpHeaderNames.ALLOW, allowed).build(), error.content());
   }
 
   private static AggregatedHttpResponse ofHttp(
@@ -157,7 +155,7 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
                   request
                       + ": "
                       + status.reasonPhrase()
-                      // As a rule it is a path with dots, however they are encoded.
+                      // The usual cause is a path with "..", in any encoding.
                       + (status.equals(HttpStatus.BAD_REQUEST)
                           ? " (pass a key that contains .. as the parameter key)"
                           : ""),
@@ -178,14 +176,14 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
       headers.set(HttpHeaderNames.WWW_AUTHENTICATE, "Bearer");
     }
     if (retryAfter != null) {
-      // HTTP knows whole seconds only; a fraction is rounded up.
+      // Retry-After is in seconds, so round up.
       headers.set(
           HttpHeaderNames.RETRY_AFTER, Long.toString(retryAfter.plusMillis(999).toSeconds()));
     }
     return AggregatedHttpResponse.of(headers.build(), HttpData.wrap(Json.bytes(document)));
   }
 
-  /** A failure as the document that an error is answered with. */
+  /** Converts a failure to the error document. */
   static ObjectNode describe(Throwable failure) {
     com.google.rpc.Status status = Errors.toProto(Errors.unwrap(failure));
     return describe(
@@ -202,8 +200,8 @@ public final class RestErrors implements ExceptionHandlerFunction, ServerErrorHa
   }
 
   /**
-   * The mapping of google.rpc.Code, but for what 429 would ask to send again in vain: a message
-   * that is too large, and new keys that there is no memory for or that are too many.
+   * Follows the mapping of google.rpc.Code, except where 429 would invite a futile retry: an
+   * oversized message, and new keys beyond a memory or key limit.
    */
   private static HttpStatus httpStatus(Status.Code code, ErrorReason reason) {
     if (reason == ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE) {

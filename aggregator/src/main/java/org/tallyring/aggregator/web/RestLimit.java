@@ -10,11 +10,15 @@ import com.linecorp.armeria.server.grpc.GrpcService;
 import java.util.Set;
 import org.tallyring.access.InFlightCalls;
 
-/** Refuses requests while there are enough; gRPC calls count too, and are refused by gRPC. */
+/**
+ * Rejects REST requests at the limit of calls in flight. gRPC calls share the limit, but have their
+ * own interceptor.
+ */
 final class RestLimit extends SimpleDecoratingHttpService {
 
-  /** What a supervisor asks: it would restart a server that is merely busy. */
-  private static final Set<String> ALWAYS = Set.of("/livez", "/readyz", "/healthz", "/metrics");
+  /** Probes are exempt, or a supervisor would restart a server that is merely busy. */
+  private static final Set<String> EXEMPT_PATHS =
+      Set.of("/livez", "/readyz", "/healthz", "/metrics");
 
   private final InFlightCalls calls;
 
@@ -23,14 +27,13 @@ final class RestLimit extends SimpleDecoratingHttpService {
     this.calls = calls;
   }
 
-  /** Guards a server that is being built. */
   static void guard(ServerBuilder server, InFlightCalls calls) {
     server.decorator(service -> new RestLimit(service, calls));
   }
 
   @Override
   public HttpResponse serve(ServiceRequestContext context, HttpRequest request) throws Exception {
-    if (ALWAYS.contains(context.path())
+    if (EXEMPT_PATHS.contains(context.path())
         || context.config().service().as(GrpcService.class) != null) {
       return unwrap().serve(context, request);
     }

@@ -15,7 +15,7 @@ import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
-/** What each route needs: that of the gRPC call which it amounts to. */
+/** Maps each route to its required permission, usually that of the equivalent RPC. */
 final class RestPermissions {
 
   private static final String NAMESPACES = "/v1/namespaces";
@@ -27,7 +27,7 @@ final class RestPermissions {
   private static final Map<String, RequiredPermission> BY_ROUTE = new HashMap<>();
 
   static {
-    // Pages are public, and ask for a token themselves.
+    // The web UI's files are public; the UI prompts for a token.
     Pages.FILES.keySet().forEach(path -> put("GET", path, RequiredPermission.NOTHING));
     put("GET", "/docs/*", RequiredPermission.NOTHING);
     put("GET", "/healthz", RequiredPermission.NOTHING);
@@ -59,7 +59,7 @@ final class RestPermissions {
     put("GET", "/v1/events", AdminServiceGrpc.getWatchEventsMethod());
 
     put("GET", NAMESPACES, AdminServiceGrpc.getListNamespacesMethod());
-    // The name is in the body; the resource asks for the role.
+    // The namespace is in the body; the resource checks the role.
     put("POST", NAMESPACES, RequiredPermission.A_NAME);
     put("GET", NAMESPACE, AdminServiceGrpc.getGetNamespaceMethod());
     put("PUT", NAMESPACE + "/limits", AdminServiceGrpc.getSetNamespaceLimitsMethod());
@@ -81,7 +81,7 @@ final class RestPermissions {
     put("DELETE", NAMESPACE + "/webhooks/:webhook", AdminServiceGrpc.getDeleteWebhookMethod());
 
     put("GET", "/v1/snapshots", AdminServiceGrpc.getListSnapshotsMethod());
-    // As for a new namespace.
+    // The namespace is in the body; the resource checks the role.
     put("POST", "/v1/snapshots", RequiredPermission.A_NAME);
     put("DELETE", "/v1/snapshots/:snapshot", AdminServiceGrpc.getDeleteSnapshotMethod());
     put("POST", "/v1/snapshots/:snapshot/restore", AdminServiceGrpc.getRestoreSnapshotMethod());
@@ -94,39 +94,39 @@ final class RestPermissions {
     put("POST", "/v1/rebalance", AdminServiceGrpc.getRebalanceMethod());
     put("GET", "/v1/bookies", AdminServiceGrpc.getListBookiesMethod());
     put("DELETE", "/v1/bookies/:bookie", AdminServiceGrpc.getRemoveBookieMethod());
-    // They name the namespaces and say how much each counts.
+    // Metrics reveal the namespaces' names and traffic.
     put("GET", "/metrics", SEE_CLUSTER);
   }
 
-  /** By what the server calls its routes. */
+  /** Caches the templates of Armeria's route patterns. */
   private static final Map<String, String> TEMPLATES = new ConcurrentHashMap<>();
 
   private RestPermissions() {}
 
-  private static void put(String method, String route, RequiredPermission need) {
-    BY_ROUTE.put(method + " " + route, need);
+  private static void put(String method, String route, RequiredPermission permission) {
+    BY_ROUTE.put(method + " " + route, permission);
   }
 
   private static void put(String method, String route, MethodDescriptor<?, ?> call) {
-    RequiredPermission need = RpcPermissions.of(call.getFullMethodName());
-    if (need == null) {
+    RequiredPermission permission = RpcPermissions.of(call.getFullMethodName());
+    if (permission == null) {
       throw new IllegalStateException(
           call.getFullMethodName() + ": no permission is defined for this method");
     }
-    put(method, route, need);
+    put(method, route, permission);
   }
 
   /**
-   * What a request needs; null if its route is not in the table, which nobody may use.
+   * Returns the required permission, or null for an unlisted route, which is denied to all.
    *
-   * @param pattern the route as the server has it
+   * @param pattern Armeria's pattern for the route
    */
   static @Nullable RequiredPermission of(HttpMethod method, String pattern) {
     String name = method == HttpMethod.HEAD ? HttpMethod.GET.name() : method.name();
     return BY_ROUTE.get(name + " " + TEMPLATES.computeIfAbsent(pattern, RestPermissions::template));
   }
 
-  /** A route that is a regular expression, as one with names. */
+  /** Converts a regex route to a template with named parameters. */
   private static String template(String pattern) {
     return pattern
         .replaceAll("^\\^|\\$$", "")

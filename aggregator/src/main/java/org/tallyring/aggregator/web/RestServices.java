@@ -18,17 +18,16 @@ import org.tallyring.aggregator.collect.NamespaceDirectory;
 import org.tallyring.aggregator.collect.ShardCalls;
 import org.tallyring.aggregator.grpc.OpenStreams;
 
-/** Everything that is served over plain HTTP. */
+/** Registers the HTTP services other than gRPC. */
 public final class RestServices {
 
-  /** The largest body of a request; 10,000 events of ordinary keys take a tenth of it. */
+  /** The maximum size of a request body. 10,000 events with typical keys take about 10% of it. */
   static final int MAX_BODY_BYTES = 8 << 20;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private RestServices() {}
 
-  /** Adds the services to a server that is being built. */
   public static void addTo(
       ServerBuilder server,
       Queries queries,
@@ -37,11 +36,11 @@ public final class RestServices {
       DefinitionChanges changes,
       ShardCalls calls,
       Cluster cluster,
-      CollectedRankings holdings,
+      CollectedRankings collected,
       PrometheusMeterRegistry registry,
       Set<String> sites,
-      Authenticator gate,
-      InFlightCalls underWay,
+      Authenticator authenticator,
+      InFlightCalls inFlight,
       OpenStreams streams,
       DeniedCallLog denials) {
     StreamLifetime lifetime = new StreamLifetime(streams);
@@ -50,7 +49,7 @@ public final class RestServices {
         List.of(
             new QueryResource(queries),
             new TopKStreamResource(queries, watches, lifetime),
-            new EventsResource(calls, gate, registry),
+            new EventsResource(calls, authenticator, registry),
             new EventStreamResource(cluster, calls, lifetime),
             new NamespacesResource(calls, changes, watches),
             new MetricsResource(calls, changes),
@@ -60,8 +59,8 @@ public final class RestServices {
             new SnapshotsResource(calls, changes),
             new PlacementResource(cluster, calls),
             new BookiesResource(calls),
-            new ClusterResource(cluster, holdings, calls),
-            new SessionResource(gate))) {
+            new ClusterResource(cluster, collected, calls),
+            new SessionResource(authenticator))) {
       server
           .annotatedService()
           .requestTimeout(TIMEOUT)
@@ -74,10 +73,10 @@ public final class RestServices {
     server.service("/metrics", PrometheusExpositionService.of(registry.getPrometheusRegistry()));
     server.serviceUnder("/docs", new LazyDocService());
     server.errorHandler(errors);
-    RestLimit.guard(server, underWay);
-    RestAuthorizer.guard(server, gate);
+    RestLimit.guard(server, inFlight);
+    RestAuthorizer.guard(server, authenticator);
     AllowedOrigins.guard(server, sites);
-    if (!gate.isOpen()) {
+    if (!authenticator.isOpen()) {
       server.decorator(new DeniedRequests(denials));
     }
   }

@@ -26,10 +26,12 @@ import org.tallyring.proto.v1.RowOutcome;
  */
 final class SegmentBatch {
 
-  private static final int MOST_DESCRIBED = 100;
+  private static final int MAX_FAILURE_MESSAGES = 100;
 
-  /** Validation reports all invalid rows at once, and so does each check of a range. */
-  private static final int MOST_ROUNDS = 5;
+  /**
+   * Few rounds suffice, because validation and each range check report all invalid rows at once.
+   */
+  private static final int MAX_ROUNDS = 5;
 
   private final RecordRequest template;
   private final Function<RecordRequest, CompletableFuture<RecordResponse>> send;
@@ -43,7 +45,9 @@ final class SegmentBatch {
     this.send = send;
   }
 
-  /** The response has an error only if no event was valid, or if a valid one may not count. */
+  /**
+   * The response has an error only if no event was valid, or a valid one may not have been counted.
+   */
   static CompletableFuture<RecordResponse> record(
       String namespace,
       SentEvents sent,
@@ -52,7 +56,7 @@ final class SegmentBatch {
     List<JsonNode> events = sent.events().objects();
     for (int row = 0; row < events.size(); row++) {
       try {
-        String at = sent.events().alone() ? "" : "[" + sent.places().get(row) + "]";
+        String at = sent.events().alone() ? "" : "[" + sent.indexes().get(row) + "]";
         batch.pending.put(row, EventsDocument.event(at, events.get(row), false));
       } catch (StatusRuntimeException invalid) {
         Status error = Errors.toProto(invalid);
@@ -71,10 +75,10 @@ final class SegmentBatch {
     return send.apply(template.toBuilder().addAllIncrements(pending.values()).build())
         .thenCompose(
             response -> {
-              boolean again =
-                  response.getRejected() > 0 && response.getInDoubt() == 0 && round < MOST_ROUNDS;
-              settle(response, again);
-              if (again) {
+              boolean retry =
+                  response.getRejected() > 0 && response.getInDoubt() == 0 && round < MAX_ROUNDS;
+              settle(response, retry);
+              if (retry) {
                 noteRejection(response.getError());
                 return sendPending(round + 1);
               }
@@ -83,18 +87,18 @@ final class SegmentBatch {
             });
   }
 
-  /** Rows that were left out stay pending if they are to be sent again. */
-  private void settle(RecordResponse response, boolean again) {
+  /** Records the outcomes. Skipped rows stay pending if they will be retried. */
+  private void settle(RecordResponse response, boolean retry) {
     Map<Integer, String> messages =
         response.getFailuresList().stream()
             .collect(Collectors.toMap(RowFailure::getRow, RowFailure::getMessage));
     List<Integer> rows = new ArrayList<>(pending.keySet());
     for (int i = 0; i < rows.size(); i++) {
       RowOutcome outcome = response.getOutcomes(i);
-      if (!again || outcome != RowOutcome.ROW_OUTCOME_LEFT_OUT) {
+      if (!retry || outcome != RowOutcome.ROW_OUTCOME_LEFT_OUT) {
         ErrorReason reason =
             response.hasError() ? response.getReasons(i) : ErrorReason.ERROR_REASON_UNSPECIFIED;
-        // The shard numbers the rows of this round, which the sender does not know.
+        // The shard's row index refers to this round, not to the sender's batch.
         String message = messages.getOrDefault(i, "").replace("increments[" + i + "].", "");
         settle(rows.get(i), outcome, reason, message);
       }
@@ -122,23 +126,23 @@ final class SegmentBatch {
   private RecordResponse response(@Nullable Status failure) {
     RecordResponse.Builder response =
         RecordResponse.newBuilder()
-            .setApplied(number(RowOutcome.ROW_OUTCOME_APPLIED))
-            .setDuplicate(number(RowOutcome.ROW_OUTCOME_DUPLICATE))
-            .setRejected(number(RowOutcome.ROW_OUTCOME_REJECTED))
-            .setLeftOut(number(RowOutcome.ROW_OUTCOME_LEFT_OUT))
-            .setInDoubt(number(RowOutcome.ROW_OUTCOME_IN_DOUBT));
+            .setApplied(countOf(RowOutcome.ROW_OUTCOME_APPLIED))
+            .setDuplicate(countOf(RowOutcome.ROW_OUTCOME_DUPLICATE))
+            .setRejected(countOf(RowOutcome.ROW_OUTCOME_REJECTED))
+            .setLeftOut(countOf(RowOutcome.ROW_OUTCOME_LEFT_OUT))
+            .setInDoubt(countOf(RowOutcome.ROW_OUTCOME_IN_DOUBT));
     outcomes
         .values()
         .forEach(row -> response.addOutcomes(row.getOutcome()).addReasons(row.getReason()));
     outcomes.values().stream()
         .filter(row -> !row.getMessage().isEmpty())
-        .limit(MOST_DESCRIBED)
+        .limit(MAX_FAILURE_MESSAGES)
         .forEach(response::addFailures);
     Status error = response.getRejected() == outcomes.size() ? firstRejection : failure;
     return error == null ? response.build() : response.setError(error).build();
   }
 
-  private int number(RowOutcome outcome) {
+  private int countOf(RowOutcome outcome) {
     return (int) outcomes.values().stream().filter(row -> row.getOutcome() == outcome).count();
   }
 }

@@ -4,15 +4,15 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The events that a request means.
+ * The events of a request, after conversion.
  *
- * @param events in the form of this API; may be none
- * @param places for each its place among what was sent, from 0
- * @param ignored how many others were sent, which nobody counts
+ * @param events in the native format; may be empty
+ * @param indexes each event's zero-based index in the request
+ * @param ignored the number of other objects in the request, which are not counted
  */
-record SentEvents(EventsBody events, List<Integer> places, int ignored) {
+record SentEvents(EventsBody events, List<Integer> indexes, int ignored) {
 
-  /** All that was sent. */
+  /** Wraps a body in which every object is a native event. */
   static SentEvents all(EventsBody events) {
     return new SentEvents(events, IntStream.range(0, events.objects().size()).boxed().toList(), 0);
   }

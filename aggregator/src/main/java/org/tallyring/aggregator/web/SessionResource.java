@@ -15,18 +15,18 @@ import java.util.List;
 import org.tallyring.access.Authenticator;
 import org.tallyring.access.Caller;
 
-/** Who a page calls as. */
+/** The routes for the web UI's browser session. */
 final class SessionResource {
 
   private static final String SAME_SITE = "Strict";
 
-  private final Authenticator gate;
+  private final Authenticator authenticator;
 
-  SessionResource(Authenticator gate) {
-    this.gate = gate;
+  SessionResource(Authenticator authenticator) {
+    this.authenticator = authenticator;
   }
 
-  /** Who the caller is, and what he may do. */
+  /** Returns the caller's name and grants. */
   @Get("/v1/session")
   public HttpResponse describe(ServiceRequestContext context) {
     return new Parameters(context, List.of())
@@ -34,16 +34,16 @@ final class SessionResource {
         .with(document(RestAuthorizer.callerOf(context)));
   }
 
-  /** Has a browser show a token from now on. */
+  /** Logs in: validates a token and stores it in a cookie. */
   @Post("/v1/session")
   public HttpResponse begin(ServiceRequestContext context, AggregatedHttpRequest body) {
     Parameters parameters = new Parameters(context, List.of());
     String token = RequestBody.of(body, List.of("token")).required("token");
-    Caller caller = gate.identify("Bearer " + token, null);
+    Caller caller = authenticator.identify("Bearer " + token, null);
     return withCookie(parameters.reply().with(document(caller)), cookie(context, token).build());
   }
 
-  /** Has it forget the token. */
+  /** Logs out by expiring the cookie. */
   @Delete("/v1/session")
   public HttpResponse end(ServiceRequestContext context) {
     return withCookie(

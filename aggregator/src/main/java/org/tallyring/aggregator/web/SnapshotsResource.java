@@ -24,7 +24,7 @@ import org.tallyring.proto.v1.ListSnapshotsRequest;
 import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.SnapshotInfo;
 
-/** Snapshots of namespaces. What takes long is answered when it is done. */
+/** The routes for named snapshots. Create and restore have no timeout, and respond when done. */
 final class SnapshotsResource {
 
   private final ShardCalls calls;
@@ -35,7 +35,10 @@ final class SnapshotsResource {
     this.changes = changes;
   }
 
-  /** All snapshots; one that is not complete was interrupted, or is being made. */
+  /**
+   * Lists the snapshots that the caller may see. An incomplete one is in progress or was
+   * interrupted.
+   */
   @Get("/v1/snapshots")
   public CompletableFuture<HttpResponse> list(ServiceRequestContext context) {
     Parameters parameters = new Parameters(context, List.of());
@@ -46,31 +49,32 @@ final class SnapshotsResource {
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
         .thenApply(
-            answer -> {
+            response -> {
               ObjectNode document = Json.object();
               ArrayNode snapshots = document.putArray("snapshots");
-              SnapshotAccess.visibleTo(RestAuthorizer.callerOf(context), answer.getSnapshotsList())
+              SnapshotAccess.visibleTo(
+                      RestAuthorizer.callerOf(context), response.getSnapshotsList())
                   .forEach(each -> write(snapshots.addObject(), each));
               return parameters.reply().with(document);
             });
   }
 
-  /** Makes a snapshot of a namespace while it is written to. */
+  /** Takes a snapshot of a namespace without stopping writes. */
   @Post("/v1/snapshots")
   public CompletableFuture<HttpResponse> create(
       ServiceRequestContext context, AggregatedHttpRequest request) {
     Parameters parameters = new Parameters(context, List.of());
     RequestBody body = RequestBody.of(request, List.of("name", "namespace"));
     String given = body.text("namespace");
-    String of = given == null ? Namespaces.DEFAULT : given;
-    RestAuthorizer.require(context, Role.ADMIN, of);
+    String namespace = given == null ? Namespaces.DEFAULT : given;
+    RestAuthorizer.require(context, Role.ADMIN, namespace);
     context.clearRequestTimeout();
     return calls
         .toAnyForLast(
             AdminServiceGrpc.getCreateSnapshotMethod(),
             CreateSnapshotRequest.newBuilder()
                 .setName(body.required("name"))
-                .setNamespace(of)
+                .setNamespace(namespace)
                 .build())
         .thenApply(
             last -> {
@@ -80,7 +84,7 @@ final class SnapshotsResource {
             });
   }
 
-  /** Makes a namespace what a snapshot says, whole or not at all. */
+  /** Restores a snapshot into a namespace, atomically. */
   @Post("/v1/snapshots/{snapshot}/restore")
   public CompletableFuture<HttpResponse> restore(
       ServiceRequestContext context,
@@ -123,7 +127,7 @@ final class SnapshotsResource {
                 .build(),
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
-        .thenApply(answer -> parameters.reply().with(Json.object().put("deleted", name)));
+        .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
   }
 
   private static void write(ObjectNode document, SnapshotInfo snapshot) {

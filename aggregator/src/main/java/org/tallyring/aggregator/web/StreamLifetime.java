@@ -4,7 +4,7 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import org.tallyring.access.AuthorizationContext;
 import org.tallyring.aggregator.grpc.OpenStreams;
 
-/** Ends server-sent event streams at a shutdown, and when their credential is no longer valid. */
+/** Ends server-sent event streams at shutdown, and when their credential is no longer valid. */
 final class StreamLifetime {
   private final OpenStreams streams;
 

@@ -33,7 +33,7 @@ import org.tallyring.proto.v1.SetThresholdRequest;
 import org.tallyring.proto.v1.SetThresholdResponse;
 import org.tallyring.proto.v1.ThresholdRule;
 
-/** The rules of a namespace that say when to tell of a count. */
+/** The routes for a namespace's threshold rules. */
 final class ThresholdsResource {
 
   private static final List<String> FIELDS =
@@ -58,7 +58,6 @@ final class ThresholdsResource {
     this.changes = changes;
   }
 
-  /** All rules of a namespace. */
   @Get("/v1/namespaces/{namespace}/thresholds")
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
@@ -69,10 +68,10 @@ final class ThresholdsResource {
             GetNamespaceRequest.newBuilder().setName(namespace).build(),
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
-        .thenApply(answer -> rules(parameters, answer.getNamespace()));
+        .thenApply(response -> rules(parameters, response.getNamespace()));
   }
 
-  /** Adds a rule, or replaces the one of its name. */
+  /** Adds a rule, or replaces the one with the same name. */
   @Put("/v1/namespaces/{namespace}/thresholds/{rule}")
   public CompletableFuture<HttpResponse> put(
       ServiceRequestContext context,
@@ -94,7 +93,7 @@ final class ThresholdsResource {
                     SetThresholdResponse::getNamespace,
                     timeout),
             context.eventLoop())
-        .thenApply(answer -> rules(parameters, answer.getNamespace()));
+        .thenApply(response -> rules(parameters, response.getNamespace()));
   }
 
   /** Completes a rule with what depends on the namespace: the default metric, and the scale. */
@@ -112,7 +111,6 @@ final class ThresholdsResource {
     return SetThresholdRequest.newBuilder().setNamespace(namespace.getName()).setRule(rule).build();
   }
 
-  /** Removes a rule. */
   @Delete("/v1/namespaces/{namespace}/thresholds/{rule}")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context,
@@ -125,7 +123,7 @@ final class ThresholdsResource {
             DeleteThresholdRequest.newBuilder().setNamespace(namespace).setName(name).build(),
             DeleteThresholdResponse::getNamespace,
             NamespacesResource.timeout(context))
-        .thenApply(answer -> rules(parameters, answer.getNamespace()));
+        .thenApply(response -> rules(parameters, response.getNamespace()));
   }
 
   private static ThresholdRule.Builder rule(RequestBody body) {
@@ -154,7 +152,7 @@ final class ThresholdsResource {
     if (aboveUsual != null) {
       rule.setAboveUsual(aboveUsual);
     }
-    Integer weeks = body.smallNumber("weeks");
+    Integer weeks = body.int32("weeks");
     if (weeks != null) {
       rule.setWeeks(weeks);
     }

@@ -26,7 +26,7 @@ import org.tallyring.proto.v1.Webhook;
 import org.tallyring.proto.v1.WebhookFormat;
 import org.tallyring.proto.v1.WebhookState;
 
-/** Where a namespace's threshold events are sent. */
+/** The routes for the webhooks that receive a namespace's threshold events. */
 final class WebhooksResource {
 
   private final ShardCalls calls;
@@ -37,7 +37,7 @@ final class WebhooksResource {
     this.changes = changes;
   }
 
-  /** All webhooks of a namespace, and how they do. */
+  /** Lists a namespace's webhooks with their delivery status. */
   @Get("/v1/namespaces/{namespace}/webhooks")
   public CompletableFuture<HttpResponse> list(
       ServiceRequestContext context, @Param("namespace") String namespace) {
@@ -49,15 +49,15 @@ final class WebhooksResource {
             NamespacesResource.timeout(context),
             ShardCalls.Repeat.SAFE)
         .thenApply(
-            answer -> {
+            response -> {
               ObjectNode document = Json.object();
               ArrayNode webhooks = document.putArray("webhooks");
-              answer.getWebhooksList().forEach(state -> write(webhooks.addObject(), state));
+              response.getWebhooksList().forEach(state -> write(webhooks.addObject(), state));
               return parameters.reply().with(document);
             });
   }
 
-  /** Adds a webhook, or replaces the one of its name; answers with its secret. */
+  /** Adds a webhook, or replaces the one with the same name. Returns its secret. */
   @Put("/v1/namespaces/{namespace}/webhooks/{webhook}")
   public CompletableFuture<HttpResponse> put(
       ServiceRequestContext context,
@@ -92,14 +92,14 @@ final class WebhooksResource {
             SetWebhookResponse::getNamespace,
             NamespacesResource.timeout(context))
         .thenApply(
-            answer ->
+            response ->
                 parameters
                     .reply()
                     .with(
                         Json.object()
                             .put("name", name)
                             .put("url", webhook.getUrl())
-                            .put("secret", answer.getSecret())));
+                            .put("secret", response.getSecret())));
   }
 
   private static WebhookFormat format(@Nullable String name) {
@@ -110,7 +110,6 @@ final class WebhooksResource {
     };
   }
 
-  /** Removes a webhook. */
   @Delete("/v1/namespaces/{namespace}/webhooks/{webhook}")
   public CompletableFuture<HttpResponse> delete(
       ServiceRequestContext context,
@@ -123,7 +122,7 @@ final class WebhooksResource {
             DeleteWebhookRequest.newBuilder().setNamespace(namespace).setName(name).build(),
             DeleteWebhookResponse::getNamespace,
             NamespacesResource.timeout(context))
-        .thenApply(answer -> parameters.reply().with(Json.object().put("deleted", name)));
+        .thenApply(response -> parameters.reply().with(Json.object().put("deleted", name)));
   }
 
   private static void write(ObjectNode row, WebhookState state) {

@@ -29,8 +29,8 @@ final class ClusterScansTest {
   private static final WindowKey ALL = FakeShards.window(WindowLevel.ALL, 0);
   private static final int RANGES = 4;
   private static final int KEYS = 20;
-  private static final Duration SOON = Duration.ofMillis(25);
-  private static final ScanRequest EVERYTHING =
+  private static final Duration SHORT_DELAY = Duration.ofMillis(25);
+  private static final ScanRequest SCAN_ALL_KEYS =
       ScanRequest.newBuilder()
           .setNamespace("default")
           .setRows(RowSelection.newBuilder().setK(KEYS))
@@ -52,7 +52,7 @@ final class ClusterScansTest {
   private final ClusterScans scans = new ClusterScans(cluster, new ShardCalls(cluster), loop);
 
   @BeforeEach
-  void countSomething() {
+  void seedCounts() {
     for (int i = 0; i < KEYS; i++) {
       shards.count(ALL, "key-" + i, 100 - i);
     }
@@ -64,78 +64,78 @@ final class ClusterScansTest {
   }
 
   @Test
-  void rangesThatMoveOneAfterTheOtherAreAllInTheAnswer() {
+  void includesRangesThatMoveDuringTheScan() {
     shards.move(0, "nobody");
-    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
-    assertThat(answer).isNotDone();
+    CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
+    assertThat(result).isNotDone();
 
     shards.move(0, "shard-2");
     shards.move(1, "nobody");
-    loop.turn(SOON);
+    loop.turn(SHORT_DELAY);
 
-    assertThat(answer).isCompleted();
-    assertThat(answer.join().response().getRangesList()).hasSize(RANGES);
-    assertThat(answer.join().response().getGroups(0).getRowsList()).hasSize(KEYS);
+    assertThat(result).isCompleted();
+    assertThat(result.join().response().getRangesList()).hasSize(RANGES);
+    assertThat(result.join().response().getGroups(0).getRowsList()).hasSize(KEYS);
   }
 
   @Test
-  void aRangeThatNobodyTakesIsMissingInTheEnd() {
+  void omitsARangeThatStaysUnowned() {
     shards.move(0, "nobody");
-    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
 
     loop.turn(Duration.ofSeconds(1));
 
-    assertThat(answer).isCompleted();
-    assertThat(answer.join().response().getRangesList()).hasSize(RANGES - 1);
+    assertThat(result).isCompleted();
+    assertThat(result.join().response().getRangesList()).hasSize(RANGES - 1);
   }
 
   @Test
-  void anAbandonedScanIsCancelledOnEveryShard() {
+  void cancelsAnAbandonedScanOnEveryShard() {
     shards.holdsScans = true;
-    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
     abandoned.complete(null);
     assertThat(shards.scansCancelled).hasValue(2);
-    assertThat(answer).isCompletedExceptionally();
+    assertThat(result).isCompletedExceptionally();
   }
 
   @Test
-  void aSlowScanIsWaitedForWhileItsShardRespondsToProbes() {
+  void waitsForASlowScanWhileItsShardRespondsToProbes() {
     shards.holdsScans = true;
-    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
     loop.turn(ClusterScans.PROBE_PERIOD.multipliedBy(3));
-    assertThat(answer).isNotDone();
+    assertThat(result).isNotDone();
 
     shards.holdsProbes = true;
     loop.turn(ClusterScans.PROBE_PERIOD);
 
-    assertThat(answer)
+    assertThat(result)
         .succeedsWithin(Duration.ofSeconds(30))
         .extracting(ClusterScans.Result::isComplete)
         .isEqualTo(false);
   }
 
   @Test
-  void aReplacedOwnerIsNotMerged() {
+  void discardsTheResponseOfAReplacedOwner() {
     shards.move(0, "shard-2");
     cluster.publish();
     shards.revert(0, "shard-1");
 
-    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
     loop.turn(Duration.ofSeconds(1));
 
-    assertThat(answer.join().response().getRangesList())
+    assertThat(result.join().response().getRangesList())
         .extracting(RangeVersion::getRangeId)
         .containsExactlyInAnyOrder(1, 2, 3);
   }
 
   @Test
-  void theRangesOfAShardThatIsAwayAreNotWaitedFor() {
+  void doesNotWaitForTheRangesOfAnUnreachableShard() {
     cluster.stop("shard-2");
-    CompletableFuture<ClusterScans.Result> answer = scans.run(EVERYTHING, abandoned);
+    CompletableFuture<ClusterScans.Result> result = scans.run(SCAN_ALL_KEYS, abandoned);
 
     loop.turn(ClusterScans.RETRY_DELAY);
 
-    assertThat(answer).isCompleted();
-    assertThat(answer.join().response().getRangesList()).hasSize(RANGES / 2);
+    assertThat(result).isCompleted();
+    assertThat(result.join().response().getRangesList()).hasSize(RANGES / 2);
   }
 }

@@ -34,27 +34,27 @@ final class CollectorTest {
   private static final WindowKey ALL = FakeShards.window(WindowLevel.ALL, 0);
   private static final int RANGES = 4;
 
-  /** The count of the last of K in {@link #collectWithAFloor}. */
+  /** The K-th highest count in {@link #collectWithAFloor}. */
   private static final long FLOOR = 10 + 2 * OpenRankings.K;
 
   private final HandTurnedLoop loop = new HandTurnedLoop();
   private final InstantSource clock = () -> NOW.plusNanos(loop.nanoTime());
   private final FakeShards shards = new FakeShards(clock, RANGES, "shard-1", "shard-2");
   private final FakeCluster cluster = new FakeCluster(shards, "shard-1", "shard-2");
-  private final CollectedRankings holdings = new CollectedRankings(loop::nanoTime);
-  private final OpenRankings rankings = new OpenRankings(holdings);
+  private final CollectedRankings collected = new CollectedRankings(loop::nanoTime);
+  private final OpenRankings rankings = new OpenRankings(collected);
   private final SimpleMeterRegistry registry = new SimpleMeterRegistry();
   private final Collector collector =
       new Collector(
           cluster,
           new ShardCalls(cluster),
-          holdings,
+          collected,
           rankings,
-          new CollectorMetrics(registry, holdings, clock),
+          new CollectorMetrics(registry, collected, clock),
           loop);
 
   @BeforeEach
-  void countSomething() {
+  void seedCounts() {
     for (int i = 0; i < 20; i++) {
       shards.count(ALL, "key-" + i, 100 - i);
     }
@@ -73,12 +73,12 @@ final class CollectorTest {
     collector.start();
 
     assertThat(collector.complete()).isCompleted();
-    assertThat(holdings.coverage()).isEqualTo(new Coverage(RANGES, RANGES, 0, NOW.toEpochMilli()));
+    assertThat(collected.coverage()).isEqualTo(new Coverage(RANGES, RANGES, 0, NOW.toEpochMilli()));
     assertThat(top(3)).containsExactly("key-0=100", "key-1=99", "key-2=98");
   }
 
   @Test
-  void aNewCountIsSeenOnePeriodLater() {
+  void collectsANewCountWithinOnePeriod() {
     collector.start();
     shards.count(ALL, "key-19", 1000);
     assertThat(top(1)).containsExactly("key-0=100");
@@ -86,12 +86,12 @@ final class CollectorTest {
     loop.turn(Collector.PERIOD);
 
     assertThat(top(2)).containsExactly("key-19=1081", "key-0=100");
-    assertThat(holdings.coverage().asOfMillis())
+    assertThat(collected.coverage().asOfMillis())
         .isEqualTo(NOW.plus(Collector.PERIOD).toEpochMilli());
   }
 
   @Test
-  void onlyWhatChangedIsAskedFor() {
+  void requestsOnlyChangedRankings() {
     collector.start();
     loop.turn(Collector.PERIOD);
 
@@ -103,7 +103,7 @@ final class CollectorTest {
   }
 
   @Test
-  void aShardThatHadNothingNewMayWaitWithItsAnswer() {
+  void longPollsAShardThatHadNoChanges() {
     collector.start();
     loop.turn(Collector.PERIOD);
     loop.turn(Collector.PERIOD);
@@ -111,75 +111,75 @@ final class CollectorTest {
     loop.turn(Collector.PERIOD);
     loop.turn(Collector.PERIOD);
 
-    int patience = Math.toIntExact(Collector.PATIENCE.toMillis());
+    int longPollMillis = Math.toIntExact(Collector.LONG_POLL_WAIT.toMillis());
     String busy = shards.rangeOf("key-19") % 2 == 0 ? "shard-1" : "shard-2";
     assertThat(shards.collections(busy))
         .extracting(CollectTopKRequest::getPatienceMillis)
-        .containsExactly(0, 0, patience, patience, 0);
+        .containsExactly(0, 0, longPollMillis, longPollMillis, 0);
   }
 
   @Test
-  void whatAShardCannotVouchForAnyMoreIsUsedAsOutdated() {
+  void servesOutdatedRankingsWhileShardsAreDisconnectedFromZooKeeper() {
     collector.start();
     shards.loseSession(true);
     loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
 
-    assertThat(holdings.coverage()).isEqualTo(new Coverage(RANGES, 0, RANGES, NOW.toEpochMilli()));
+    assertThat(collected.coverage()).isEqualTo(new Coverage(RANGES, 0, RANGES, NOW.toEpochMilli()));
     assertThat(top(2)).containsExactly("key-0=100", "key-1=99");
 
     shards.loseSession(false);
     loop.turn(Collector.PERIOD);
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
   }
 
   @Test
-  void everyRangeIsAskedForAsAWholeOnceInAWhile() {
+  void refreshesEveryRangeInFullPeriodically() {
     collector.start();
     loop.turn(CollectedRankings.REFRESH_PERIOD.plus(Collector.PERIOD));
 
-    long whole =
+    long fullRefreshes =
         shards.collections("shard-1").stream()
             .filter(request -> request.getKnownCount() == 0)
             .count();
-    assertThat(whole).isEqualTo(2);
+    assertThat(fullRefreshes).isEqualTo(2);
     assertThat(top(1)).containsExactly("key-0=100");
   }
 
   @Test
-  void aRangeStaysAsItWasUntilItsNewOwnerIsCollected() {
+  void retainsTheRankingOfAMovedRangeUntilItsNewOwnerIsPolled() {
     collector.start();
     int range = shards.rangeOf("key-0");
     String newOwner = range % 2 == 0 ? "shard-2" : "shard-1";
 
     shards.move(range, newOwner);
     shards.count(ALL, "key-0", 1);
-    holdings.observe(TopologySnapshot.of(shards.topology()));
+    collected.observe(TopologySnapshot.of(shards.topology()));
 
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(1)).containsExactly("key-0=100");
 
     loop.turn(Collector.PERIOD);
 
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(1)).containsExactly("key-0=101");
   }
 
   @Test
-  void aRangeThatNobodyServesIsMissingAfterAWhile() {
+  void dropsAnUnownedRangeAfterMaxAge() {
     collector.start();
     shards.move(shards.rangeOf("key-0"), "nobody");
 
     loop.turn(CollectedRankings.MAX_AGE);
     assertThat(top(1)).containsExactly("key-0=100");
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
 
     loop.turn(Duration.ofMillis(1));
     assertThat(top(20)).doesNotContain("key-0=100");
-    assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES - 1);
+    assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES - 1);
   }
 
   @Test
-  void anOwnerThatIsNewerThanTheTopologyCounts() {
+  void acceptsAnOwnerThatIsNewerThanTheTopology() {
     collector.start();
     int range = shards.rangeOf("key-0");
     shards.move(range, range % 2 == 0 ? "shard-2" : "shard-1");
@@ -187,67 +187,67 @@ final class CollectorTest {
 
     loop.turn(Collector.PERIOD);
 
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(1)).containsExactly("key-0=101");
   }
 
   @Test
-  void whatADeadShardPublishedLastCountsForAWhile() {
+  void usesTheLastPublicationOfADeadShardUntilMaxAge() {
     collector.start();
     cluster.stop("shard-2");
     shards.leave("shard-2");
     cluster.publish();
 
     loop.turn(CollectedRankings.MAX_AGE);
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
 
     loop.turn(Duration.ofMillis(1));
-    assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
+    assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
   }
 
   @Test
-  void aShardThatDoesNotAnswerIsMissingAfterAWhile() {
+  void dropsTheRangesOfAnUnreachableShardAfterMaxAge() {
     collector.start();
     cluster.stop("shard-2");
 
     loop.turn(CollectedRankings.MAX_AGE);
-    assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES);
+    assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES);
 
     loop.turn(Duration.ofMillis(1));
-    assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
+    assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
     assertThat(cluster.doubts()).isPositive();
     assertThat(registry.get("tallyring.collection.ranges.included").gauge().value())
         .isEqualTo(RANGES / 2);
   }
 
   @Test
-  void ownersAreCountedWhenTheyChange() {
+  void countsOwnershipChanges() {
     collector.start();
-    long before = holdings.ownershipChanges();
+    long before = collected.ownershipChanges();
     loop.turn(Collector.PERIOD.multipliedBy(4));
-    assertThat(holdings.ownershipChanges()).isEqualTo(before);
+    assertThat(collected.ownershipChanges()).isEqualTo(before);
 
     shards.move(0, "shard-2");
     loop.turn(Collector.PERIOD);
 
-    assertThat(holdings.ownershipChanges()).isGreaterThan(before);
+    assertThat(collected.ownershipChanges()).isGreaterThan(before);
   }
 
   @Test
   void lateCorrectionsAreSummedOverRanges() {
     collector.start();
-    assertThat(holdings.lateCorrections(FakeShards.UID, "clicks")).isZero();
+    assertThat(collected.lateCorrections(FakeShards.UID, "clicks")).isZero();
 
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-0", 1);
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-1", 1);
     shards.correct(FakeShards.window(WindowLevel.HOUR, 0), "key-2", 1);
     loop.turn(Collector.PERIOD);
 
-    assertThat(holdings.lateCorrections(FakeShards.UID, "clicks")).isEqualTo(3);
+    assertThat(collected.lateCorrections(FakeShards.UID, "clicks")).isEqualTo(3);
   }
 
   @Test
-  void aRangeSendsOnlyWhatCanBeAmongTheBestOfAll() {
+  void theFloorOmitsKeysThatCannotReachTheGlobalTopK() {
     for (int i = 0; i < 3 * OpenRankings.K; i++) {
       shards.count(ALL, "item-" + i, 10 + i);
     }
@@ -256,19 +256,19 @@ final class CollectorTest {
 
     loop.turn(Collector.PERIOD);
 
-    List<CollectTopKRequest> asked = shards.collections("shard-1");
-    assertThat(asked.get(0).getFloorsList()).isEmpty();
-    assertThat(asked.get(1).getFloors(0).getCount()).isEqualTo(10 + 2 * OpenRankings.K);
+    List<CollectTopKRequest> requests = shards.collections("shard-1");
+    assertThat(requests.get(0).getFloorsList()).isEmpty();
+    assertThat(requests.get(1).getFloors(0).getCount()).isEqualTo(10 + 2 * OpenRankings.K);
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
     assertThat(rankings.read(ALL).topK().ranking().size()).isEqualTo(OpenRankings.K);
     assertThat(top(2)).containsExactly("item-0=10010", "item-2999=3009");
-    int rows = holdings.read(ALL).parts().stream().mapToInt(part -> part.ranking().size()).sum();
-    // The range of item-0 sent its part anew; of the others nothing changed.
+    int rows = collected.read(ALL).parts().stream().mapToInt(part -> part.ranking().size()).sum();
+    // Only the range of item-0 changed, so only it was sent again, with the floor.
     assertThat(rows).isLessThan(RANGES * OpenRankings.K);
   }
 
   @Test
-  void countsThatFallBringMoreBackWithTheCollectionAfterTheNext() {
+  void halvesTheFloorWhenCountsFallBelowIt() {
     collectWithAFloor();
     countAllItems(-9);
 
@@ -285,7 +285,7 @@ final class CollectorTest {
   }
 
   @Test
-  void aFloorThatNothingReachesFallsUntilThereIsNone() {
+  void halvesAnUnreachedFloorUntilItIsRemoved() {
     collectWithAFloor();
     for (int i = 0; i < 3 * OpenRankings.K; i++) {
       shards.count(ALL, "item-" + i, -10 - i);
@@ -297,18 +297,18 @@ final class CollectorTest {
       rankings.read(ALL);
     }
 
-    List<CollectTopKRequest> asked = shards.collections("shard-1");
-    assertThat(asked.get(halvings + 2).getFloors(0).getCount()).isEqualTo(1);
-    assertThat(asked.get(halvings + 3).getFloorsList()).isEmpty();
+    List<CollectTopKRequest> requests = shards.collections("shard-1");
+    assertThat(requests.get(halvings + 2).getFloors(0).getCount()).isEqualTo(1);
+    assertThat(requests.get(halvings + 3).getFloorsList()).isEmpty();
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
   }
 
   @Test
-  void theFloorOfAWindowThatNobodyAsksForFollowsOnceInSomeRounds() {
+  void updatesTheFloorOfAnUnqueriedWindowPeriodically() {
     collectWithAFloor();
     countAllItems(5);
 
-    loop.turn(Collector.PERIOD.multipliedBy(OpenRankings.ROUNDS_OF_FLOOR - 2));
+    loop.turn(Collector.PERIOD.multipliedBy(OpenRankings.FLOOR_REFRESH_ROUNDS - 2));
 
     assertThat(shards.collections("shard-1").stream().skip(1))
         .extracting(request -> request.getFloors(0).getCount())
@@ -316,13 +316,13 @@ final class CollectorTest {
   }
 
   @Test
-  void aFloorThatNothingReachesFallsAlsoWhileNobodyAsks() {
+  void lowersAnUnreachedFloorWithoutQueries() {
     collectWithAFloor();
     for (int i = 0; i < 3 * OpenRankings.K; i++) {
       shards.count(ALL, "item-" + i, -10 - i);
     }
     int halvings = 64 - Long.numberOfLeadingZeros(FLOOR);
-    for (int i = 0; i < halvings + OpenRankings.ROUNDS_OF_FLOOR; i++) {
+    for (int i = 0; i < halvings + OpenRankings.FLOOR_REFRESH_ROUNDS; i++) {
       countInEveryRange();
       loop.turn(Collector.PERIOD);
     }
@@ -331,21 +331,21 @@ final class CollectorTest {
   }
 
   @Test
-  void aRangeThatMovesBringsNothingElseBack() {
+  void aRangeMoveDoesNotLowerTheFloor() {
     collectWithAFloor();
     shards.move(0, "shard-2");
-    holdings.observe(TopologySnapshot.of(shards.topology()));
+    collected.observe(TopologySnapshot.of(shards.topology()));
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
 
     countInEveryRange();
     loop.turn(Collector.PERIOD);
 
     assertThat(shards.collections("shard-1").get(2).getFloors(0).getCount()).isEqualTo(FLOOR);
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(rankings.read(ALL).topK().holds(OpenRankings.K)).isTrue();
   }
 
-  /** Collects three times K keys twice, the second time with a floor. */
+  /** Collects 3 * K keys twice, the second time with a floor. */
   private void collectWithAFloor() {
     for (int i = 0; i < 3 * OpenRankings.K; i++) {
       shards.count(ALL, "item-" + i, 10 + i);
@@ -356,7 +356,7 @@ final class CollectorTest {
     assertThat(shards.collections("shard-1").get(1).getFloors(0).getCount()).isEqualTo(FLOOR);
   }
 
-  /** A range in which something changed is sent. */
+  /** Changes every range, because shards send only changed rankings. */
   private void countInEveryRange() {
     for (int i = 0; i < 20; i++) {
       shards.count(ALL, "key-" + i, 1);
@@ -370,7 +370,7 @@ final class CollectorTest {
   }
 
   @Test
-  void aMergeIsSharedUntilAPartOfItChanges() {
+  void reusesAMergeUntilAPartChanges() {
     collector.start();
     MergedTopK first = rankings.read(ALL).topK();
     loop.turn(Collector.PERIOD);
@@ -384,7 +384,7 @@ final class CollectorTest {
   }
 
   @Test
-  void aWindowThatSomebodyAsksForIsMergedWhenItChangesAndNotWhenNobodyDoes() {
+  void eagerlyMergesOnlyRecentlyQueriedWindows() {
     collector.start();
     rankings.read(ALL);
     shards.count(ALL, "key-0", 1);
@@ -398,7 +398,7 @@ final class CollectorTest {
   }
 
   @Test
-  void whatWasMergedIsTooOldOnceNothingIsHeardAnyMore() {
+  void aCachedMergeExpiresWhenCollectionStops() {
     collector.start();
     collector.close();
     loop.turn(CollectedRankings.MAX_AGE);
@@ -410,36 +410,36 @@ final class CollectorTest {
   }
 
   @Test
-  void aShardOfTheSameProcessIsAskedWithoutACall() {
+  void pollsAnInProcessShardWithoutGrpc() {
     collector.start();
-    meet("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
+    addInProcessShard("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
     cluster.stop("shard-2");
     countInEveryRange();
 
     loop.turn(CollectedRankings.MAX_AGE.multipliedBy(2));
 
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
     assertThat(top(20))
         .isEqualTo(IntStream.range(0, 20).mapToObj(i -> "key-" + i + "=" + (101 - i)).toList());
   }
 
   @Test
-  void aShardOfTheSameProcessThatLeavesAQuestionUnansweredIsAskedAgain() {
+  void pollsAnInProcessShardAgainAfterATimeout() {
     collector.start();
-    meet("shard-2", request -> new CompletableFuture<>());
+    addInProcessShard("shard-2", request -> new CompletableFuture<>());
     loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
-    assertThat(holdings.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
+    assertThat(collected.coverage().rangesIncluded()).isEqualTo(RANGES / 2);
 
-    meet("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
+    addInProcessShard("shard-2", request -> completedFuture(shards.collect("shard-2", request)));
     loop.turn(CollectedRankings.MAX_AGE);
 
-    assertThat(holdings.coverage().isComplete()).isTrue();
+    assertThat(collected.coverage().isComplete()).isTrue();
   }
 
   @Test
-  void aShardOfTheSameProcessCanSayThatItIsOutOfTouch() {
+  void marksRangesOutdatedWhenAnInProcessShardLosesZooKeeper() {
     collector.start();
-    meet(
+    addInProcessShard(
         "shard-2",
         request -> {
           throw Errors.of(Code.UNAVAILABLE, ErrorReason.ERROR_REASON_NO_SESSION, "session: LOST");
@@ -447,15 +447,16 @@ final class CollectorTest {
 
     loop.turn(CollectedRankings.MAX_AGE.plus(Collector.PERIOD));
 
-    assertThat(holdings.coverage().rangesOutdated()).isEqualTo(RANGES / 2);
+    assertThat(collected.coverage().rangesOutdated()).isEqualTo(RANGES / 2);
   }
 
-  private void meet(String shardId, InProcessShard shard) {
-    collector.meet(requireNonNull(holdings.picture().addresses().get(shardId)), shard);
+  private void addInProcessShard(String shardId, InProcessShard shard) {
+    collector.addInProcessShard(
+        requireNonNull(collected.picture().addresses().get(shardId)), shard);
   }
 
   @Test
-  void nothingIsCollectedAfterTheEnd() {
+  void stopsPollingAfterClose() {
     collector.start();
     collector.close();
     int before = shards.collections("shard-1").size();
@@ -466,7 +467,7 @@ final class CollectorTest {
   }
 
   private List<String> top(int k) {
-    MergedTopK merged = RangeMerge.merge(holdings.read(ALL).parts(), k);
+    MergedTopK merged = RangeMerge.merge(collected.read(ALL).parts(), k);
     return IntStream.range(0, merged.ranking().size())
         .mapToObj(i -> new String(merged.ranking().key(i), UTF_8) + "=" + merged.ranking().count(i))
         .toList();

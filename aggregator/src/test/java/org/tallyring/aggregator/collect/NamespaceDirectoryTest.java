@@ -52,7 +52,7 @@ final class NamespaceDirectoryTest {
   }
 
   @Test
-  void whileSomebodyAsksChangesAreKnownASecondLater() {
+  void refreshesEverySecondWhileInUse() {
     assertThat(uidOfShop()).isEqualTo(1);
     defineShop(2);
     assertThat(uidOfShop()).isEqualTo(1);
@@ -63,7 +63,7 @@ final class NamespaceDirectoryTest {
   }
 
   @Test
-  void nothingIsReadWhileNobodyAsks() {
+  void doesNotRefreshWhileIdle() {
     loop.turn(PERIOD.multipliedBy(2));
     long before = shards.namespacesListed.get();
 
@@ -73,7 +73,7 @@ final class NamespaceDirectoryTest {
   }
 
   @Test
-  void whoAsksAfterARestIsNotToldWhatWasThen() {
+  void reloadsOnTheFirstLookupAfterAnIdlePeriod() {
     assertThat(uidOfShop()).isEqualTo(1);
     loop.turn(PERIOD.multipliedBy(10));
     defineShop(2);
@@ -82,13 +82,13 @@ final class NamespaceDirectoryTest {
   }
 
   @Test
-  void aShardThatHangsHoldsNobodyUpForLong() {
+  void aHungShardDelaysLookupsOnlyUntilTheWaitLimit() {
     loop.turn(PERIOD.multipliedBy(10));
     shards.silentOnNamespaces = true;
     CompletableFuture<NamespaceDefinition> first = namespaces.resolve("shop", "views");
     assertThat(first).isNotDone();
 
-    loop.turn(NamespaceDirectory.LONGEST_WAIT);
+    loop.turn(NamespaceDirectory.MAX_RELOAD_WAIT);
 
     assertThat(first).isCompleted();
     assertThat(namespaces.resolve("shop", "views")).isCompleted();

@@ -30,10 +30,11 @@ import org.tallyring.proto.v1.RecordResponse;
 
 final class ShardCallsTest {
 
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-  /** Takes increments, and dies of the first. */
-  private static final class Mortal extends CounterServiceGrpc.CounterServiceImplBase {
+  /** Shuts its server down on the first Record call, without responding. */
+  private static final class CrashingCounterService
+      extends CounterServiceGrpc.CounterServiceImplBase {
 
     private final CompletableFuture<Server> server = new CompletableFuture<>();
 
@@ -44,8 +45,8 @@ final class ShardCallsTest {
   }
 
   @Test
-  void aShardThatDiesOfACallLeavesItInDoubt() throws IOException {
-    Mortal counters = new Mortal();
+  void reportsInDoubtWhenTheShardDiesDuringACall() throws IOException {
+    CrashingCounterService counters = new CrashingCounterService();
     Server server =
         Grpc.newServerBuilderForPort(0, InsecureServerCredentials.create())
             .addService(counters)
@@ -58,7 +59,7 @@ final class ShardCallsTest {
         EventLoop loop = NetworkLoop.start("shard-calls-test");
         SeededCluster cluster = new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
       shards.join("shard-2", address);
-      await().atMost(LIMIT).until(() -> cluster.picture().addresses().size() == 2);
+      await().atMost(TIMEOUT).until(() -> cluster.picture().addresses().size() == 2);
       counters.server.complete(server);
 
       assertThat(
@@ -66,10 +67,10 @@ final class ShardCallsTest {
                   .toAny(
                       CounterServiceGrpc.getRecordMethod(),
                       RecordRequest.getDefaultInstance(),
-                      LIMIT,
+                      TIMEOUT,
                       Repeat.UNSAFE,
                       address))
-          .failsWithin(LIMIT)
+          .failsWithin(TIMEOUT)
           .withThrowableThat()
           .havingRootCause()
           .satisfies(
@@ -82,7 +83,7 @@ final class ShardCallsTest {
   }
 
   @Test
-  void aShardThatIsNotThereIsPassedOverEvenByWhatMayBeSentOnlyOnce() throws IOException {
+  void skipsAnUnreachableShardEvenForNonIdempotentCalls() throws IOException {
     FakeShards shards =
         new FakeShards(new MovableClock("2026-01-15T10:30:00Z"), 4, "shard-1", "shard-2");
     try (TcpShards servers = new TcpShards(shards, "shard-1", "shard-2");
@@ -90,45 +91,49 @@ final class ShardCallsTest {
       servers.stop("shard-2");
       try (SeededCluster cluster =
           new SeededCluster(servers.addresses(), new ShardChannels(), loop)) {
-        await().atMost(LIMIT).until(() -> cluster.picture().addresses().size() == 2);
+        await().atMost(TIMEOUT).until(() -> cluster.picture().addresses().size() == 2);
         ShardCalls calls = new ShardCalls(cluster);
         RecordRequest click =
             RecordRequest.newBuilder()
                 .addIncrements(Increment.newBuilder().setMetric("clicks"))
                 .build();
 
-        // They take turns, so that two of these begin with the one that is away.
+        // With round-robin, two of these calls would start at the stopped shard.
         for (int call = 0; call < 4; call++) {
-          assertThat(calls.toAny(CounterServiceGrpc.getRecordMethod(), click, LIMIT, Repeat.UNSAFE))
-              .succeedsWithin(LIMIT);
+          assertThat(
+                  calls.toAny(CounterServiceGrpc.getRecordMethod(), click, TIMEOUT, Repeat.UNSAFE))
+              .succeedsWithin(TIMEOUT);
         }
         assertThat(shards.recorded()).hasSize(4);
 
-        // These shards make no snapshots, and one has to be there to say so.
+        // The fake shards do not implement snapshots, so UNIMPLEMENTED proves that one was reached.
         for (int call = 0; call < 2; call++) {
           assertThat(
                   calls.toAnyForLast(
                       AdminServiceGrpc.getCreateSnapshotMethod(),
                       CreateSnapshotRequest.getDefaultInstance()))
-              .failsWithin(LIMIT)
+              .failsWithin(TIMEOUT)
               .withThrowableThat()
               .withMessageContaining("UNIMPLEMENTED");
         }
 
-        // Whoever makes a call of his own is not sent there either.
-        String there = servers.addresses().get(0);
-        assertThat(List.of(calls.anyAddress(), calls.anyAddress())).containsOnly(there);
+        // anyAddress() also avoids the stopped shard.
+        String reachable = servers.addresses().get(0);
+        assertThat(List.of(calls.anyAddress(), calls.anyAddress())).containsOnly(reachable);
 
         servers.stop("shard-1");
-        // Until its end has arrived here, a call may still leave.
+        // A call may still be sent until the client notices the closed connection.
         await()
-            .atMost(LIMIT)
+            .atMost(TIMEOUT)
             .untilAsserted(
                 () ->
                     assertThat(
                             calls.toAny(
-                                CounterServiceGrpc.getRecordMethod(), click, LIMIT, Repeat.UNSAFE))
-                        .failsWithin(LIMIT)
+                                CounterServiceGrpc.getRecordMethod(),
+                                click,
+                                TIMEOUT,
+                                Repeat.UNSAFE))
+                        .failsWithin(TIMEOUT)
                         .withThrowableThat()
                         .withMessageContaining(
                             "no shard can be reached; check that the shards are running"));

@@ -34,7 +34,7 @@ final class RangeMergeTest {
           .reversed()
           .thenComparing(Row::key, Arrays::compareUnsigned);
 
-  /** Few counts, so that ties are common, and keys with bytes on both sides of the sign bit. */
+  /** Few distinct counts make ties common. Key bytes of both signs test the unsigned order. */
   @Provide
   Arbitrary<Map<List<Byte>, Long>> counts() {
     Arbitrary<List<Byte>> keys =
@@ -46,7 +46,7 @@ final class RangeMergeTest {
   }
 
   @Property
-  void aMergeOfAnySplitByKeyIsTheFullSort(
+  void mergingAnyPartitionByKeyEqualsAFullSort(
       @ForAll("counts") Map<List<Byte>, Long> counts,
       @ForAll @IntRange(min = 1, max = 64) int ranges,
       @ForAll @IntRange(min = 1, max = 250) int k) {
@@ -67,7 +67,7 @@ final class RangeMergeTest {
         });
     List<RangePart> parts = new ArrayList<>();
     for (int i = 0; i < ranges; i++) {
-      parts.add(whole(i, 1, 0, ranking(split.get(i)).first(k)));
+      parts.add(partWithoutFloor(i, 1, 0, ranking(split.get(i)).first(k)));
     }
 
     MergedTopK merged = RangeMerge.merge(parts, k);
@@ -79,7 +79,7 @@ final class RangeMergeTest {
   }
 
   @Property
-  void aShorterRankingIsTheBeginningOfALongerOne(
+  void aShorterRankingIsAPrefixOfALongerOne(
       @ForAll("counts") Map<List<Byte>, Long> counts, @ForAll @IntRange(min = 1, max = 250) int k) {
     List<Row> all = new ArrayList<>();
     counts.forEach(
@@ -90,14 +90,14 @@ final class RangeMergeTest {
           }
           all.add(new Row(bytes, count));
         });
-    RangePart part = whole(0, 1, 0, ranking(all));
+    RangePart part = partWithoutFloor(0, 1, 0, ranking(all));
 
     assertThat(rows(RangeMerge.merge(List.of(part), k).ranking()))
         .isEqualTo(rows(RangeMerge.merge(List.of(part), 1000).ranking().first(k)));
   }
 
   @Property
-  void aMergeOfPartsWithFloorsSaysHowFarItGoes(
+  void aMergeIsExactDownToTheHighestFloor(
       @ForAll("counts") Map<List<Byte>, Long> counts,
       @ForAll @Size(min = 1, max = 8) List<@LongRange(min = -2, max = 14) Long> floors,
       @ForAll @IntRange(min = 1, max = 60) int k) {
@@ -124,31 +124,31 @@ final class RangeMergeTest {
       Ranking ranking = ranking(sent).first(k);
       parts.add(
           ranking.size() == k
-              ? whole(i, 1, 0, ranking)
+              ? partWithoutFloor(i, 1, 0, ranking)
               : new RangePart(i, 1, 0, ranking, floor, OptionalLong.empty()));
     }
 
     MergedTopK merged = RangeMerge.merge(parts, k);
 
     all.sort(ORDER);
-    List<String> best =
+    List<String> expected =
         all.subList(0, Math.min(k, all.size())).stream().map(Row::toString).toList();
-    assertThat(rows(merged.ranking())).isEqualTo(best.subList(0, merged.ranking().size()));
+    assertThat(rows(merged.ranking())).isEqualTo(expected.subList(0, merged.ranking().size()));
     if (merged.holds(k)) {
-      assertThat(rows(merged.ranking())).isEqualTo(best);
+      assertThat(rows(merged.ranking())).isEqualTo(expected);
     }
     long reached = all.stream().filter(row -> row.count() >= merged.floor()).count();
     assertThat(merged.ranking().size()).isEqualTo((int) Math.min(k, reached));
   }
 
   @Test
-  void ofTwoAnswersForARangeTheNewerOwnersCounts() {
-    RangePart old = whole(3, 4, 9, ranking(List.of(new Row(new byte[] {'x'}, 100))));
-    RangePart present = whole(3, 5, 2, ranking(List.of(new Row(new byte[] {'x'}, 7))));
-    RangePart other = whole(4, 1, 1, Ranking.EMPTY);
+  void theHigherEpochWinsWhenARangeHasTwoParts() {
+    RangePart old = partWithoutFloor(3, 4, 9, ranking(List.of(new Row(new byte[] {'x'}, 100))));
+    RangePart current = partWithoutFloor(3, 5, 2, ranking(List.of(new Row(new byte[] {'x'}, 7))));
+    RangePart other = partWithoutFloor(4, 1, 1, Ranking.EMPTY);
 
     for (List<RangePart> parts :
-        List.of(List.of(old, present, other), List.of(present, other, old))) {
+        List.of(List.of(old, current, other), List.of(current, other, old))) {
       MergedTopK merged = RangeMerge.merge(parts, 10);
       assertThat(merged.ranking().size()).isEqualTo(1);
       assertThat(merged.ranking().count(0)).isEqualTo(7);
@@ -158,12 +158,12 @@ final class RangeMergeTest {
   }
 
   @Test
-  void totalsAreAddedUpUnlessOneIsMissingOrTheSumTooLarge() {
+  void sumsTotalsUnlessOneIsMissingOrTheSumOverflows() {
     assertThat(total(OptionalLong.of(5), OptionalLong.of(-7))).hasValue(-2);
     assertThat(total(OptionalLong.of(5), OptionalLong.empty())).isEmpty();
-    OptionalLong most = OptionalLong.of(Long.MAX_VALUE);
-    assertThat(total(most, OptionalLong.of(1))).isEmpty();
-    assertThat(total(most, OptionalLong.of(1), OptionalLong.of(-1))).isEqualTo(most);
+    OptionalLong max = OptionalLong.of(Long.MAX_VALUE);
+    assertThat(total(max, OptionalLong.of(1))).isEmpty();
+    assertThat(total(max, OptionalLong.of(1), OptionalLong.of(-1))).isEqualTo(max);
   }
 
   private static OptionalLong total(OptionalLong... totals) {
@@ -179,7 +179,7 @@ final class RangeMergeTest {
   }
 
   @Test
-  void nothingMergesToNothing() {
+  void mergingNoPartsGivesAnEmptyRanking() {
     MergedTopK merged = RangeMerge.merge(List.of(), 10);
     assertThat(merged.ranking().size()).isZero();
     assertThat(merged.rangesIncluded()).isZero();
@@ -203,7 +203,8 @@ final class RangeMergeTest {
     return rows;
   }
 
-  private static RangePart whole(int rangeId, long epoch, long revision, Ranking ranking) {
+  private static RangePart partWithoutFloor(
+      int rangeId, long epoch, long revision, Ranking ranking) {
     return new RangePart(
         rangeId, epoch, revision, ranking, RangePart.NO_FLOOR, OptionalLong.empty());
   }

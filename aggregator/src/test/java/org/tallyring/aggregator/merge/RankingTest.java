@@ -21,14 +21,14 @@ final class RankingTest {
   }
 
   @Test
-  void columnsOfDifferentLengthAreRefused() {
+  void rejectsColumnsOfDifferentLengths() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Ranking.of(new byte[] {'a'}, List.of(1), List.of()))
         .withMessageStartingWith("counts: 0");
   }
 
   @Test
-  void lengthsThatDoNotFitTheKeysAreRefused() {
+  void rejectsKeyLengthsThatDoNotMatchTheKeyBytes() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Ranking.of(new byte[] {'a'}, List.of(2), List.of(1L)))
         .withMessageStartingWith("keyLengths: sum 2");
@@ -41,7 +41,7 @@ final class RankingTest {
   }
 
   @Test
-  void rowsOutOfOrderAreRefused() {
+  void rejectsUnsortedRows() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> Ranking.of(new byte[] {'a', 'b'}, List.of(1, 1), List.of(1L, 2L)))
         .withMessageStartingWith("ranking: row 1");

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The description for generators has the parameters and fields that the server takes. */
+/** Checks that the OpenAPI document lists exactly the parameters and fields that routes accept. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class DescriptionTest {
 
@@ -28,12 +28,12 @@ final class DescriptionTest {
   private static final String UNKNOWN = "nonsense";
 
   private RunningAggregator running;
-  private JsonNode description;
+  private JsonNode openApi;
 
   @BeforeAll
   void start() throws IOException, InterruptedException {
     running = new RunningAggregator();
-    description = JSON.readTree(running.get("/openapi.json").body());
+    openApi = JSON.readTree(running.get("/openapi.json").body());
   }
 
   @AfterAll
@@ -43,17 +43,17 @@ final class DescriptionTest {
 
   @Test
   void describesAuthenticationAndTheRequestId() {
-    assertThat(description.at("/components/securitySchemes/bearer/scheme").asText())
+    assertThat(openApi.at("/components/securitySchemes/bearer/scheme").asText())
         .isEqualTo("bearer");
-    assertThat(description.at("/security/0").has("bearer")).isTrue();
-    assertThat(description.at("/paths/~1v1~1namespaces~1{namespace}~1events/post/parameters"))
+    assertThat(openApi.at("/security/0").has("bearer")).isTrue();
+    assertThat(openApi.at("/paths/~1v1~1namespaces~1{namespace}~1events/post/parameters"))
         .extracting(parameter -> resolve(parameter).path("name").asText())
         .contains("tallyring-request-id");
   }
 
   Stream<Arguments> operations() {
     List<Arguments> operations = new ArrayList<>();
-    description
+    openApi
         .path("paths")
         .properties()
         .forEach(
@@ -72,7 +72,8 @@ final class DescriptionTest {
 
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("operations")
-  void theParametersAreThose(String method, String path, JsonNode operation) throws Exception {
+  void documentedParametersMatchTheAcceptedOnes(String method, String path, JsonNode operation)
+      throws Exception {
     List<String> names = new ArrayList<>();
     String key = "";
     for (JsonNode parameter : operation.path("parameters")) {
@@ -90,13 +91,14 @@ final class DescriptionTest {
       }
     }
 
-    assertThat(expected(method, target(path) + "?" + key + UNKNOWN + "=1", ""))
+    assertThat(acceptedNames(method, target(path) + "?" + key + UNKNOWN + "=1", ""))
         .containsExactlyInAnyOrderElementsOf(names);
   }
 
   @ParameterizedTest(name = "{0} {1}")
   @MethodSource("operations")
-  void theFieldsAreThose(String method, String path, JsonNode operation) throws Exception {
+  void documentedBodyFieldsMatchTheAcceptedOnes(String method, String path, JsonNode operation)
+      throws Exception {
     JsonNode schema = resolve(operation.at("/requestBody/content/application~1json/schema"));
     if (schema.isMissingNode() || schema.path("additionalProperties").booleanValue()) {
       return;
@@ -107,12 +109,12 @@ final class DescriptionTest {
         .fieldNames()
         .forEachRemaining(names::add);
 
-    assertThat(expected(method, target(path), "{\"" + UNKNOWN + "\":1}"))
+    assertThat(acceptedNames(method, target(path), "{\"" + UNKNOWN + "\":1}"))
         .containsExactlyInAnyOrderElementsOf(names);
   }
 
   private JsonNode resolve(JsonNode node) {
-    return node.has("$ref") ? description.at(node.path("$ref").textValue().substring(1)) : node;
+    return node.has("$ref") ? openApi.at(node.path("$ref").textValue().substring(1)) : node;
   }
 
   private static String target(String path) {
@@ -121,16 +123,16 @@ final class DescriptionTest {
         .replaceAll("\\{\\w+}", "a");
   }
 
-  /** What the refusal of something unknown names. */
-  private List<String> expected(String method, String target, String body) throws Exception {
-    HttpResponse<String> refused =
+  /** Returns the accepted names, as listed in the error for an unknown one. */
+  private List<String> acceptedNames(String method, String target, String body) throws Exception {
+    HttpResponse<String> response =
         running.send(
             HttpRequest.newBuilder(running.uri(target))
                 .method(
                     method,
                     body.isEmpty() ? BodyPublishers.noBody() : BodyPublishers.ofString(body)));
-    assertThat(refused.statusCode()).as(refused.body()).isEqualTo(400);
-    String message = JSON.readTree(refused.body()).path("message").textValue();
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(400);
+    String message = JSON.readTree(response.body()).path("message").textValue();
     assertThat(message).startsWith(UNKNOWN + ": unknown ").endsWith(")");
     String names = message.substring(message.indexOf("(expected: ") + 11, message.length() - 1);
     return names.equals("none") ? List.of() : List.of(names.split(", "));

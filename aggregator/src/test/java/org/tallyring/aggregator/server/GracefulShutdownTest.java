@@ -21,7 +21,7 @@ import org.tallyring.proto.v1.WatchTopologyRequest;
 import org.tallyring.proto.v1.WatchTopologyResponse;
 
 final class GracefulShutdownTest {
-  private static final Duration LIMIT = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   @Test
   void readinessFailsAndStreamsEndWhileCallsInFlightFinish() throws Exception {
@@ -34,14 +34,14 @@ final class GracefulShutdownTest {
               .record(RecordRequest.getDefaultInstance());
       Iterator<WatchTopologyResponse> watch =
           TopologyServiceGrpc.newBlockingStub(running.channel)
-              .withDeadlineAfter(LIMIT)
+              .withDeadlineAfter(TIMEOUT)
               .watchTopology(WatchTopologyRequest.getDefaultInstance());
       watch.next();
       CompletableFuture<Long> rankings =
           running.stream(
               HttpRequest.newBuilder(
                   running.uri("/v1/namespaces/default/metrics/clicks/top-k/stream")));
-      assertThat(held).succeedsWithin(LIMIT);
+      assertThat(held).succeedsWithin(TIMEOUT);
 
       CompletableFuture<Void> closed =
           CompletableFuture.runAsync(
@@ -49,7 +49,7 @@ final class GracefulShutdownTest {
 
       assertThatThrownBy(() -> watch.forEachRemaining(topology -> {}))
           .hasMessageStartingWith("UNAVAILABLE: the aggregator is shutting down");
-      assertThat(rankings).succeedsWithin(LIMIT);
+      assertThat(rankings).succeedsWithin(TIMEOUT);
       assertThat(running.get("/readyz").statusCode()).isEqualTo(503);
       assertThat(running.get("/livez").statusCode()).isEqualTo(200);
       await().until(() -> running.get("/top-k").statusCode() == 503);
@@ -65,8 +65,8 @@ final class GracefulShutdownTest {
       held.join().onNext(applied);
       held.join().onCompleted();
 
-      assertThat(inFlight).succeedsWithin(LIMIT).isEqualTo(applied);
-      assertThat(closed).succeedsWithin(LIMIT);
+      assertThat(inFlight).succeedsWithin(TIMEOUT).isEqualTo(applied);
+      assertThat(closed).succeedsWithin(TIMEOUT);
     }
   }
 }

@@ -17,7 +17,7 @@ final class LazyJsonMarshallerTest {
       TopKServiceGrpc.getGetTopKMethod().getRequestMarshaller();
 
   @Test
-  void aMessageGoesToJsonAndBack() throws IOException {
+  void roundTripsAMessageThroughJson() throws IOException {
     LazyJsonMarshaller json = new LazyJsonMarshaller(TopKServiceGrpc.getServiceDescriptor());
     GetTopKRequest message = GetTopKRequest.newBuilder().setMetric("clicks").setK(2).build();
     ByteArrayOutputStream out = new ByteArrayOutputStream();

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Keys that are no paths, texts that are no UTF-8, bodies that are too large, clients that go. */
+/** Edge cases: keys that are unsafe in paths, invalid UTF-8, oversized bodies and disconnects. */
 final class OddRequestsTest {
 
   private static final ObjectMapper JSON = new ObjectMapper();
@@ -53,7 +53,7 @@ final class OddRequestsTest {
         ".", "..", "/", "a/../b", "../a", "a/..", "a//b", "a/./b", "%2e%2e", "%2F", "a;b", "a?b#c",
         "a b+c", "a&key=b", "ü/..", "\\..\\"
       })
-  void everyKeyIsReadAsAParameter(String key) throws Exception {
+  void acceptsPathUnsafeKeysAsAQueryParameter(String key) throws Exception {
     long count = 1 + Math.abs(key.hashCode());
     running.shards.count(FakeShards.window(WindowLevel.ALL, 0), key, count);
     String parameter = "?key=" + URLEncoder.encode(key, StandardCharsets.UTF_8);
@@ -85,7 +85,8 @@ final class OddRequestsTest {
         "?key=a&window=%C0%AF | BAD_PARAMETER | window: no value (expected: a value in percent-encoded UTF-8)",
         "?key=a&kez=b        | BAD_PARAMETER | kez: unknown parameter",
       })
-  void whatIsNoKeyIsRefused(String target, String reason, String message) throws Exception {
+  void rejectsInvalidKeysAndParameters(String target, String reason, String message)
+      throws Exception {
     HttpResponse<String> response = running.get(CLICKS + "/counts" + target);
 
     assertThat(response.statusCode()).as(response.body()).isEqualTo(400);
@@ -96,7 +97,7 @@ final class OddRequestsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"C0 AF", "E0 80 80", "ED A0 BD ED B8 80", "F4 90 80 80", "FF"})
-  void aBodyThatIsNoUtf8IsRefused(String key) throws Exception {
+  void rejectsABodyThatIsNotUtf8(String key) throws Exception {
     String latin = "";
     for (String octet : key.split(" ")) {
       latin += (char) Integer.parseInt(octet, 16);
@@ -117,7 +118,7 @@ final class OddRequestsTest {
   }
 
   @Test
-  void whatNeverFitsIsNotAskedForAgain() throws Exception {
+  void anOversizedRequestGets413WithoutRetryAfter() throws Exception {
     String text = "k".repeat(512);
     String event = "{\"key\":\"" + text + "\",\"user\":\"" + text + "\",\"metric\":\"clicks\"}";
     HttpResponse<String> response =
@@ -130,21 +131,21 @@ final class OddRequestsTest {
   }
 
   @Test
-  void aClientThatHangsUpIsNoErrorOfTheServer() throws Exception {
-    List<ILoggingEvent> told = new CopyOnWriteArrayList<>();
+  void logsAClientDisconnectOnlyAtDebugLevel() throws Exception {
+    List<ILoggingEvent> logged = new CopyOnWriteArrayList<>();
     AppenderBase<ILoggingEvent> log =
         new AppenderBase<>() {
           @Override
           protected void append(ILoggingEvent event) {
-            told.add(event);
+            logged.add(event);
           }
         };
-    Logger everything = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
-    Logger ours = (Logger) LoggerFactory.getLogger("org.tallyring.aggregator");
-    Level before = ours.getLevel();
-    ours.setLevel(Level.DEBUG);
+    Logger rootLogger = (Logger) LoggerFactory.getLogger(org.slf4j.Logger.ROOT_LOGGER_NAME);
+    Logger aggregatorLogger = (Logger) LoggerFactory.getLogger("org.tallyring.aggregator");
+    Level before = aggregatorLogger.getLevel();
+    aggregatorLogger.setLevel(Level.DEBUG);
     log.start();
-    everything.addAppender(log);
+    rootLogger.addAppender(log);
     try {
       try (Socket socket = new Socket("127.0.0.1", running.aggregator.port())) {
         socket
@@ -158,15 +159,15 @@ final class OddRequestsTest {
           .atMost(Duration.ofSeconds(10))
           .until(
               () ->
-                  told.stream()
+                  logged.stream()
                       .anyMatch(
                           event ->
                               event.getMessage().contains("disconnected before the response")));
     } finally {
-      everything.detachAppender(log);
-      ours.setLevel(before);
+      rootLogger.detachAppender(log);
+      aggregatorLogger.setLevel(before);
     }
-    assertThat(told).noneMatch(event -> event.getLevel().isGreaterOrEqual(Level.INFO));
+    assertThat(logged).noneMatch(event -> event.getLevel().isGreaterOrEqual(Level.INFO));
   }
 
   private static JsonNode read(String target) throws Exception {

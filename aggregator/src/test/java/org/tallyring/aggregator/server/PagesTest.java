@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
 final class PagesTest {
 
   /** A reference in an attribute or an import. */
-  private static final Pattern NAMED =
+  private static final Pattern REFERENCE =
       Pattern.compile("(?:src|href)=\"([^\"]+)\"|from \"([^\"]+)\"");
 
   private static final Set<String> OTHER_ROUTES = Set.of("/docs/", "/metrics", "/top-k");
@@ -43,11 +43,11 @@ final class PagesTest {
 
   @Test
   void everyReferencedFileIsServedAndEveryFileIsReferenced() throws Exception {
-    Deque<String> named =
+    Deque<String> pending =
         new ArrayDeque<>(List.of("/", "/key", "/users", "/cluster", "/alerts", "/docs"));
     Set<String> found = new HashSet<>();
-    while (!named.isEmpty()) {
-      String path = named.remove();
+    while (!pending.isEmpty()) {
+      String path = pending.remove();
       if (!found.add(path) || OTHER_ROUTES.contains(path)) {
         continue;
       }
@@ -62,10 +62,10 @@ final class PagesTest {
       assertThat(response.body())
           .as(path)
           .doesNotContain("https://", "style=", "onclick=", "innerHTML");
-      for (Matcher names = NAMED.matcher(response.body()); names.find(); ) {
+      for (Matcher names = REFERENCE.matcher(response.body()); names.find(); ) {
         String name = names.group(1) == null ? names.group(2) : names.group(1);
         if (!name.startsWith("#")) {
-          named.add(URI.create(path).resolve(name).getPath());
+          pending.add(URI.create(path).resolve(name).getPath());
         }
       }
     }
@@ -81,7 +81,7 @@ final class PagesTest {
   }
 
   @Test
-  void aCachedFileIsNotSentAgain() throws Exception {
+  void returns304ForACachedFile() throws Exception {
     HttpResponse<String> first = running.get("/page/dashboard.js");
     String tag = first.headers().firstValue("etag").orElseThrow();
 

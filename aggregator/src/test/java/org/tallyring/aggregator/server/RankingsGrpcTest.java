@@ -47,7 +47,7 @@ import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Scores, ranks, pages and growth through a whole aggregator. */
+/** Tests scores, ranks, paging and trending through an aggregator's gRPC API. */
 final class RankingsGrpcTest {
 
   private static final long HALF_PAST_TEN = Instant.parse("2026-01-15T10:30:00Z").toEpochMilli();
@@ -56,7 +56,7 @@ final class RankingsGrpcTest {
   private static final WindowKey THIS_HOUR = FakeShards.window(WindowLevel.HOUR, HALF_PAST_TEN);
   private static final WindowKey LAST_HOUR =
       FakeShards.window(WindowLevel.HOUR, HALF_PAST_TEN - HOUR);
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private RunningAggregator running;
   private TopKServiceBlockingStub service;
@@ -90,8 +90,8 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void whatDoesNotHoldEveryKeyIsNotRankedButStandsBeside() {
-    List<ThrowingCallable> questions =
+  void heavyHittersCanBeIncludedButRejectQueriesThatNeedEveryKey() {
+    List<ThrowingCallable> queries =
         List.of(
             () -> top(request -> request.addWhere(filter("hot", Comparison.COMPARISON_ABOVE, 1))),
             () -> top(request -> request.addScore(term("hot", 1_000_000))),
@@ -100,11 +100,9 @@ final class RankingsGrpcTest {
             () -> service.listRanking(ranking().setMetric("hot").build()),
             () -> service.getTrending(GetTrendingRequest.newBuilder().setMetric("hot").build()));
 
-    for (ThrowingCallable question : questions) {
-      assertRefused(
-          question, Status.Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_STRATEGY);
-      assertThatThrownBy(question)
-          .hasMessageContaining("metric: hot uses heavy_hitters (expected: ");
+    for (ThrowingCallable query : queries) {
+      assertRejected(query, Status.Code.FAILED_PRECONDITION, ErrorReason.ERROR_REASON_BAD_STRATEGY);
+      assertThatThrownBy(query).hasMessageContaining("metric: hot uses heavy_hitters (expected: ");
     }
     assertThat(top(request -> request.setMetric("hot")).getItemsList()).isEmpty();
     running.shards.count(ALL, "a", 1);
@@ -114,7 +112,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void everyAnswerIsAsGoodAsTheWorstRange() {
+  void reportsTheWorstErrorBoundOfAnyRange() {
     CountQuality approximate = CountQuality.newBuilder().setStandardError(0.25).build();
     CountQuality bounded =
         CountQuality.newBuilder().setMaxError(7).setSinceMillis(HALF_PAST_TEN - HOUR).build();
@@ -167,7 +165,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void whatOneMetricDoesNotKeepSaysNothingOfAnother() {
+  void expiredBucketsOfOneMetricDoNotAffectAnother() {
     WindowKey minute = FakeShards.window(WindowLevel.MINUTE, HALF_PAST_TEN - 60_000);
     running.shards.count(minute, "a", 3);
     running.shards.count(FakeShards.of("recent", minute), "a", 2);
@@ -184,11 +182,11 @@ final class RankingsGrpcTest {
             .setLast(com.google.protobuf.Duration.newBuilder().setSeconds(1_800))
             .build();
 
-    assertRefused(
+    assertRejected(
         () -> rank(r -> r.setMetric("recent").setWindow(span).setKey(key("a"))),
         Status.Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED);
-    assertRefused(
+    assertRejected(
         () ->
             service.getTopK(
                 GetTopKRequest.newBuilder().setWindow(span).addInclude("recent").build()),
@@ -198,40 +196,41 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void aFinalRankingIsAskedAgainWhenAnyOfItsMetricsIsCorrectedOrSwapped() {
+  void invalidatesACachedRankingWhenAnyOfItsMetricsIsCorrectedOrSwapped() {
     running.shards.count(FakeShards.of("views", LAST_HOUR), "a", 3);
     running.shards.count(LAST_HOUR, "a", 1);
     WindowSelector sealed =
         WindowSelector.newBuilder().setWindow(Window.WINDOW_HOUR).setSealed(true).build();
-    GetTopKRequest beside =
+    GetTopKRequest withIncluded =
         GetTopKRequest.newBuilder()
             .setMetric("views")
             .setWindow(sealed)
             .addInclude("clicks")
             .build();
-    assertThat(service.getTopK(beside).getItems(0).getIncludedList()).containsExactly(1L);
+    assertThat(service.getTopK(withIncluded).getItems(0).getIncludedList()).containsExactly(1L);
 
     running.shards.correct(LAST_HOUR, "a", 6);
 
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
-                assertThat(service.getTopK(beside).getItems(0).getIncludedList())
+                assertThat(service.getTopK(withIncluded).getItems(0).getIncludedList())
                     .containsExactly(7L));
     running.shards.quality(
         running.shards.rangeOf("a"),
         FakeShards.of("views", LAST_HOUR),
         CountQuality.newBuilder().setStandardError(0.25).build());
-    assertThat(service.getTopK(beside).getLabel().getExact()).as("kept").isTrue();
+    assertThat(service.getTopK(withIncluded).getLabel().getExact()).as("kept").isTrue();
     running.shards.define(definition().setRevision(2).build());
     await()
-        .atMost(LIMIT)
-        .untilAsserted(() -> assertThat(service.getTopK(beside).getLabel().getExact()).isFalse());
+        .atMost(TIMEOUT)
+        .untilAsserted(
+            () -> assertThat(service.getTopK(withIncluded).getLabel().getExact()).isFalse());
   }
 
   @Test
-  void growthWithoutAWholeHourBeforeIsComparedWithMinutes() {
+  void trendingUsesAMinuteBaselineIfNoFullHourIsRetained() {
     running.shards.count(FakeShards.of("recent", THIS_HOUR), "a", 50);
     running.shards.count(
         FakeShards.of("recent", FakeShards.window(WindowLevel.MINUTE, HALF_PAST_TEN - 40 * 60_000)),
@@ -240,7 +239,7 @@ final class RankingsGrpcTest {
     long floor = HALF_PAST_TEN - 65 * 60_000;
     KeptBuckets horizon =
         KeptBuckets.EVERYTHING
-            // What a sliding window keeps begins at any millisecond.
+            // A sliding window's retention cutoff need not be on a bucket boundary.
             .butOf(WindowLevel.MINUTE, floor - 59_999)
             .butOf(WindowLevel.HOUR, WindowLevel.HOUR.end(WindowLevel.HOUR.start(floor)));
     for (int range = 0; range < 4; range++) {
@@ -262,10 +261,10 @@ final class RankingsGrpcTest {
               WindowLevel.HOUR, WindowLevel.HOUR.end(WindowLevel.HOUR.start(floor) + HOUR)));
     }
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
-                assertRefused(
+                assertRejected(
                     () ->
                         service.getTrending(
                             GetTrendingRequest.newBuilder().setMetric("recent").setK(3).build()),
@@ -279,7 +278,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void otherMetricsStandBesideTheCountAndLimitTheRanking() {
+  void includesAndFiltersByOtherMetrics() {
     for (int i = 1; i <= 20; i++) {
       running.shards.count(ALL, "k" + i, i);
       running.shards.count(FakeShards.of("views", ALL), "k" + i, 100 * i);
@@ -306,7 +305,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void theBestByScoreAreMergedFromTheBestByScoreOfEachRange() {
+  void ranksByScoreAcrossRanges() {
     for (int i = 1; i <= 100; i++) {
       running.shards.count(ALL, "k" + i, 1_000 + i);
     }
@@ -345,25 +344,26 @@ final class RankingsGrpcTest {
   @Test
   void aScoreThatOverflowsAtOneShardFailsTheCall() {
     running.shards.count(ALL, "k", Long.MAX_VALUE);
-    assertRefused(
+    assertRejected(
         () -> top(request -> request.addScore(term("clicks", 10_000_000))),
         Status.Code.OUT_OF_RANGE,
         ErrorReason.ERROR_REASON_COUNT_OVERFLOW);
   }
 
   @Test
-  void badCriteriaAreRefused() {
-    assertBad(request -> request.addInclude("views").addInclude("views"));
-    assertBad(request -> request.addInclude(""));
-    assertBad(request -> request.addWhere(filter("views", Comparison.COMPARISON_UNSPECIFIED, 1)));
-    assertBad(
+  void rejectsInvalidIncludesFiltersAndScores() {
+    assertBadParameter(request -> request.addInclude("views").addInclude("views"));
+    assertBadParameter(request -> request.addInclude(""));
+    assertBadParameter(
+        request -> request.addWhere(filter("views", Comparison.COMPARISON_UNSPECIFIED, 1)));
+    assertBadParameter(
         request ->
             request.addWhere(MetricFilter.newBuilder().setMetric("views").setComparisonValue(9)));
-    assertBad(request -> request.addScore(term("views", 0)));
-    assertBad(request -> request.addScore(term("views", 1_000_000_000_000_001L)));
-    assertBad(request -> request.addScore(term("views", Long.MIN_VALUE)));
-    assertBad(request -> request.addScore(term("views", 1)).addScore(term("views", 2)));
-    assertBad(
+    assertBadParameter(request -> request.addScore(term("views", 0)));
+    assertBadParameter(request -> request.addScore(term("views", 1_000_000_000_000_001L)));
+    assertBadParameter(request -> request.addScore(term("views", Long.MIN_VALUE)));
+    assertBadParameter(request -> request.addScore(term("views", 1)).addScore(term("views", 2)));
+    assertBadParameter(
         request -> {
           for (int i = 0; i < 9; i++) {
             request.addScore(term("m" + i, 1));
@@ -375,7 +375,7 @@ final class RankingsGrpcTest {
             request -> request.addInclude("smiles"),
             request -> request.addWhere(filter("smiles", Comparison.COMPARISON_EQUAL, 1)),
             request -> request.addScore(term("smiles", 1)))) {
-      assertRefused(
+      assertRejected(
           () -> top(unknown), Status.Code.NOT_FOUND, ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
     }
   }
@@ -410,7 +410,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void aRankIsComparedWithTheWindowBefore() {
+  void comparesARankWithThePreviousWindow() {
     for (int i = 1; i <= 9; i++) {
       running.shards.count(THIS_HOUR, "k" + i, i);
       running.shards.count(LAST_HOUR, "k" + i, 10 - i);
@@ -429,7 +429,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void aRankInASpanRestsOnBucketsThatEveryRangeKeeps() {
+  void aRankInASpanUsesBucketsThatEveryRangeRetains() {
     WindowKey minute = FakeShards.window(WindowLevel.MINUTE, HALF_PAST_TEN - 60_000);
     running.shards.count(minute, "a", 3);
     running.shards.count(minute, "b", 5);
@@ -459,7 +459,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void theBaselineOfGrowthIsWhatEveryRangeKeeps() {
+  void limitsTheTrendingBaselineToHoursThatEveryRangeRetains() {
     running.shards.count(THIS_HOUR, "a", 50);
     running.shards.count(LAST_HOUR, "a", 12);
     running.shards.keep(
@@ -475,31 +475,31 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void badQuestionsForRanksAreRefused() {
-    assertRefused(
+  void rejectsInvalidRankRequests() {
+    assertRejected(
         () -> rank(request -> request.setKey(key("a")).setNeighbors(101)),
         Status.Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_PARAMETER);
-    assertRefused(
+    assertRejected(
         () -> rank(request -> request.setKey(key("a")).setNeighbors(-1)),
         Status.Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_PARAMETER);
-    assertRefused(
+    assertRejected(
         () -> rank(request -> request),
         Status.Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_KEY);
-    assertRefused(
+    assertRejected(
         () -> rank(request -> request.setKey(key("a")).setComparePrevious(true)),
         Status.Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(
+    assertRejected(
         () -> rank(request -> request.setKey(key("a")).setMetric("smiles")),
         Status.Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
   }
 
   @Test
-  void aKeyWhoseRangeHasNoOwnerHasNoRankAndOthersSayWhatIsMissing() {
+  void anUnavailableRangeFailsRanksOfItsKeysAndMakesOthersIncomplete() {
     running.shards.count(ALL, "a", 1);
     running.servers.kill("shard-2");
     int lost = 1;
@@ -507,16 +507,16 @@ final class RankingsGrpcTest {
     String keptKey = keyOfRange(0);
 
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
                 assertThat(rank(r -> r.setKey(key(keptKey))).getLabel().getRangesIncluded())
                     .isEqualTo(2));
-    assertRefused(
+    assertRejected(
         () -> rank(request -> request.setKey(key(lostKey))),
         Status.Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
-    assertRefused(
+    assertRejected(
         () -> rank(request -> request.setKey(key(keptKey)).setRequireComplete(true)),
         Status.Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_INCOMPLETE);
@@ -531,7 +531,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void pagesShowTheWholeRankingAsItWasAtTheFirst() {
+  void allPagesShowTheRankingAsOfTheFirstPage() {
     List<RankedRow> expected = new ArrayList<>();
     for (int i = 1; i <= 250; i++) {
       running.shards.count(ALL, String.format("k%03d", i), 500 - i / 3);
@@ -558,14 +558,14 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void aPageHasThousandRowsAtMostAndAHundredByDefault() {
+  void pageSizeDefaultsTo100AndIsCappedAt1000() {
     for (int i = 1; i <= 1_200; i++) {
       running.shards.count(ALL, "k" + i, 1);
     }
     assertThat(service.listRanking(ranking().setPageSize(Integer.MAX_VALUE).build()).getRowsCount())
         .isEqualTo(1_000);
     assertThat(service.listRanking(ranking().build()).getRowsCount()).isEqualTo(100);
-    assertRefused(
+    assertRejected(
         () -> service.listRanking(ranking().setPageSize(0).build()),
         Status.Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SIZE);
@@ -579,17 +579,17 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void aTokenWhoseViewsAreGoneHasExpired() {
+  void aPageTokenExpiresWithItsPinnedViews() {
     String token = tokenOfFirstPage();
     running.shards.expireViews();
-    assertRefused(
+    assertRejected(
         () -> service.listRanking(ranking().setPageToken(token).build()),
         Status.Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_CURSOR_EXPIRED);
   }
 
   @Test
-  void pagesGoOnThoughEveryRangeGetsAnotherOwnerInBetween() {
+  void pagingContinuesAcrossOwnershipChanges() {
     for (int i = 0; i < 100; i++) {
       running.shards.count(ALL, "k" + i, i + 1);
     }
@@ -612,35 +612,35 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void aTokenHasExpiredWhenAShardIsGoneAndAnotherHasItsRanges() {
+  void aPageTokenExpiresAfterAFailover() {
     String token = tokenOfFirstPage();
     running.servers.kill("shard-2");
     for (int range = 0; range < 4; range++) {
       running.shards.move(range, "shard-1");
     }
     running.shards.tellWatchers();
-    assertRefused(
+    assertRejected(
         () -> service.listRanking(ranking().setPageToken(token).build()),
         Status.Code.FAILED_PRECONDITION,
         ErrorReason.ERROR_REASON_CURSOR_EXPIRED);
   }
 
   @Test
-  void aLaterPageNeverLacksARangeOfTheFirst() {
+  void aLaterPageFailsIfARangeOfTheFirstIsUnavailable() {
     String token = tokenOfFirstPage();
     running.servers.kill("shard-2");
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () ->
-                assertRefused(
+                assertRejected(
                     () -> service.listRanking(ranking().setPageToken(token).build()),
                     Status.Code.UNAVAILABLE,
                     ErrorReason.ERROR_REASON_INCOMPLETE));
   }
 
   @Test
-  void aTokenOfSomethingElseIsRefused() {
+  void rejectsCorruptPageTokensAndTokensOfOtherQueries() {
     String token = tokenOfFirstPage();
     for (ListRankingRequest.Builder request :
         List.of(
@@ -653,19 +653,19 @@ final class RankingsGrpcTest {
             ranking()
                 .setPageToken(token)
                 .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_DAY)))) {
-      assertRefused(
+      assertRejected(
           () -> service.listRanking(request.build()),
           Status.Code.INVALID_ARGUMENT,
           ErrorReason.ERROR_REASON_BAD_CURSOR);
     }
-    // The namespace deleted and made again is another one.
+    // A token is bound to the namespace uid, which also changes when a namespace is recreated.
     running.shards.define(
         NamespaceDefinition.newBuilder()
             .setName("other")
             .setUid(99)
             .addMetrics(MetricDefinition.newBuilder().setName("clicks"))
             .build());
-    assertRefused(
+    assertRejected(
         () -> service.listRanking(ranking().setNamespace("other").setPageToken(token).build()),
         Status.Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_CURSOR);
@@ -681,7 +681,7 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void whatGrowsIsComparedWithTheSameHourOfTheWeekday() {
+  void trendingComparesWithTheSameHourOfEarlierWeeks() {
     running.shards.count(THIS_HOUR, "oak", 50);
     running.shards.count(LAST_HOUR, "oak", 1_000);
     for (int week : new int[] {1, 3}) {
@@ -691,7 +691,7 @@ final class RankingsGrpcTest {
 
     GetTrendingResponse trending = service.getTrending(GetTrendingRequest.getDefaultInstance());
 
-    // Nothing was counted two and four weeks before: the shop was closed, or not there.
+    // The hours two and four weeks ago have no counts, so they are not part of the baseline.
     assertThat(trending.getBaselineWeeks()).isEqualTo(2);
     assertThat(trending.getBaselineHours()).isEqualTo(2);
     assertThat(trending.getBaselineStartTime().getSeconds() * 1_000)
@@ -699,14 +699,14 @@ final class RankingsGrpcTest {
     assertThat(trending.getItems(0).getBaselineCount()).isEqualTo(40);
     assertThat(trending.getItems(0).getBaselineMean()).isEqualTo(20);
 
-    // Who says how many hours gets those.
+    // An explicit baseline_hours selects the preceding hours instead.
     GetTrendingRequest before = GetTrendingRequest.newBuilder().setBaselineHours(24).build();
     assertThat(service.getTrending(before).getBaselineWeeks()).isZero();
     assertThat(service.getTrending(before).getItems(0).getBaselineCount()).isEqualTo(1_000);
   }
 
   @Test
-  void whatGrowsIsComparedWithItsOwnHoursBefore() {
+  void trendingComparesEachKeyWithItsPrecedingHours() {
     running.shards.count(THIS_HOUR, "rising", 50);
     running.shards.count(LAST_HOUR, "rising", 12);
     running.shards.count(THIS_HOUR, "falling", 60);
@@ -739,29 +739,29 @@ final class RankingsGrpcTest {
   }
 
   @Test
-  void badQuestionsForGrowthAreRefused() {
+  void rejectsInvalidTrendingRequests() {
     for (GetTrendingRequest.Builder request :
         List.of(
             GetTrendingRequest.newBuilder().setMinCount(0),
             GetTrendingRequest.newBuilder().setBaselineHours(0),
             GetTrendingRequest.newBuilder().setBaselineHours(169))) {
-      assertRefused(
+      assertRejected(
           () -> service.getTrending(request.build()),
           Status.Code.INVALID_ARGUMENT,
           ErrorReason.ERROR_REASON_BAD_PARAMETER);
     }
-    assertRefused(
+    assertRejected(
         () -> service.getTrending(GetTrendingRequest.newBuilder().setK(1001).build()),
         Status.Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_K);
   }
 
-  private void assertBad(UnaryOperator<GetTopKRequest.Builder> criterion) {
-    assertRefused(
+  private void assertBadParameter(UnaryOperator<GetTopKRequest.Builder> criterion) {
+    assertRejected(
         () -> top(criterion), Status.Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_PARAMETER);
   }
 
-  private static void assertRefused(ThrowingCallable call, Status.Code code, ErrorReason reason) {
+  private static void assertRejected(ThrowingCallable call, Status.Code code, ErrorReason reason) {
     assertThatThrownBy(call)
         .satisfies(
             failure -> {
@@ -770,12 +770,12 @@ final class RankingsGrpcTest {
             });
   }
 
-  private GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> question) {
-    return service.getTopK(question.apply(GetTopKRequest.newBuilder().setWindow(all())).build());
+  private GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> query) {
+    return service.getTopK(query.apply(GetTopKRequest.newBuilder().setWindow(all())).build());
   }
 
-  private GetRankResponse rank(UnaryOperator<GetRankRequest.Builder> question) {
-    return service.getRank(question.apply(GetRankRequest.newBuilder().setWindow(all())).build());
+  private GetRankResponse rank(UnaryOperator<GetRankRequest.Builder> query) {
+    return service.getRank(query.apply(GetRankRequest.newBuilder().setWindow(all())).build());
   }
 
   private static ListRankingRequest.Builder ranking() {

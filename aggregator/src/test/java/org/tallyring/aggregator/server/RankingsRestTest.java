@@ -58,7 +58,7 @@ final class RankingsRestTest {
   }
 
   @Test
-  void aScoreAndCountsIncludedAreShownInEachRow() throws Exception {
+  void eachRowHasItsScoreAndIncludedCounts() throws Exception {
     String body =
         running
             .get(
@@ -75,7 +75,7 @@ final class RankingsRestTest {
   }
 
   @Test
-  void theRankOfAKeyIsShownWithItsNeighbors() throws Exception {
+  void returnsTheRankOfAKeyWithItsNeighbors() throws Exception {
     assertThat(running.get(CLICKS + "/ranks/k3?neighbors=1").body())
         .isEqualTo(
             """
@@ -86,19 +86,19 @@ final class RankingsRestTest {
   }
 
   @Test
-  void shardsWithoutZooKeeperAreNotTakenForMissingOwners() throws Exception {
+  void reportsNoSessionWhenShardsAreDisconnectedFromZooKeeper() throws Exception {
     running.shards.loseSession(true);
     try {
-      HttpResponse<String> refused = running.get(CLICKS + "/ranks/k3");
-      assertThat(refused.statusCode()).isEqualTo(503);
-      assertThat(refused.body()).contains("NO_SESSION", "session: LOST (expected: CONNECTED)");
+      HttpResponse<String> response = running.get(CLICKS + "/ranks/k3");
+      assertThat(response.statusCode()).isEqualTo(503);
+      assertThat(response.body()).contains("NO_SESSION", "session: LOST (expected: CONNECTED)");
     } finally {
       running.shards.loseSession(false);
     }
   }
 
   @Test
-  void theRankInTheWindowBeforeIsShownIfAskedFor() throws Exception {
+  void returnsThePreviousRankOnRequest() throws Exception {
     JsonNode rank =
         JSON.readTree(
             running.get(CLICKS + "/ranks/k2?window=hour&at=current&compare=previous").body());
@@ -107,18 +107,18 @@ final class RankingsRestTest {
   }
 
   @Test
-  void aTotalStandsBesideThatOfAnEarlierTime() throws Exception {
-    String question = "/total?window=hour&at=2026-01-15T08:00:00Z";
-    JsonNode total = JSON.readTree(running.get(CLICKS + question + "&compare=period").body());
+  void comparesATotalWithThePreviousPeriod() throws Exception {
+    String target = "/total?window=hour&at=2026-01-15T08:00:00Z";
+    JsonNode total = JSON.readTree(running.get(CLICKS + target + "&compare=period").body());
     JsonNode then = total.path("compared");
 
     assertThat(then.path("start").textValue()).isEqualTo("2026-01-15T07:00:00Z");
     assertThat(then.path("total").isIntegralNumber()).isTrue();
-    assertThat(JSON.readTree(running.get(CLICKS + question).body()).has("compared")).isFalse();
+    assertThat(JSON.readTree(running.get(CLICKS + target).body()).has("compared")).isFalse();
   }
 
   @Test
-  void theRankingIsReadPageByPage() throws Exception {
+  void pagesThroughTheRanking() throws Exception {
     List<String> ids = new ArrayList<>();
     String token = "";
     do {
@@ -139,7 +139,7 @@ final class RankingsRestTest {
   }
 
   @Test
-  void whatGrowsIsShown() throws Exception {
+  void returnsTrendingKeys() throws Exception {
     assertThat(running.get(CLICKS + "/trending?baseline_hours=12").body())
         .endsWith(
             """
@@ -148,7 +148,7 @@ final class RankingsRestTest {
   }
 
   @Test
-  void whatTheHourIsComparedWithBeginsByTheClockOfTheNamespace() throws Exception {
+  void formatsTheBaselineStartInTheNamespaceTimeZone() throws Exception {
     running.shards.define(
         NamespaceDefinition.newBuilder()
             .setName("tokyo")
@@ -174,7 +174,7 @@ final class RankingsRestTest {
         "top-k?where=country=>DE        | \"total_count\":0,\"items\":[],",
         "total?where=country=>DE&compare=week&window=day&at=current | \"total\":0},",
       })
-  void whereNothingHasALabelItIsExplained(String target, String found) throws Exception {
+  void addsANoteWhenALabelFilterMatchesNothing(String target, String found) throws Exception {
     assertThat(
             running
                 .get("/v1/namespaces/default/metrics/visits/" + target.replace(">", "%3E"))
@@ -206,7 +206,8 @@ final class RankingsRestTest {
         "/trending?baseline_hours=169       | BAD_PARAMETER | baseline_hours: 169 (expected: 1..168)",
         "/trending?min_count=0              | BAD_PARAMETER | min_count: 0 (expected: a number above 0)",
       })
-  void aBadParameterIsNamed(String target, String reason, String message) throws Exception {
+  void namesTheInvalidParameterInTheError(String target, String reason, String message)
+      throws Exception {
     HttpResponse<String> response = running.get(CLICKS + target);
     assertThat(response.statusCode()).isEqualTo(400);
     JsonNode error = JSON.readTree(response.body());
@@ -215,7 +216,7 @@ final class RankingsRestTest {
   }
 
   @Test
-  void aKeyThatCannotBeHasNoRank() throws Exception {
+  void rejectsARankRequestForAnInvalidKey() throws Exception {
     assertThat(JSON.readTree(running.get(CLICKS + "/ranks/%FF").body()).path("reason").textValue())
         .isEqualTo("BAD_KEY");
   }

@@ -23,21 +23,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What belongs to HTTP and not to a question: tags, packing, methods, and pages of others. */
+/** HTTP behavior common to all routes: ETags, compression, allowed methods and CORS. */
 final class RepliesTest {
 
-  private static final String SITE = "https://shop.example";
+  private static final String ALLOWED_ORIGIN = "https://shop.example";
   private static final String CLICKS = "/v1/namespaces/default/metrics/clicks";
   private static final long LAST_HOUR = Instant.parse("2026-01-15T09:00:00Z").toEpochMilli();
 
-  /** The least that JavaScript cannot hold. */
+  /** The smallest positive integer that a JavaScript number cannot represent. */
   private static final long LARGE = (1L << 53) + 1;
 
   private static RunningAggregator running;
 
   @BeforeAll
   static void start() throws IOException, InterruptedException {
-    running = new RunningAggregator(Set.of(SITE));
+    running = new RunningAggregator(Set.of(ALLOWED_ORIGIN));
     running.shards.count(FakeShards.window(WindowLevel.HOUR, LAST_HOUR), "a", LARGE);
     for (int i = 0; i < 50; i++) {
       running.shards.count(FakeShards.window(WindowLevel.ALL, 0), "key " + i, 1);
@@ -51,26 +51,28 @@ final class RepliesTest {
   }
 
   @Test
-  void anAnswerThatIsKnownIsNotSentAgain() throws Exception {
-    String question = CLICKS + "/top-k?window=hour&at=2026-01-15T09";
-    String tag = running.get(question).headers().firstValue("etag").orElseThrow();
+  void returns304UntilTheResultChanges() throws Exception {
+    String target = CLICKS + "/top-k?window=hour&at=2026-01-15T09";
+    String tag = running.get(target).headers().firstValue("etag").orElseThrow();
 
     running.clock.advance(Duration.ofMinutes(1));
-    HttpResponse<String> again = ask(question, "if-none-match", tag);
+    HttpResponse<String> again = getWithHeader(target, "if-none-match", tag);
     assertThat(again.statusCode()).as("only as_of is another").isEqualTo(304);
     assertThat(again.body()).isEmpty();
-    assertThat(ask(question + "&numbers=text", "if-none-match", tag).statusCode()).isEqualTo(200);
+    assertThat(getWithHeader(target + "&numbers=text", "if-none-match", tag).statusCode())
+        .isEqualTo(200);
 
     running.shards.correct(FakeShards.window(WindowLevel.HOUR, LAST_HOUR), "b", 1);
-    await().until(() -> ask(question, "if-none-match", "W/\"x\", " + tag).statusCode() == 200);
+    await()
+        .until(() -> getWithHeader(target, "if-none-match", "W/\"x\", " + tag).statusCode() == 200);
   }
 
   @Test
-  void largeNumbersCanBeTexts() throws Exception {
-    String question = CLICKS + "/top-k?k=1&window=hour&at=2026-01-15T09";
-    assertThat(running.get(question).body())
+  void writesCountsAsStringsOnRequest() throws Exception {
+    String target = CLICKS + "/top-k?k=1&window=hour&at=2026-01-15T09";
+    assertThat(running.get(target).body())
         .contains("\"items\":[{\"id\":\"a\",\"count\":" + LARGE + ",\"rank\":1}]");
-    assertThat(running.get(question + "&numbers=text").body())
+    assertThat(running.get(target + "&numbers=text").body())
         .contains("\"items\":[{\"id\":\"a\",\"count\":\"" + LARGE + "\",\"rank\":1}]");
   }
 
@@ -80,8 +82,9 @@ final class RepliesTest {
     "/openapi.json,               \"paths\"",
     "/,                           <title>",
   })
-  void whoUnpacksGetsAnswersPacked(String target, String content) throws Exception {
-    HttpResponse<byte[]> packed =
+  void compressesResponsesOnlyIfTheClientAcceptsGzip(String target, String content)
+      throws Exception {
+    HttpResponse<byte[]> compressed =
         HttpClient.newHttpClient()
             .send(
                 HttpRequest.newBuilder(running.uri(target))
@@ -89,8 +92,8 @@ final class RepliesTest {
                     .build(),
                 BodyHandlers.ofByteArray());
 
-    assertThat(packed.headers().firstValue("content-encoding")).hasValue("gzip");
-    assertThat(new GZIPInputStream(new ByteArrayInputStream(packed.body())).readAllBytes())
+    assertThat(compressed.headers().firstValue("content-encoding")).hasValue("gzip");
+    assertThat(new GZIPInputStream(new ByteArrayInputStream(compressed.body())).readAllBytes())
         .asString()
         .contains(content);
     assertThat(running.get(target).headers().firstValue("content-encoding")).isEmpty();
@@ -105,19 +108,19 @@ final class RepliesTest {
         "/v1/namespaces/default/metrics/clicks     | OPTIONS, GET, HEAD, PUT, DELETE",
         "/v1/namespaces/default/events             | OPTIONS, POST",
       })
-  void aPathSaysWhichMethodsItTakes(String path, String methods) throws Exception {
-    HttpResponse<String> asked = method("OPTIONS", path);
-    assertThat(asked.statusCode()).isEqualTo(204);
-    assertThat(asked.headers().firstValue("allow")).hasValue(methods);
+  void listsThePathsMethodsInTheAllowHeader(String path, String methods) throws Exception {
+    HttpResponse<String> options = method("OPTIONS", path);
+    assertThat(options.statusCode()).isEqualTo(204);
+    assertThat(options.headers().firstValue("allow")).hasValue(methods);
 
-    HttpResponse<String> refused = method(methods.contains("PATCH") ? "PUT" : "PATCH", path);
-    assertThat(refused.statusCode()).isEqualTo(405);
-    assertThat(refused.headers().firstValue("allow")).hasValue(methods);
+    HttpResponse<String> rejected = method(methods.contains("PATCH") ? "PUT" : "PATCH", path);
+    assertThat(rejected.statusCode()).isEqualTo(405);
+    assertThat(rejected.headers().firstValue("allow")).hasValue(methods);
   }
 
   @ParameterizedTest
   @CsvSource({
-    // name of a header, its value, whether a change is let through
+    // header, value, whether a write is allowed
     "origin,         https://elsewhere.example, false",
     "origin,         null,                      false",
     "origin,         https://shop.example,      true",
@@ -127,7 +130,8 @@ final class RepliesTest {
     "sec-fetch-site, none,                      true",
     "user-agent,     curl,                      true",
   })
-  void pagesOfOthersChangeNothing(String header, String value, boolean isAllowed) throws Exception {
+  void rejectsWritesFromOriginsThatAreNotAllowed(String header, String value, boolean isAllowed)
+      throws Exception {
     int before = running.shards.recorded().size();
 
     HttpResponse<String> response =
@@ -143,38 +147,42 @@ final class RepliesTest {
       assertThat(new ObjectMapper().readTree(response.body()).path("reason").textValue())
           .isEqualTo("FOREIGN_SITE");
     }
-    assertThat(ask("/top-k", header, value).statusCode()).as("reading").isEqualTo(200);
+    assertThat(getWithHeader("/top-k", header, value).statusCode()).as("reading").isEqualTo(200);
   }
 
   @Test
-  void aSiteThatIsAllowedMayReadAndIsToldSoBeforeItWrites() throws Exception {
-    assertThat(ask("/top-k", "origin", SITE).headers().firstValue("access-control-allow-origin"))
-        .hasValue(SITE);
+  void sendsCorsHeadersToAnAllowedOrigin() throws Exception {
     assertThat(
-            ask("/top-k", "origin", "https://elsewhere.example")
+            getWithHeader("/top-k", "origin", ALLOWED_ORIGIN)
+                .headers()
+                .firstValue("access-control-allow-origin"))
+        .hasValue(ALLOWED_ORIGIN);
+    assertThat(
+            getWithHeader("/top-k", "origin", "https://elsewhere.example")
                 .headers()
                 .firstValue("access-control-allow-origin"))
         .isEmpty();
 
-    HttpResponse<String> asked =
+    HttpResponse<String> options =
         running.send(
             HttpRequest.newBuilder(running.uri("/v1/namespaces/default/events"))
                 .method("OPTIONS", BodyPublishers.noBody())
                 .headers(
                     "origin",
-                    SITE,
+                    ALLOWED_ORIGIN,
                     "access-control-request-method",
                     "POST",
                     "access-control-request-headers",
                     "content-type"));
-    assertThat(asked.headers().firstValue("access-control-allow-origin")).hasValue(SITE);
-    assertThat(asked.headers().firstValue("access-control-allow-methods").orElse(""))
+    assertThat(options.headers().firstValue("access-control-allow-origin"))
+        .hasValue(ALLOWED_ORIGIN);
+    assertThat(options.headers().firstValue("access-control-allow-methods").orElse(""))
         .contains("POST");
-    assertThat(asked.headers().firstValue("access-control-allow-headers").orElse(""))
+    assertThat(options.headers().firstValue("access-control-allow-headers").orElse(""))
         .contains("content-type", "authorization");
   }
 
-  private static HttpResponse<String> ask(String target, String header, String value)
+  private static HttpResponse<String> getWithHeader(String target, String header, String value)
       throws IOException, InterruptedException {
     return running.send(HttpRequest.newBuilder(running.uri(target)).header(header, value));
   }

@@ -51,7 +51,7 @@ final class RestTest {
   }
 
   @Test
-  void theLatestFinalHourIsAnsweredByDefault() throws Exception {
+  void returnsTheLatestFinalHourByDefault() throws Exception {
     HttpResponse<String> response = running.get("/top-k?window=hour&k=2");
 
     assertThat(response.statusCode()).isEqualTo(200);
@@ -82,7 +82,7 @@ final class RestTest {
   }
 
   @Test
-  void aSeriesIsOfTheLastDayByTheHourUnlessSaidOtherwise() throws Exception {
+  void aSeriesDefaultsToHourlyPointsOfTheLastDay() throws Exception {
     String series = "/v1/namespaces/default/metrics/clicks/series/a";
 
     assertThat(running.get(series).body())
@@ -101,13 +101,13 @@ final class RestTest {
     "namespace=default&metric=clicks, 2026-01-15T09:00:00Z, c, true",
     "require_complete=true,        2026-01-15T09:00:00Z, c,   true",
   })
-  void aTimePicksTheWindowThatContainsIt(String query, String start, String best, boolean isFinal)
+  void aTimePicksTheWindowThatContainsIt(String query, String start, String topKey, boolean isFinal)
       throws Exception {
-    JsonNode answer = JSON.readTree(running.get("/top-k?window=hour&" + query).body());
+    JsonNode result = JSON.readTree(running.get("/top-k?window=hour&" + query).body());
 
-    assertThat(answer.path("start").textValue()).isEqualTo(start);
-    assertThat(answer.path("items").path(0).path("id").textValue()).isEqualTo(best);
-    assertThat(answer.path("final").booleanValue()).isEqualTo(isFinal);
+    assertThat(result.path("start").textValue()).isEqualTo(start);
+    assertThat(result.path("items").path(0).path("id").textValue()).isEqualTo(topKey);
+    assertThat(result.path("final").booleanValue()).isEqualTo(isFinal);
   }
 
   @Test
@@ -158,13 +158,14 @@ final class RestTest {
         "/v1/namespaces/default/metrics/clicks/top-k?window=hour&metric=x | BAD_PARAMETER | metric: unknown parameter (expected: window, last, at, align, start, end, where, prefix, contains, filter_scope, by, step, include, score, keys, compare, k, order, ties, require_complete, format, numbers)",
         "/v1/cluster?verbose=1             | BAD_PARAMETER | verbose: unknown parameter (expected: numbers)",
       })
-  void aBadParameterIsNamed(String target, String reason, String message) throws Exception {
+  void namesTheInvalidParameterInTheError(String target, String reason, String message)
+      throws Exception {
     assertError(running.get(target), 400, "INVALID_ARGUMENT", reason, message);
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"24h", "1440m", "86400s", "1d", "PT24H", "P1D"})
-  void aSpanIsAnsweredFromWholeBucketsAndSaysWhich(String last) throws Exception {
+  void aSpanUsesWholeBucketsAndReportsTheirResolution(String last) throws Exception {
     assertThat(running.get("/top-k?k=2&last=" + last).body())
         .isEqualTo(
             """
@@ -184,22 +185,23 @@ final class RestTest {
     "2012-07-04T07:00:00.001Z, 2012-07-04T06:01:00Z, 2012-07-04T07:01:00Z, true",
     "2026-01-15T10:35:00Z, 2026-01-15T09:35:00Z, 2026-01-15T10:35:00Z, false",
   })
-  void aSpanEndsWhereAtSays(String at, String start, String end, boolean isFinal) throws Exception {
-    JsonNode answer = JSON.readTree(running.get("/top-k?last=1h&at=" + at).body());
+  void theAtParameterSetsTheEndOfASpan(String at, String start, String end, boolean isFinal)
+      throws Exception {
+    JsonNode result = JSON.readTree(running.get("/top-k?last=1h&at=" + at).body());
 
-    assertThat(answer.path("start").textValue()).isEqualTo(start);
-    assertThat(answer.path("end").textValue()).isEqualTo(end);
-    assertThat(answer.path("final").booleanValue()).isEqualTo(isFinal);
+    assertThat(result.path("start").textValue()).isEqualTo(start);
+    assertThat(result.path("end").textValue()).isEqualTo(end);
+    assertThat(result.path("final").booleanValue()).isEqualTo(isFinal);
   }
 
   @Test
-  void countsTakeSpansToo() throws Exception {
-    JsonNode answer =
+  void countsAcceptASpan() throws Exception {
+    JsonNode result =
         JSON.readTree(
             running.get("/v1/namespaces/default/metrics/clicks/counts/a?last=24h").body());
 
-    assertThat(answer.path("window").textValue()).isEqualTo("span");
-    assertThat(answer.path("bucket").textValue()).isEqualTo("minute");
+    assertThat(result.path("window").textValue()).isEqualTo("span");
+    assertThat(result.path("bucket").textValue()).isEqualTo("minute");
   }
 
   @Test
@@ -242,13 +244,13 @@ final class RestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/top-k?window=hour&namespace=Upper", "/top-k?window=hour&metric=a.b"})
-  void aNameThatCannotBeIsRefused(String target) throws Exception {
+  void rejectsInvalidNamespaceAndMetricNames(String target) throws Exception {
     JsonNode error = JSON.readTree(running.get(target).body());
     assertThat(error.path("reason").textValue()).isEqualTo("BAD_NAME");
   }
 
   @Test
-  void whatDoesNotExistIsNotFound() throws Exception {
+  void returns404ForAnUnknownNamespaceOrMetric() throws Exception {
     assertError(
         running.get("/top-k?window=hour&namespace=nobody"),
         404,
@@ -272,13 +274,13 @@ final class RestTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"/nothing", "/v1", "/top-k/", "/v1/namespaces/default/metrics/clicks/counts/a/b"})
-  void anUnknownPathIsNotFound(String path) throws Exception {
+  void returns404ForAnUnknownPath(String path) throws Exception {
     assertError(
         running.get(path), 404, "NOT_FOUND", "PATH_NOT_FOUND", "GET " + path + ": no such path");
   }
 
   @Test
-  void anotherMethodIsRefused() throws Exception {
+  void returns405ForAnUnsupportedMethod() throws Exception {
     HttpResponse<String> response =
         running.send(HttpRequest.newBuilder(running.uri("/top-k")).DELETE());
     assertThat(response.statusCode()).isEqualTo(405);
@@ -286,7 +288,7 @@ final class RestTest {
   }
 
   @Test
-  void theCountOfAKeyIsReadThroughItsPercentEncodedName() throws Exception {
+  void readsTheCountOfAPercentEncodedKey() throws Exception {
     String body =
         running
             .get("/v1/namespaces/default/metrics/clicks/counts/ever%2Fund;%C3%A4?window=all")
@@ -307,14 +309,14 @@ final class RestTest {
   }
 
   @Test
-  void aKeyThatCannotBeIsRefused() throws Exception {
+  void rejectsAnInvalidKey() throws Exception {
     HttpResponse<String> response = running.get("/v1/namespaces/default/metrics/clicks/counts/%FF");
     assertThat(response.statusCode()).isEqualTo(400);
     assertThat(JSON.readTree(response.body()).path("reason").textValue()).isEqualTo("BAD_KEY");
   }
 
   @Test
-  void oneEventOrManyAreRecorded() throws Exception {
+  void recordsASingleEventOrAnArray() throws Exception {
     HttpResponse<String> one =
         running.post(
             "/v1/namespaces/default/events",
@@ -347,7 +349,7 @@ final class RestTest {
   }
 
   @Test
-  void anEventIdIsAUuidOrHexadecimalDigitsOrAShortText() throws Exception {
+  void acceptsUuidHexAndStringEventIds() throws Exception {
     int before = running.shards.recorded().size();
     HttpResponse<String> response =
         running.post(
@@ -414,7 +416,7 @@ final class RestTest {
         "[{\"key\":\"a\",\"metric\":\"clicks\",\"request_id\":\"x\"}] | BAD_PARAMETER |"
             + " [0].request_id: unknown field",
       })
-  void aBadEventIsRefusedAndNothingIsRecorded(String body, String reason, String message)
+  void rejectsAnInvalidEventAndRecordsNothing(String body, String reason, String message)
       throws Exception {
     int before = running.shards.recorded().size();
 
@@ -428,11 +430,12 @@ final class RestTest {
   }
 
   @Test
-  void aBodyThatIsTooLargeIsRefused() throws Exception {
+  void rejectsAnOversizedBody() throws Exception {
     HttpResponse<String> response =
         running.send(
             HttpRequest.newBuilder(running.uri("/v1/namespaces/default/events"))
-                // Over HTTP/2 this client waits until it has sent all, which nobody reads any more.
+                // Over HTTP/2, this client would block sending a body that the server no longer
+                // reads.
                 .version(HttpClient.Version.HTTP_1_1)
                 .POST(HttpRequest.BodyPublishers.ofString(" ".repeat(9 << 20))));
     assertThat(response.statusCode()).isEqualTo(413);
@@ -441,7 +444,7 @@ final class RestTest {
   }
 
   @Test
-  void theClusterIsShownAsItIs() throws Exception {
+  void returnsTheTopology() throws Exception {
     JsonNode cluster = JSON.readTree(running.get("/v1/cluster").body());
 
     assertThat(cluster.path("cluster").textValue()).isEqualTo("test");
@@ -453,7 +456,7 @@ final class RestTest {
   }
 
   @Test
-  void theRangesAreListedByTheNamesOfTheCommandLine() throws Exception {
+  void listsRangesWithTheCliColumnNames() throws Exception {
     JsonNode ranges = JSON.readTree(running.get("/v1/ranges").body()).path("ranges");
 
     assertThat(ranges).hasSize(4);

@@ -23,7 +23,7 @@ import org.tallyring.aggregator.fake.FakeShards;
 import org.tallyring.aggregator.fake.MovableClock;
 import org.tallyring.aggregator.fake.TcpShards;
 
-/** An aggregator in front of fake shards, all on loopback ports, at half past ten. */
+/** An aggregator in front of fake shards, on loopback ports, with a test clock at 10:30 UTC. */
 final class RunningAggregator implements AutoCloseable {
 
   final MovableClock clock = new MovableClock("2026-01-15T10:30:00Z");
@@ -38,7 +38,7 @@ final class RunningAggregator implements AutoCloseable {
     this(Set.of());
   }
 
-  /** One that pages of some sites may use. */
+  /** Allows the CORS origins in {@code sites}. */
   RunningAggregator(Set<String> sites) throws IOException, InterruptedException {
     this(sites, ServerSecurity.NONE);
   }

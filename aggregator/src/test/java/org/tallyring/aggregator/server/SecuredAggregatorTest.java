@@ -36,10 +36,10 @@ import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.proto.v1.Webhook;
 
-/** What callers with limited roles see, and what the audit log says of them. */
+/** Tests authorization and audit logging for callers with limited roles. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SecuredAggregatorTest {
-  private static final Duration LIMIT = Duration.ofSeconds(10);
+  private static final Duration TIMEOUT = Duration.ofSeconds(10);
   private static final String URL = "https://hooks.example/T0/secret";
 
   private SecuredAggregator secured;
@@ -57,7 +57,7 @@ final class SecuredAggregatorTest {
   }
 
   private AdminServiceGrpc.AdminServiceBlockingStub admin(String token) {
-    return AdminServiceGrpc.newBlockingStub(secured.channel(token)).withDeadlineAfter(LIMIT);
+    return AdminServiceGrpc.newBlockingStub(secured.channel(token)).withDeadlineAfter(TIMEOUT);
   }
 
   private static NamespaceDefinition.Builder namespace(String name) {
@@ -87,7 +87,7 @@ final class SecuredAggregatorTest {
   }
 
   @Test
-  void shardsLearnTheCallerAfterALookupAndAfterARetry() throws Exception {
+  void propagatesTheCallerAfterANamespaceLookupAndARetry() throws Exception {
     AtomicInteger attempts = new AtomicInteger();
     running.servers.stubs.on(
         AdminServiceGrpc.getSetThresholdMethod(),
@@ -154,7 +154,7 @@ final class SecuredAggregatorTest {
     secured.revoke("watcher");
 
     assertThatThrownBy(watch::next).hasMessageStartingWith("UNAUTHENTICATED");
-    assertThat(events).succeedsWithin(LIMIT);
+    assertThat(events).succeedsWithin(TIMEOUT);
     await().until(() -> cancelled.get() == 2);
   }
 

@@ -51,7 +51,7 @@ final class SegmentRestTest {
     call.onCompleted();
   }
 
-  /** Like a shard, rejects the invalid rows and then leaves out all others. */
+  /** Like a shard, rejects the invalid rows and then skips all others. */
   private RecordResponse record(RecordRequest request) {
     List<ErrorReason> reasons = request.getIncrementsList().stream().map(this::violation).toList();
     long invalid =

@@ -40,7 +40,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
-/** An aggregator that is asked by more than it takes; what it would answer is no matter here. */
+/** Tests the limits on calls, connections and header size. No cluster is needed. */
 final class ServerLimitsTest {
 
   private static final int CALLS = 3;
@@ -91,10 +91,10 @@ final class ServerLimitsTest {
     return metrics.get(name).tag("server", "aggregator").gauge().value();
   }
 
-  /** A call that lasts until it is ended; completes when the server has answered, or failed it. */
+  /** A stream that stays open until the test ends it. Its future tracks the first response. */
   private final class OpenCall implements StreamObserver<ServerReflectionResponse> {
 
-    private final CompletableFuture<Void> answered = new CompletableFuture<>();
+    private final CompletableFuture<Void> firstResponse = new CompletableFuture<>();
     private final StreamObserver<ServerReflectionRequest> requests =
         ServerReflectionGrpc.newStub(channel).serverReflectionInfo(this);
 
@@ -104,12 +104,12 @@ final class ServerLimitsTest {
 
     @Override
     public void onNext(ServerReflectionResponse response) {
-      answered.complete(null);
+      firstResponse.complete(null);
     }
 
     @Override
     public void onError(Throwable failure) {
-      answered.completeExceptionally(failure);
+      firstResponse.completeExceptionally(failure);
     }
 
     @Override
@@ -117,24 +117,24 @@ final class ServerLimitsTest {
   }
 
   @Test
-  void oneCallTooManyIsRefusedAndMayComeAgain() throws Exception {
+  void rejectsCallsOverTheLimitWithARetryableError() throws Exception {
     List<OpenCall> open = new ArrayList<>();
     for (int i = 0; i < CALLS; i++) {
       OpenCall call = new OpenCall();
-      call.answered.join();
+      call.firstResponse.join();
       open.add(call);
     }
     assertThat(gauge("tallyring.calls")).isEqualTo(CALLS);
 
     OpenCall tooMany = new OpenCall();
-    Throwable refusal = requireNonNull(catchThrowable(tooMany.answered::join).getCause());
-    assertThat(Status.fromThrowable(refusal).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
-    assertThat(Errors.reasonOf(refusal)).isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
-    assertThat(Errors.retryDelayOf(refusal)).isPresent();
-    HttpResponse<String> answer = get("/v1/namespaces");
-    assertThat(answer.statusCode()).isEqualTo(429);
-    assertThat(answer.headers().firstValue("retry-after")).contains("1");
-    assertThat(answer.body()).contains("\"OVERLOADED\"").contains("limit of 3 calls in flight");
+    Throwable rejection = requireNonNull(catchThrowable(tooMany.firstResponse::join).getCause());
+    assertThat(Status.fromThrowable(rejection).getCode()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
+    assertThat(Errors.reasonOf(rejection)).isEqualTo(ErrorReason.ERROR_REASON_OVERLOADED);
+    assertThat(Errors.retryDelayOf(rejection)).isPresent();
+    HttpResponse<String> response = get("/v1/namespaces");
+    assertThat(response.statusCode()).isEqualTo(429);
+    assertThat(response.headers().firstValue("retry-after")).contains("1");
+    assertThat(response.body()).contains("\"OVERLOADED\"").contains("limit of 3 calls in flight");
     assertThat(get("/livez").statusCode()).isEqualTo(200);
     assertThat(metrics.get("tallyring.refused.calls").functionCounter().count()).isEqualTo(2);
 
@@ -142,12 +142,12 @@ final class ServerLimitsTest {
     open.get(1).requests.onError(new CompletionException("hung up", null));
     await().until(() -> gauge("tallyring.calls") == 1);
     assertThat(get("/v1/namespaces").statusCode()).isEqualTo(503);
-    new OpenCall().answered.join();
+    new OpenCall().firstResponse.join();
     await().until(() -> gauge("tallyring.calls") == 2);
   }
 
   @Test
-  void headersThatAreTooLargeAreRefusedAndTheConnectionGoesOn() throws Exception {
+  void rejectsOversizedHeadersAndServesLaterCalls() throws Exception {
     String large = "x".repeat(HEADER_BYTES);
     assertThat(get("/livez", "x-large", large).statusCode()).isEqualTo(431);
 
@@ -167,7 +167,7 @@ final class ServerLimitsTest {
   }
 
   @Test
-  void oneConnectionTooManyIsClosedAtOnce() throws IOException {
+  void closesAConnectionOverTheLimit() throws IOException {
     List<Socket> open = new ArrayList<>();
     try {
       for (int i = 0; i <= CONNECTIONS; i++) {

@@ -17,15 +17,15 @@ import org.junit.jupiter.api.Test;
 final class StopTest {
 
   @Test
-  void aStoppedAggregatorGivesItsPortBackWithinASecond() throws Exception {
+  void releasesItsPortWithinASecondOfClose() throws Exception {
     RunningAggregator running = new RunningAggregator();
     int port = running.aggregator.port();
     running.get("/healthz");
 
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     running.aggregator.close();
 
-    assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(1));
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(1));
     try (ServerSocket socket = new ServerSocket()) {
       socket.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
       assertThat(socket.isBound()).isTrue();
@@ -34,19 +34,19 @@ final class StopTest {
   }
 
   @Test
-  void anAggregatorWithoutAClusterListensAndSaysSo() throws Exception {
-    int nobody;
+  void returns503UntilTheClusterIsFound() throws Exception {
+    int unusedPort;
     try (ServerSocket socket = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-      nobody = socket.getLocalPort();
+      unusedPort = socket.getLocalPort();
     }
-    try (AggregatorServer alone =
+    try (AggregatorServer aggregator =
         AggregatorServer.start(
-            new AggregatorConfig("127.0.0.1", 0, List.of("127.0.0.1:" + nobody)))) {
-      assertThat(alone.complete()).isNotDone();
-      assertThat(get(alone, "/healthz").statusCode()).isEqualTo(503);
-      assertThat(get(alone, "/top-k?window=all").statusCode()).isEqualTo(503);
-      assertThat(get(alone, "/top-k?window=all").body()).contains("\"reason\":\"NOT_READY\"");
-      assertThat(get(alone, "/v1/cluster").statusCode()).isEqualTo(503);
+            new AggregatorConfig("127.0.0.1", 0, List.of("127.0.0.1:" + unusedPort)))) {
+      assertThat(aggregator.complete()).isNotDone();
+      assertThat(get(aggregator, "/healthz").statusCode()).isEqualTo(503);
+      assertThat(get(aggregator, "/top-k?window=all").statusCode()).isEqualTo(503);
+      assertThat(get(aggregator, "/top-k?window=all").body()).contains("\"reason\":\"NOT_READY\"");
+      assertThat(get(aggregator, "/v1/cluster").statusCode()).isEqualTo(503);
     }
   }
 

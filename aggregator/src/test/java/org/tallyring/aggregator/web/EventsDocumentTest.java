@@ -15,7 +15,7 @@ final class EventsDocumentTest {
   }
 
   @Test
-  void aTimeIsInMillisecondsHoweverItsNumberIsWritten() {
+  void aFractionalTimeMustAlsoBeInMilliseconds() {
     ObjectNode event = event("a").put("time", 1_796_119_200_000.5);
 
     assertThat(
@@ -30,7 +30,7 @@ final class EventsDocumentTest {
   }
 
   @Test
-  void aKeyThatIsNoneIsNamedOnce() {
+  void anInvalidKeyErrorNamesTheFieldOnce() {
     assertThatThrownBy(
             () -> EventsDocument.read("shop", null, new EventsBody(List.of(event("")), true)))
         .hasMessageContaining("INVALID_ARGUMENT: key: 0 bytes (expected: ");
@@ -42,7 +42,7 @@ final class EventsDocumentTest {
   }
 
   @Test
-  void aFractionIsLeftToTheShardInAFormThatEarlierReleasesReject() {
+  void forwardsADecimalDeltaInAFormThatEarlierReleasesReject() {
     Increment increment = EventsDocument.event("", event("a").put("delta", 19.99), true);
 
     assertThat(increment.getDecimalDelta()).isEqualTo("19.99");

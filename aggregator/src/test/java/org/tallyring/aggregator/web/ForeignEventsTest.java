@@ -25,7 +25,7 @@ import org.tallyring.proto.v1.Increment;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.topology.name.EventIdRules;
 
-/** Events as other systems send them. */
+/** Tests the conversion of CloudEvents, Segment calls and objects with mapped fields. */
 class ForeignEventsTest {
 
   /** 2026-12-01T14:41:36Z. */
@@ -51,7 +51,7 @@ class ForeignEventsTest {
     return request.getIncrementsList();
   }
 
-  private static byte[] packed(String text) throws IOException {
+  private static byte[] gzipped(String text) throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     try (GZIPOutputStream gzip = new GZIPOutputStream(bytes)) {
       gzip.write(text.getBytes(StandardCharsets.UTF_8));
@@ -76,7 +76,7 @@ class ForeignEventsTest {
   }
 
   @Test
-  void aCloudEventWithoutAnIdIsNotTakenForAnother() {
+  void aCloudEventWithoutAnIdGetsNoEventId() {
     String event =
         "{\"specversion\":\"1.0\",\"source\":\"/shop\",\"type\":\"clicks\",\"subject\":\"a\"}";
     assertThat(increments(sent("", event)).get(0).getEventId().isEmpty()).isTrue();
@@ -145,7 +145,7 @@ class ForeignEventsTest {
   }
 
   @Test
-  void whatSegmentTracksCountsAndItsOtherCallsAreIgnored() {
+  void countsSegmentTrackCallsAndIgnoresOthers() {
     SentEvents sent =
         sent(
             "",
@@ -158,7 +158,7 @@ class ForeignEventsTest {
              "sentAt":"2026-12-01T14:41:37Z"}\
             """);
     assertThat(sent.ignored()).isEqualTo(1);
-    assertThat(sent.places()).containsExactly(1);
+    assertThat(sent.indexes()).containsExactly(1);
     Increment increment = increments(sent).get(0);
     assertThat(increment.getKey().toStringUtf8()).isEqualTo("507");
     assertThat(increment.getMetric()).isEqualTo("product_clicked");
@@ -168,7 +168,7 @@ class ForeignEventsTest {
   }
 
   @Test
-  void anyObjectCountsWhoseFieldsAreNamed() {
+  void mapsTheFieldsOfArbitraryObjectsByQueryParameters() {
     SentEvents sent =
         sent(
             "?key=line.sku&metric=sold&delta=line.qty&time=at",
@@ -194,7 +194,7 @@ class ForeignEventsTest {
         "1796136096000000",
         "1796136096000000000",
       })
-  void theUnitOfATimeOfOthersIsToldByItsSize(String time) {
+  void infersTheUnitOfATimestampFromItsMagnitude(String time) {
     String body = "{\"id\":\"lamp\",\"created\":" + time + "}";
 
     assertThat(increments(sent("?key=id&metric=sold&time=created", body)))
@@ -203,7 +203,7 @@ class ForeignEventsTest {
   }
 
   @Test
-  void aFieldInAListIsRefusedWithTheNameOfTheList() {
+  void rejectsAFieldInsideAnArrayAndNamesTheArray() {
     assertThatThrownBy(
             () -> sent("?key=order.items.sku&metric=sold", "{\"order\":{\"items\":[{\"sku\":1}]}}"))
         .hasMessageContaining(
@@ -211,9 +211,9 @@ class ForeignEventsTest {
   }
 
   @Test
-  void linesAndPackedBodiesAreRead() throws IOException {
+  void readsGzippedNdjsonAndRejectsInvalidEncodings() throws IOException {
     byte[] body =
-        packed("{\"key\":\"a\",\"metric\":\"clicks\"}\n{\"key\":\"b\",\"metric\":\"clicks\"}\n");
+        gzipped("{\"key\":\"a\",\"metric\":\"clicks\"}\n{\"key\":\"b\",\"metric\":\"clicks\"}\n");
     assertThat(increments(sent("", body, "content-encoding", "gzip"))).hasSize(2);
     assertThatThrownBy(() -> sent("", body, "content-encoding", "br"))
         .hasMessageContaining("content-encoding: br (expected: gzip or none)");
@@ -222,15 +222,15 @@ class ForeignEventsTest {
   }
 
   @Test
-  void aPackedBodyMayNotBecomeLargerThanOthers() throws IOException {
-    byte[] bomb = packed(" ".repeat(2 * RestServices.MAX_BODY_BYTES));
+  void appliesTheBodyLimitAfterDecompression() throws IOException {
+    byte[] bomb = gzipped(" ".repeat(2 * RestServices.MAX_BODY_BYTES));
     assertThatThrownBy(() -> sent("", bomb, "content-encoding", "gzip"))
         .isInstanceOf(HttpStatusException.class)
         .hasMessageContaining("413");
   }
 
   @Test
-  void nothingIsTheSameAsAFieldLeftOut() {
+  void treatsNullAndEmptyFieldsAsAbsent() {
     Increment increment =
         increments(
                 sent(

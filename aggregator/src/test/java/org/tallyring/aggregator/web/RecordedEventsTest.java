@@ -32,11 +32,11 @@ final class RecordedEventsTest {
   }
 
   @Test
-  void anErrorHasWhatCountsAndEachEventThatDoesNot() {
+  void anErrorHasOutcomeCountsAndListsUncountedEvents() {
     StatusRuntimeException conflict =
         Errors.of(
             Status.Code.ALREADY_EXISTS, ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT, "contradicted");
-    RecordResponse answer =
+    RecordResponse result =
         RecordResponse.newBuilder()
             .setApplied(1)
             .setDuplicate(1)
@@ -54,7 +54,7 @@ final class RecordedEventsTest {
             .setError(Errors.toProto(conflict))
             .build();
 
-    AggregatedHttpResponse response = read(RecordedEvents.of(context, answer, SENT));
+    AggregatedHttpResponse response = read(RecordedEvents.of(context, result, SENT));
 
     assertThat(response.status().code()).isEqualTo(409);
     assertThat(response.contentUtf8())
@@ -68,11 +68,11 @@ final class RecordedEventsTest {
   }
 
   @Test
-  void aRefusalBeforeAnythingIsSentSaysThatNothingCounts() {
-    StatusRuntimeException refused =
+  void aRejectionBeforeForwardingReportsZeroApplied() {
+    StatusRuntimeException rejection =
         Errors.invalid(ErrorReason.ERROR_REASON_BAD_DELTA, "delta", "delta: 0");
 
-    AggregatedHttpResponse response = read(RecordedEvents.nothing(context, refused));
+    AggregatedHttpResponse response = read(RecordedEvents.nothing(context, rejection));
 
     assertThat(response.status().code()).isEqualTo(400);
     assertThat(response.contentUtf8())
@@ -80,7 +80,7 @@ final class RecordedEventsTest {
   }
 
   @Test
-  void theOtherHeadersOfAnErrorStay() {
+  void preservesTheRetryAfterHeader() {
     StatusRuntimeException overloaded =
         Errors.retryable(
             Status.Code.RESOURCE_EXHAUSTED,

@@ -33,12 +33,12 @@ import org.tallyring.aggregator.server.AggregatorServer;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.credential.ShownToken;
 
-/** Every route that is served, asked for about the namespace "shop" by everybody that there is. */
+/** Calls every route for the namespace "shop" with every role, and without a token. */
 final class RestAuthorizerTest {
 
-  private static final String NOBODY = "nobody";
+  private static final String ANONYMOUS = "nobody";
 
-  /** Who gets through. */
+  /** The roles that may call each route. */
   private static final String PERMITTED =
       """
       DELETE /v1/bookies/{bookie}: admin:*
@@ -112,13 +112,13 @@ final class RestAuthorizerTest {
     Path callers = directory.resolve("callers");
     CallerFile file = new CallerFile(callers);
     String peer = file.add("peer", Grant.parse("", "peer"), null);
-    tokens.put(NOBODY, "");
+    tokens.put(ANONYMOUS, "");
     for (String role :
         List.of("read:other", "read:shop", "write:shop", "admin:shop", "read:*", "admin:*")) {
       tokens.put(
           role, file.add(role.replace(':', '-').replace("*", "all"), Grant.parse("", role), null));
     }
-    // There is no shard: who gets through is told so.
+    // There is no shard, so an authorized request may fail, but not with 401 or 403.
     server =
         AggregatorServer.start(
             new AggregatorConfig(
@@ -141,11 +141,11 @@ final class RestAuthorizerTest {
     server.close();
   }
 
-  private HttpResponse<String> ask(String method, String path, String... headers) {
-    return begin(method, path, headers).join();
+  private HttpResponse<String> send(String method, String path, String... headers) {
+    return sendAsync(method, path, headers).join();
   }
 
-  private CompletableFuture<HttpResponse<String>> begin(
+  private CompletableFuture<HttpResponse<String>> sendAsync(
       String method, String path, String... headers) {
     String body =
         switch (path) {
@@ -166,66 +166,66 @@ final class RestAuthorizerTest {
     return client.sendAsync(request.build(), BodyHandlers.ofString());
   }
 
-  private CompletableFuture<HttpResponse<String>> answer(String route, String token) {
+  private CompletableFuture<HttpResponse<String>> callRoute(String route, String token) {
     String method = route.substring(0, route.indexOf(' '));
     String path =
         route
             .substring(route.indexOf(' ') + 1)
             .replace("{namespace}", "shop")
             .replaceAll("\\{\\w+}", "x");
-    String asked =
+    String target =
         path.equals("/top-k") || path.equals("/v1/events") ? path + "?namespace=shop" : path;
     return token.isEmpty()
-        ? begin(method, asked)
-        : begin(method, asked, "authorization", "Bearer " + token);
+        ? sendAsync(method, target)
+        : sendAsync(method, target, "authorization", "Bearer " + token);
   }
 
-  private String named(List<String> permitted) {
+  private String describeRoles(List<String> permitted) {
     if (permitted.size() == tokens.size()) {
       return "everybody";
     }
-    return permitted.size() == tokens.size() - 1 && !permitted.contains(NOBODY)
+    return permitted.size() == tokens.size() - 1 && !permitted.contains(ANONYMOUS)
         ? "everybody who is known"
         : String.join(" ", permitted);
   }
 
   @Test
-  void everyRouteLetsInWhoMayUseItAndNobodyElse() {
+  void everyRouteAdmitsExactlyThePermittedRoles() {
     Set<String> routes = RoutesTest.served();
     routes.add("GET /metrics");
-    Map<String, CompletableFuture<HttpResponse<String>>> answers = new LinkedHashMap<>();
+    Map<String, CompletableFuture<HttpResponse<String>>> responses = new LinkedHashMap<>();
     for (String route : routes) {
-      tokens.forEach((who, token) -> answers.put(route + who, answer(route, token)));
+      tokens.forEach((role, token) -> responses.put(route + role, callRoute(route, token)));
     }
     StringBuilder table = new StringBuilder();
     for (String route : routes) {
       List<String> permitted =
           tokens.keySet().stream()
               .filter(
-                  who ->
-                      requireNonNull(answers.get(route + who)).join().statusCode()
-                          != (who.equals(NOBODY) ? 401 : 403))
+                  role ->
+                      requireNonNull(responses.get(route + role)).join().statusCode()
+                          != (role.equals(ANONYMOUS) ? 401 : 403))
               .toList();
-      table.append(route).append(": ").append(named(permitted)).append('\n');
+      table.append(route).append(": ").append(describeRoles(permitted)).append('\n');
     }
     assertThat(table.toString()).isEqualTo(PERMITTED);
   }
 
   @Test
-  void aPageShowsItsTokenInACookieThatNoScriptReads() throws Exception {
-    HttpRequest begin =
+  void aBrowserSessionAuthenticatesWithAnHttpOnlyCookie() throws Exception {
+    HttpRequest login =
         HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + server.port() + "/v1/session"))
             .header("content-type", "application/json")
             .POST(BodyPublishers.ofString("{\"token\":\"" + tokens.get("read:shop") + "\"}"))
             .build();
-    HttpResponse<String> begun = client.send(begin, BodyHandlers.ofString());
-    assertThat(begun.body()).isEqualTo("{\"caller\":\"read-shop\",\"may\":[\"read:shop\"]}");
-    String cookie = begun.headers().firstValue("set-cookie").orElseThrow();
+    HttpResponse<String> loggedIn = client.send(login, BodyHandlers.ofString());
+    assertThat(loggedIn.body()).isEqualTo("{\"caller\":\"read-shop\",\"may\":[\"read:shop\"]}");
+    String cookie = loggedIn.headers().firstValue("set-cookie").orElseThrow();
     assertThat(cookie).contains("HTTPOnly", "SameSite=Strict");
-    String shown = cookie.substring(0, cookie.indexOf(';'));
-    assertThat(ask("GET", "/v1/session", "cookie", shown).statusCode()).isEqualTo(200);
-    assertThat(ask("GET", "/v1/ranges", "cookie", shown).statusCode()).isEqualTo(403);
-    HttpResponse<String> unknown = ask("GET", "/v1/session");
+    String cookieHeader = cookie.substring(0, cookie.indexOf(';'));
+    assertThat(send("GET", "/v1/session", "cookie", cookieHeader).statusCode()).isEqualTo(200);
+    assertThat(send("GET", "/v1/ranges", "cookie", cookieHeader).statusCode()).isEqualTo(403);
+    HttpResponse<String> unknown = send("GET", "/v1/session");
     assertThat(unknown.statusCode()).isEqualTo(401);
     assertThat(unknown.headers().firstValue("www-authenticate")).hasValue("Bearer");
   }

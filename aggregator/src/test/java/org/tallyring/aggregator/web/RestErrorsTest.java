@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** The HTTP status of errors that have the same code. */
+/** Tests the HTTP status of errors that share a gRPC code. */
 final class RestErrorsTest {
 
-  private static AggregatedHttpResponse answer(ErrorReason reason) {
+  private static AggregatedHttpResponse responseFor(ErrorReason reason) {
     return new RestErrors()
         .onServiceException(
             ServiceRequestContext.of(HttpRequest.of(HttpMethod.POST, "/events")),
@@ -25,12 +25,12 @@ final class RestErrorsTest {
   }
 
   @Test
-  void onlyWhatMayPassIsAskedForAgain() {
-    assertThat(answer(ErrorReason.ERROR_REASON_OVERLOADED).status())
+  void returns429OnlyForTransientErrors() {
+    assertThat(responseFor(ErrorReason.ERROR_REASON_OVERLOADED).status())
         .isEqualTo(HttpStatus.TOO_MANY_REQUESTS);
-    assertThat(answer(ErrorReason.ERROR_REASON_TOO_MANY_KEYS).status())
+    assertThat(responseFor(ErrorReason.ERROR_REASON_TOO_MANY_KEYS).status())
         .isEqualTo(HttpStatus.INSUFFICIENT_STORAGE);
-    assertThat(answer(ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE).status())
+    assertThat(responseFor(ErrorReason.ERROR_REASON_MESSAGE_TOO_LARGE).status())
         .isEqualTo(HttpStatus.REQUEST_ENTITY_TOO_LARGE);
   }
 }

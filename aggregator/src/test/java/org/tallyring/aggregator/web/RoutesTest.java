@@ -26,22 +26,22 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** What is served, what generators are told, and what the manual says are the same routes. */
+/** Checks that the server, the OpenAPI document and the manual have the same routes. */
 final class RoutesTest {
 
-  /** It is served by a library, and its text is no JSON. */
+  /** Served by a library and not JSON, so it appears only in the manual. */
   private static final String METRICS = "GET /metrics";
 
   private static final Pattern IN_MANUAL =
       Pattern.compile("`(GET|POST|PUT|PATCH|DELETE) (/[^`?]*)`");
 
   @Test
-  void theDescriptionHasTheRoutesThatAreServed() throws IOException {
+  void openApiListsExactlyTheServedRoutes() throws IOException {
     assertThat(described()).containsExactlyElementsOf(served());
   }
 
   @Test
-  void theManualHasTheRoutesThatAreServed() throws IOException {
+  void theManualListsExactlyTheServedRoutes() throws IOException {
     Set<String> manual = new TreeSet<>();
     for (Matcher route =
             IN_MANUAL.matcher(Files.readString(Path.of("..", "docs", "reference", "rest.md")));
@@ -108,7 +108,7 @@ final class RoutesTest {
             });
   }
 
-  /** A path that is matched by a regular expression, as one with names in braces. */
+  /** Converts a regex route to a template with names in braces. */
   private static String template(String path) {
     return path.replaceAll("^regex:\\^|\\$$", "")
         .replaceAll("\\(\\?<(\\w+)>\\[\\^/]\\+\\)", "{$1}")

@@ -29,10 +29,10 @@ import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Spans of which one range keeps only days any more, asked for in every way. It is half past ten on
- * 15 January 2026; minutes are kept for a day, hours since the tenth.
+ * Tests span queries for periods of which one range retains only day buckets. The time is
+ * 2026-01-15T10:30Z; that range retains minutes for a day, and hours since January 10.
  */
-final class SpanQuestionsTest {
+final class SpanQueriesTest {
 
   private static final ObjectMapper JSON = new ObjectMapper();
   private static final String CLICKS = "/v1/namespaces/default/metrics/clicks";
@@ -68,11 +68,11 @@ final class SpanQuestionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/top-k?", "/top-k?where=clicks%3E=1&", "/ranks/a?", "/ranking?"})
-  void aDayThatIsNoDayOfTheCalendarIsNotAnsweredByAnother(String question) throws Exception {
-    HttpResponse<String> refused = running.get(CLICKS + question + DAY_IN_LOS_ANGELES);
+  void rejectsASpanThatIsNotAlignedWithTheRetainedBuckets(String target) throws Exception {
+    HttpResponse<String> response = running.get(CLICKS + target + DAY_IN_LOS_ANGELES);
 
-    assertThat(refused.statusCode()).isEqualTo(404);
-    JsonNode error = JSON.readTree(refused.body());
+    assertThat(response.statusCode()).isEqualTo(404);
+    JsonNode error = JSON.readTree(response.body());
     assertThat(error.path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     assertThat(error.path("message").textValue())
         .isEqualTo(
@@ -83,18 +83,18 @@ final class SpanQuestionsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"/top-k?", "/ranks/a?"})
-  void theDaysAroundItAreAnsweredByChoiceAndSaySo(String question) throws Exception {
-    JsonNode answer = json(CLICKS + question + DAY_IN_LOS_ANGELES + "&align=around");
+  void alignAroundWidensTheSpanAndReportsIt(String target) throws Exception {
+    JsonNode result = json(CLICKS + target + DAY_IN_LOS_ANGELES + "&align=around");
 
-    assertThat(answer.path("start").textValue()).isEqualTo("2026-01-05T00:00:00Z");
-    assertThat(answer.path("end").textValue()).isEqualTo("2026-01-07T00:00:00Z");
-    assertThat(answer.path("bucket").textValue()).isEqualTo("day");
-    assertThat(answer.path("wider").booleanValue()).isTrue();
-    assertThat(json(CLICKS + question + "last=24h&at=2026-01-06T00:00:00Z").has("wider")).isFalse();
+    assertThat(result.path("start").textValue()).isEqualTo("2026-01-05T00:00:00Z");
+    assertThat(result.path("end").textValue()).isEqualTo("2026-01-07T00:00:00Z");
+    assertThat(result.path("bucket").textValue()).isEqualTo("day");
+    assertThat(result.path("wider").booleanValue()).isTrue();
+    assertThat(json(CLICKS + target + "last=24h&at=2026-01-06T00:00:00Z").has("wider")).isFalse();
   }
 
   @Test
-  void everyPageSaysThatItIsWider() {
+  void everyPageReportsAWidenedSpan() {
     ListRankingRequest.Builder request =
         ListRankingRequest.newBuilder()
             .setPageSize(1)
@@ -125,7 +125,7 @@ final class SpanQuestionsTest {
   }
 
   @Test
-  void aRankIsComparedInBucketsThatAreKeptForBothDays() {
+  void comparesRanksAtAResolutionRetainedForBothPeriods() {
     GetRankResponse alone = rank(last(Duration.ofDays(1)), false);
     assertThat(alone.getLabel().getBucket()).isEqualTo(Window.WINDOW_MINUTE);
 
@@ -137,7 +137,7 @@ final class SpanQuestionsTest {
   }
 
   @Test
-  void aRankBeforeThatCannotBeHadIsLeftOutAndNotMadeUp() throws Exception {
+  void omitsThePreviousRankIfItsBucketsHaveExpired() throws Exception {
     GetRankResponse rank =
         rank(
             last(Duration.ofDays(1)).setTime(ProtoTimes.timestamp(millis("2026-01-15T10:15:00Z"))),
@@ -165,8 +165,8 @@ final class SpanQuestionsTest {
     "/series/a?step=hour&start=",
     "/series/a?step=bucket&start=2012-07-04T07:00:00Z&end=",
   })
-  void aTimeOutOfRangeIsRefusedWithTheRule(String question) throws Exception {
-    String name = question.substring(question.lastIndexOf('&') + 1).replaceAll(".*[?]|=", "");
+  void rejectsAnOutOfRangeTimeAndStatesTheValidRange(String target) throws Exception {
+    String name = target.substring(target.lastIndexOf('&') + 1).replaceAll(".*[?]|=", "");
     for (String time :
         new String[] {
           "+999999999-01-01T00:00:00Z",
@@ -176,9 +176,9 @@ final class SpanQuestionsTest {
           "+10000-01-01T00:00:00Z",
           "0000-12-31T23:59:59.999Z",
         }) {
-      HttpResponse<String> refused = running.get(CLICKS + question + time.replace("+", "%2B"));
-      assertThat(refused.statusCode()).as(refused.body()).isEqualTo(400);
-      JsonNode error = JSON.readTree(refused.body());
+      HttpResponse<String> response = running.get(CLICKS + target + time.replace("+", "%2B"));
+      assertThat(response.statusCode()).as(response.body()).isEqualTo(400);
+      JsonNode error = JSON.readTree(response.body());
       assertThat(error.path("reason").textValue()).isEqualTo("BAD_WINDOW");
       assertThat(error.path("message").textValue())
           .startsWith(name + ": " + time + " (expected: ")
@@ -193,7 +193,7 @@ final class SpanQuestionsTest {
         "last=1h&align=left | BAD_PARAMETER | align: left (expected: around)",
         "window=day&align=around | BAD_WINDOW | align: around (expected: only together with last or start)",
       })
-  void onlySpansHaveSomethingAroundThem(String query, String reason, String message)
+  void rejectsAnUnknownAlignValueAndAlignWithoutASpan(String query, String reason, String message)
       throws Exception {
     JsonNode error = JSON.readTree(running.get(CLICKS + "/top-k?" + query).body());
     assertThat(error.path("reason").textValue()).isEqualTo(reason);
@@ -201,7 +201,7 @@ final class SpanQuestionsTest {
   }
 
   @Test
-  void theLabelOverGrpcSaysThatItIsWider() {
+  void grpcMetadataReportsAWidenedSpan() {
     GetTopKRequest.Builder request =
         GetTopKRequest.newBuilder()
             .setWindow(last(Duration.ofHours(36)).setSealed(true).setAlign(Align.ALIGN_AROUND));
@@ -229,9 +229,9 @@ final class SpanQuestionsTest {
   }
 
   private static JsonNode json(String target) throws Exception {
-    HttpResponse<String> answer = running.get(target);
-    assertThat(answer.statusCode()).as(answer.body()).isEqualTo(200);
-    return JSON.readTree(answer.body());
+    HttpResponse<String> response = running.get(target);
+    assertThat(response.statusCode()).as(response.body()).isEqualTo(200);
+    return JSON.readTree(response.body());
   }
 
   private static long millis(String time) {
