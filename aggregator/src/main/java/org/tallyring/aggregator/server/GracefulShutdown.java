@@ -38,6 +38,7 @@ final class GracefulShutdown implements DecoratingHttpServiceFunction, ServerInt
       Set.of(
           "Watch",
           "WatchEvents",
+          "WatchQuery",
           "WatchTopK",
           "WatchTopology",
           "RecordStream",

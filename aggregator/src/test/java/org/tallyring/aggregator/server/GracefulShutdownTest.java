@@ -14,6 +14,9 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.GetTopologyRequest;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryResponse;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.RecordRequest;
 import org.tallyring.proto.v1.RecordResponse;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
@@ -37,6 +40,11 @@ final class GracefulShutdownTest {
               .withDeadlineAfter(TIMEOUT)
               .watchTopology(WatchTopologyRequest.getDefaultInstance());
       watch.next();
+      Iterator<QueryResponse> queryWatch =
+          QueryServiceGrpc.newBlockingStub(running.channel)
+              .withDeadlineAfter(TIMEOUT)
+              .watchQuery(QueryRequest.newBuilder().setK(1).build());
+      queryWatch.next();
       CompletableFuture<Long> rankings =
           running.stream(
               HttpRequest.newBuilder(
@@ -48,6 +56,8 @@ final class GracefulShutdownTest {
               running.aggregator::closeGracefully, task -> new Thread(task).start());
 
       assertThatThrownBy(() -> watch.forEachRemaining(topology -> {}))
+          .hasMessageStartingWith("UNAVAILABLE: the aggregator is shutting down");
+      assertThatThrownBy(() -> queryWatch.forEachRemaining(result -> {}))
           .hasMessageStartingWith("UNAVAILABLE: the aggregator is shutting down");
       assertThat(rankings).succeedsWithin(TIMEOUT);
       assertThat(running.get("/readyz").statusCode()).isEqualTo(503);
