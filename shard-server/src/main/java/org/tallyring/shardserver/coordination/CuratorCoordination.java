@@ -61,7 +61,7 @@ public final class CuratorCoordination implements Coordination {
             System::nanoTime, client.getZookeeperClient()::getLastNegotiatedSessionTimeoutMs);
     session = new CuratorSession(executor, lease);
     guard = new ReconnectGuard(session, singleThread("reconnect-" + settings.clusterName()));
-    nodes = new ProtoNodes(client, executor);
+    nodes = new ProtoNodes(client, access, executor);
     election = new CuratorElection(client, paths.controller(), executor);
     membership = new CuratorMembership(client, paths, access, this::onReplaced);
     try {

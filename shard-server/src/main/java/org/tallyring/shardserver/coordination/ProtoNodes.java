@@ -11,6 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.apache.curator.framework.CuratorFramework;
+import org.apache.curator.framework.api.ACLProvider;
 import org.apache.curator.framework.api.BackgroundCallback;
 import org.apache.curator.framework.api.CuratorEvent;
 import org.apache.zookeeper.CreateMode;
@@ -18,7 +19,6 @@ import org.apache.zookeeper.KeeperException;
 import org.apache.zookeeper.KeeperException.Code;
 import org.apache.zookeeper.Op;
 import org.apache.zookeeper.OpResult;
-import org.apache.zookeeper.ZooDefs;
 import org.apache.zookeeper.ZooKeeper;
 import org.jspecify.annotations.Nullable;
 
@@ -39,11 +39,13 @@ import org.jspecify.annotations.Nullable;
 final class ProtoNodes implements AutoCloseable {
 
   private final CuratorFramework client;
+  private final ACLProvider acls;
   private final Executor executor;
   private final Set<CompletableFuture<?>> pending = ConcurrentHashMap.newKeySet();
 
-  ProtoNodes(CuratorFramework client, Executor executor) {
+  ProtoNodes(CuratorFramework client, ACLProvider acls, Executor executor) {
     this.client = client;
+    this.acls = acls;
     this.executor = executor;
   }
 
@@ -179,7 +181,7 @@ final class ProtoNodes implements AutoCloseable {
         zooKeeper.create(
             path,
             data,
-            ZooDefs.Ids.OPEN_ACL_UNSAFE,
+            acls.getAclForPath(path),
             CreateMode.PERSISTENT,
             (code, p, context, name, stat) -> {
               switch (Code.get(code)) {

@@ -157,6 +157,14 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
       for (String node : nodes) {
         until(() -> !isOpen(first.client(), node));
       }
+      first
+          .namespaces()
+          .compareAndSet(
+              Versioned.ABSENT, NamespaceDefinition.newBuilder().setName("later").build())
+          .join();
+      assertThat(isOpen(first.client(), new Paths(cluster).namespace("later")))
+          .as("a node that is created afterwards")
+          .isFalse();
       assertThatThrownBy(() -> before.client().getData().forPath(config))
           .isInstanceOf(KeeperException.NoAuthException.class);
       assertThat(isOpen(before.client(), "/ledgers")).as("what is BookKeeper's").isTrue();
@@ -227,7 +235,7 @@ final class CuratorCoordinationTest extends CoordinationContractTest {
     Versioned<NamespaceDefinition> former =
         get(other.namespaces().compareAndSet(Versioned.ABSENT, shop(1)));
     ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
-    try (ProtoNodes nodes = new ProtoNodes(client(other), thread)) {
+    try (ProtoNodes nodes = new ProtoNodes(client(other), new TreeAccess(null), thread)) {
       String path = new Paths(cluster).namespace("shop");
       AtomicBoolean checked = new AtomicBoolean();
       CompletableFuture<Versioned<NamespaceDefinition>> change =
