@@ -15,7 +15,7 @@ import java.time.Duration;
  * @param maxEntryBytes the largest entry; a bookie takes about 5 MiB
  * @param replayChunkBytes how much a replay reads at once; it holds two such chunks
  * @param retention for how long at least a segment is kept after it ended, though snapshots have
- *     made it unnecessary; it goes with the first snapshot after that
+ *     made it unnecessary
  * @param historyCache the local cache of history files
  */
 public record JournalSettings(

@@ -12,6 +12,11 @@ import org.tallyring.shardserver.history.StorageFormat;
  * other methods may be called from any.
  */
 public interface RangeJournal {
+  /** Protects ledgers from deletion until it is closed. */
+  interface Pin extends AutoCloseable {
+    @Override
+    void close();
+  }
 
   /** The epoch under which it was opened. */
   long epoch();
@@ -85,6 +90,33 @@ public interface RangeJournal {
    */
   default HistoryFileWriter createHistoryFile() {
     throw new HistoryException("this journal stores no history files");
+  }
+
+  /**
+   * Deletes the ledgers that failed snapshots have written. Must not overlap with {@link #snapshot}
+   * or {@link #createHistoryFile}.
+   *
+   * @param needed the history files of the live state
+   */
+  default void discardPending(Set<Long> needed) {}
+
+  /**
+   * Protects the segments, snapshots and history files that a reader finds from now on. The next
+   * owner of the range does not know the pin.
+   */
+  default Pin pin() {
+    return () -> {};
+  }
+
+  /** Deletes expired segments and ledgers whose deletion was deferred. No I/O if there are none. */
+  default void cleanUp() {}
+
+  /** Starts a new segment in the background, unless the current one begins after a position. */
+  default void rollAfter(Position position) {}
+
+  /** Returns {@link SnapshotFootprint#erasurePending} of the newest snapshot. */
+  default boolean isErasurePending() {
+    return false;
   }
 
   /** Bytes appended or replayed after the newest snapshot. */

@@ -8,17 +8,19 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
  *
  * @param historyFiles the files that it names
  * @param heapBytes the heap that its state takes, approximately; 0 if unknown
+ * @param erasurePending whether it covers a deletion whose data has yet to be erased
  */
-public record SnapshotFootprint(Set<Long> historyFiles, long heapBytes) {
+public record SnapshotFootprint(Set<Long> historyFiles, long heapBytes, boolean erasurePending) {
 
   /** No files, and an unknown size. */
-  public static final SnapshotFootprint NONE = new SnapshotFootprint(Set.of(), 0);
+  public static final SnapshotFootprint NONE = new SnapshotFootprint(Set.of(), 0, false);
 
   /** Adds this to the reference of the snapshot. */
   public SnapshotReference addTo(SnapshotReference reference) {
     return reference.toBuilder()
         .addAllHistoryLedgerIds(historyFiles)
         .setHeapBytes(heapBytes)
+        .setErasurePending(erasurePending)
         .build();
   }
 }

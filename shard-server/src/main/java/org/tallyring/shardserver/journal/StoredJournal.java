@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
  * What was stored of a range's journal at one moment, to be read while its owner goes on. Used by
  * one caller, with one question at a time.
  *
- * <p>Nothing is held for a reader: when the owner stores a snapshot meanwhile, segments and
- * snapshots may go, and reading them fails. Looking at the journal anew shows what there is then.
+ * <p>Unless the reader holds a {@link RangeJournal#pin}, the owner may delete segments and
+ * snapshots meanwhile, and reading them fails.
  */
 public interface StoredJournal extends AutoCloseable {
 

@@ -1,6 +1,7 @@
 package org.tallyring.shardserver.ownership;
 
 import io.grpc.Status.Code;
+import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Collection;
 import java.util.Map;
@@ -21,6 +22,7 @@ import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.ownership.memory.InFlightBudget;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quota;
@@ -34,6 +36,7 @@ import org.tallyring.topology.range.RangeTable;
  * <p>Methods may be called from any thread and do their work on the range's loop.
  */
 public final class OwnedRange implements EventSource {
+  private static final Duration FLUSH_DELAY = Duration.ofMillis(100);
 
   private final int rangeId;
   private final String shardId;
@@ -174,7 +177,8 @@ public final class OwnedRange implements EventSource {
 
   /**
    * Journals an entry that is no batch and reads from the engine when it is applied; null when the
-   * range does not serve, or no more. A piece of a snapshot is refused while new keys are.
+   * range does not serve, or no more. A piece of a snapshot is rejected while new keys are, and
+   * while the head waits for a flush.
    */
   public <T> CompletableFuture<@Nullable T> append(
       JournalEntry control, Function<RangeEngine, T> question) {
@@ -191,6 +195,16 @@ public final class OwnedRange implements EventSource {
           ServedRange open = tenure.serving();
           if (open == null) {
             answer.complete(null);
+            return;
+          }
+          if (control.hasNamespaceRestored() && tenure.holdsRestoreBack(open)) {
+            // Earlier releases retry a piece only after UNAVAILABLE.
+            answer.completeExceptionally(
+                Errors.retryable(
+                    Code.UNAVAILABLE,
+                    ErrorReason.ERROR_REASON_OVERLOADED,
+                    "range " + rangeId + " is waiting for a flush. Check the bookies, then retry",
+                    FLUSH_DELAY));
             return;
           }
           // Both sides complete on the loop.
@@ -227,6 +241,12 @@ public final class OwnedRange implements EventSource {
             message.accept(open.intake());
           }
         });
+  }
+
+  /** See {@link RangeJournal#pin}; null when the range does not serve. */
+  public RangeJournal.@Nullable Pin pin() {
+    ServedRange open = tenure.serving();
+    return open == null ? null : open.journal().pin();
   }
 
   /**

@@ -302,6 +302,7 @@ final class OwnershipTerm {
             this::applied,
             this::lost);
     served = new ServedRange(opened, intake, clock, meters);
+    snapshots.serve(served);
     questions.begin(
         new RangeQueries(
             engine,
@@ -328,7 +329,7 @@ final class OwnershipTerm {
     }
     eventListeners.wake(engine.eventsSoFar());
     news.tell();
-    snapshots.applied(open, entry.getSerializedSize());
+    snapshots.applied(open, entry);
   }
 
   /** Whether writes must wait for a flush. On the loop. */
@@ -336,6 +337,23 @@ final class OwnershipTerm {
     boolean holds = snapshots.holdsWritesBack(open);
     heldBackAtMillis = holds ? clock.millis() : 0;
     return holds;
+  }
+
+  /** Whether a restore must wait for a flush. On the loop. */
+  boolean holdsRestoreBack(ServedRange open) {
+    return snapshots.holdsRestoreBack(open);
+  }
+
+  /** Continues erasures and failed flushes, and deletes obsolete ledgers. From any thread. */
+  void maintain() {
+    loop.execute(
+        () -> {
+          ServedRange open = serving();
+          if (open != null) {
+            open.journal().cleanUp();
+            snapshots.maintain(open);
+          }
+        });
   }
 
   /**

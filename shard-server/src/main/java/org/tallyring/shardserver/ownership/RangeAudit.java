@@ -9,6 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.shardserver.journal.Position;
+import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.ownership.RangeReplay.ReplayException;
@@ -22,10 +23,7 @@ public final class RangeAudit {
 
   private static final Logger log = LoggerFactory.getLogger(RangeAudit.class);
 
-  /**
-   * How often a verification begins anew, because the journal was rolled or a snapshot took away
-   * what was being read.
-   */
+  /** How often a verification is attempted. It fails for a moment after the journal was rolled. */
   private static final int ATTEMPTS = 5;
 
   private static final long RETRY_MILLIS = 200;
@@ -94,6 +92,10 @@ public final class RangeAudit {
   }
 
   private CompletableFuture<@Nullable RangeVerification> replay(OwnedRange range) {
+    RangeJournal.Pin pin = range.pin();
+    if (pin == null) {
+      return CompletableFuture.completedFuture(null);
+    }
     // The journal first: its newest snapshot is where a state is that nothing was applied to since.
     return journals
         .stored(range.rangeId())
@@ -102,7 +104,8 @@ public final class RangeAudit {
                 range
                     .cut()
                     .thenCompose(cut -> replay(range, stored, cut))
-                    .whenComplete((done, failure) -> stored.close()));
+                    .whenComplete((done, failure) -> stored.close()))
+        .whenComplete((done, failure) -> pin.close());
   }
 
   private CompletableFuture<@Nullable RangeVerification> replay(

@@ -16,7 +16,7 @@ import org.tallyring.shardserver.loop.Loop;
  *
  * <p>Beside the loops, as many threads rebuild the state of ranges that are not served yet, for
  * which a loop would stand still for a second or more; and one thread writes down the snapshots of
- * all ranges, one after the other, and verifies ranges in between.
+ * all ranges, one after the other. Another one verifies ranges and writes named snapshots.
  */
 public final class RangeLoops implements AutoCloseable {
 

@@ -141,9 +141,10 @@ final class RangeOpening {
     @Override
     public void replay(Position position, byte[] entry) {
       try {
-        engine.apply(JournalEntry.parseFrom(entry));
+        JournalEntry parsed = JournalEntry.parseFrom(entry);
+        engine.apply(parsed);
         applied = position;
-        snapshots.replayed(position);
+        snapshots.replayed(position, parsed);
         held.replayed(engine, clock.millis());
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(

@@ -423,6 +423,11 @@ public final class ShardRanges {
     }
   }
 
+  /** Continues the background work of all ranges. To be called every few seconds. */
+  public void maintain() {
+    all().forEach(range -> range.tenure().maintain());
+  }
+
   /** What happens in the ranges held here. */
   public ChangeNotifier news() {
     return news;

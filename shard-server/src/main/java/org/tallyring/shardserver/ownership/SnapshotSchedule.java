@@ -9,6 +9,7 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.Checkpoint;
 import org.tallyring.shardserver.journal.Position;
@@ -29,7 +30,8 @@ import org.tallyring.topology.window.Elapsed;
  * the entries of a quarter of a minute more to go through, or the bytes that are a reason alone.
  *
  * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one, and
- * after keys were deleted, since it rewrites the files that have their counts.
+ * after keys were deleted, since it rewrites the files that have their counts. {@link
+ * ErasureSchedule} requests two more.
  */
 final class SnapshotSchedule {
 
@@ -49,6 +51,7 @@ final class SnapshotSchedule {
   private final ShardMeters meters;
   private final BooleanSupplier serving;
   private final HeadGauge head;
+  private final ErasureSchedule erasure = new ErasureSchedule();
 
   /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
   private boolean unflushed;
@@ -98,8 +101,14 @@ final class SnapshotSchedule {
   }
 
   /** An entry was replayed. */
-  void replayed(Position position) {
+  void replayed(Position position, JournalEntry entry) {
     count(position);
+    erasure.replayed(entry);
+  }
+
+  /** The range begins to serve. */
+  void serve(ServedRange range) {
+    erasure.serve(range);
   }
 
   /** What is joined in one entry costs a replay as much as one. */
@@ -108,10 +117,30 @@ final class SnapshotSchedule {
   }
 
   /** An entry was applied; takes a snapshot if one is due. */
-  void applied(ServedRange range, int entryBytes) {
+  void applied(ServedRange range, JournalEntry entry) {
     count(range.applied());
-    head.update(range.engine(), entryBytes, snapshotBytes, clock.millis());
+    erasure.applied(range, entry, clock.millis());
+    head.update(range.engine(), entry.getSerializedSize(), snapshotBytes, clock.millis());
     takeIfDue(range);
+  }
+
+  /** Continues the work that must not wait for the next write. */
+  void maintain(ServedRange range) {
+    erasure.advance(range, clock.millis());
+    if (mustQueue(range)) {
+      takeIfDue(range);
+    }
+  }
+
+  /**
+   * Whether a restore must wait for a flush, which this starts. It waits earlier than writes do, so
+   * that it neither doubles the heads of all ranges nor causes backpressure for other namespaces.
+   */
+  boolean holdsRestoreBack(ServedRange range) {
+    if (head.needsFlush()) {
+      takeIfDue(range);
+    }
+    return head.needsFlush();
   }
 
   /** Whether writes must wait for a flush. No entry is applied then, so this starts the flush. */
@@ -134,7 +163,7 @@ final class SnapshotSchedule {
     if (!Elapsed.atLeast(RETRY_MILLIS, failedAtMillis, clock.millis())) {
       return;
     }
-    if (unflushed || head.needsFlush()) {
+    if (mustQueue(range)) {
       underWay = true;
       queuedFlush = () -> loop.execute(() -> flush(range));
       turns.queue(queuedFlush);
@@ -143,6 +172,11 @@ final class SnapshotSchedule {
       underWay = true;
       take(range);
     }
+  }
+
+  /** Whether the range needs a turn even if it applies no further entry. */
+  private boolean mustQueue(ServedRange range) {
+    return unflushed || head.needsFlush() || erasure.needsSnapshot(range);
   }
 
   private void flush(ServedRange range) {
@@ -161,20 +195,27 @@ final class SnapshotSchedule {
     CompletableFuture<List<byte[]>> written =
         turns.write(
             () -> {
-              cut.complete(checkpoint(range.engine(), range.journal()));
+              cut.complete(checkpoint(range));
               return cut.join().cut();
             });
     store(range, cut.join(), written);
   }
 
-  private Checkpoint checkpoint(RangeEngine engine, RangeJournal journal) {
+  private Checkpoint checkpoint(ServedRange range) {
+    RangeEngine engine = range.engine();
+    RangeJournal journal = range.journal();
     // While flushes fail, the head must fill up, or frozen ones would pile up without a bound.
     if (!unflushed && head.isWorthFlushing()) {
       engine.history().freeze();
       head.frozen();
       unflushed = true;
     }
-    return engine.history().checkpoint(journal.maxEntryBytes(), journal::createHistoryFile);
+    Checkpoint checkpoint =
+        engine.history().checkpoint(journal.maxEntryBytes(), journal::createHistoryFile);
+    if (erasure.needsSnapshot(range)) {
+      checkpoint.purge();
+    }
+    return checkpoint;
   }
 
   private boolean followsDeletion(ServedRange range) {
@@ -195,6 +236,8 @@ final class SnapshotSchedule {
   private void store(
       ServedRange range, Checkpoint checkpoint, CompletableFuture<List<byte[]>> written) {
     Position position = range.applied();
+    boolean erases = erasure.needsSnapshot(range);
+    boolean erasurePending = erasure.isPendingAfterSnapshot(range);
     entries = 0;
     deletions = range.engine().deletions();
     begunAtMillis = clock.millis();
@@ -206,7 +249,8 @@ final class SnapshotSchedule {
               checkpoint.install();
               unflushed = false;
               SnapshotFootprint footprint =
-                  new SnapshotFootprint(checkpoint.files(), range.engine().size().bytes());
+                  new SnapshotFootprint(
+                      checkpoint.files(), range.engine().size().bytes(), erasurePending);
               return turns
                   .store(chunks, all -> range.journal().snapshot(position, all, footprint))
                   .thenApply(stored -> bytes(chunks));
@@ -218,13 +262,17 @@ final class SnapshotSchedule {
               meters.snapshotted(begun, failure == null);
               if (failure == null) {
                 snapshotBytes = bytes;
-                if (head.needsFlush()) {
+                if (erases) {
+                  erasure.snapshotStored();
+                }
+                if (mustQueue(range)) {
                   takeIfDue(range);
                 }
               }
               // One that a release or a loss overtakes is not missed.
               if (failure != null && serving.getAsBoolean()) {
                 failedAtMillis = clock.millis();
+                range.journal().discardPending(range.engine().history().files());
                 log.warn("range {}: cannot store the snapshot; retrying later", rangeId, failure);
               }
             },

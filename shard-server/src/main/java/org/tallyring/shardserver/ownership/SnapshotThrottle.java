@@ -26,7 +26,8 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
  * the range that is due and applies an entry first.
  *
  * <p>Flushes queue instead, go first and skip the rest. They free heap, and a range whose head is
- * full applies no entries, so it would lose every race for a turn.
+ * full applies no entries, so it would lose every race for a turn. The snapshots of an erasure
+ * queue too, because the range may be idle.
  */
 final class SnapshotThrottle {
 

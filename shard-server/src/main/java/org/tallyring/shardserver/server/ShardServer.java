@@ -263,6 +263,8 @@ public final class ShardServer implements AutoCloseable {
     clocks.start(scheduler);
     var unused =
         scheduler.scheduleWithFixedDelay(() -> checkWrites(beginning), 1, 1, TimeUnit.SECONDS);
+    var unusedMaintenance =
+        scheduler.scheduleWithFixedDelay(ranges::maintain, 10, 10, TimeUnit.SECONDS);
     followFiles();
     log.info("{} is listening on {}:{}", settings.shardId(), settings.host(), port);
   }

@@ -7,8 +7,11 @@ import com.google.protobuf.ByteString;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamespaceRestored;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
@@ -138,6 +141,67 @@ final class RangeFlushTest {
     sendEvents(range, 1, 3);
 
     assertThat(harness.count(range, "lamp")).isEqualTo(3);
+  }
+
+  @Test
+  void aFailedFlushLeavesNoLedgerAndIsRetriedWithoutAWrite() {
+    OwnedRange range = harness.open();
+    files.setUnavailable(true);
+    sendEvents(range, 1, 1);
+    assertThat(harness.store.record(RangeHarness.RANGE).getPendingHistoryLedgerIdsList()).isEmpty();
+    assertThat(harness.store.record(RangeHarness.RANGE).getGarbageLedgerIdsList()).isEmpty();
+
+    files.setUnavailable(false);
+    harness.now += 10_000;
+    range.tenure().maintain();
+    harness.settle();
+
+    assertThat(files.files()).hasSize(1);
+  }
+
+  @Test
+  void aRestoreWaitsForTheFlush() {
+    OwnedRange range = harness.open();
+    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    sendEvents(range, 1, 1);
+
+    assertThat(stage(range)).isCompletedExceptionally();
+
+    harness.snapshotTurns.pass();
+    harness.settle();
+    assertThat(stage(range)).isCompletedWithValue(1L);
+  }
+
+  private CompletableFuture<@Nullable Long> stage(OwnedRange range) {
+    NamespaceRestored.Builder piece =
+        NamespaceRestored.newBuilder().setNamespaceUid(99).setSequence(1);
+    CompletableFuture<@Nullable Long> staged =
+        range.append(
+            JournalEntry.newBuilder().setNamespaceRestored(piece).build(),
+            engine -> engine.restoredUpTo(99));
+    harness.settle();
+    return staged;
+  }
+
+  @Test
+  void aVerificationPinsItsFilesUntilItEnds() {
+    OwnedRange range = harness.open();
+    sendEvents(range, 1, 3);
+    ManualExecutor scanner = new ManualExecutor();
+    CompletableFuture<@Nullable RangeVerification> verified =
+        new RangeAudit(harness.journals, scanner, new ManualScheduler().asService(), harness.meters)
+            .verify(range);
+    harness.settle();
+    sendEvents(range, 4, 12);
+
+    scanner.runAll();
+
+    assertThat(verified)
+        .isCompletedWithValueMatching(result -> result != null && result.mismatchCount() == 0);
+    range.tenure().maintain();
+    harness.settle();
+    assertThat(files.files())
+        .isEqualTo(JournalLayout.historyFiles(harness.store.record(RangeHarness.RANGE)));
   }
 
   @Test

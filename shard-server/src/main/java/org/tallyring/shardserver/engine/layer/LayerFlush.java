@@ -59,6 +59,13 @@ public final class LayerFlush {
   /** A failed read can take seconds, so each file gets one per flush. */
   private final Set<Long> unreadableFiles = new HashSet<>();
 
+  private boolean purge;
+
+  /** Also rewrites every file that has any dead bytes, which may be counts of deleted keys. */
+  public void purge() {
+    purge = true;
+  }
+
   /** Adds the layers of a bucket. */
   public void add(WindowLevel level, List<Layer> layers) {
     if (!layers.isEmpty()) {
@@ -189,7 +196,7 @@ public final class LayerFlush {
     return inputs;
   }
 
-  private static Set<Long> toRewrite(List<StoredLayer> layers) {
+  private Set<Long> toRewrite(List<StoredLayer> layers) {
     Map<Long, Long> liveBytes = new HashMap<>();
     for (StoredLayer layer : layers) {
       liveBytes.merge(layer.reference().getFile(), (long) layer.reference().getLength(), Long::sum);
@@ -197,7 +204,8 @@ public final class LayerFlush {
     Set<Long> rewritten = new HashSet<>();
     for (StoredLayer layer : layers) {
       LayerReference reference = layer.reference();
-      if (2 * liveBytes.getOrDefault(reference.getFile(), 0L) < reference.getFileBytes()) {
+      if ((purge ? 1 : 2) * liveBytes.getOrDefault(reference.getFile(), 0L)
+          < reference.getFileBytes()) {
         rewritten.add(reference.getFile());
       }
     }

@@ -53,6 +53,11 @@ public final class Checkpoint {
     cut = SnapshotWriter.cut(state, maxChunkBytes, parts, this);
   }
 
+  /** See {@link LayerFlush#purge}. To be called before the snapshot is written. */
+  public void purge() {
+    layers.purge();
+  }
+
   /** The snapshot, to be written once. */
   public SnapshotCut cut() {
     return cut;

@@ -33,6 +33,7 @@ import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.journal.StoredJournal;
+import org.tallyring.shardserver.journal.record.GarbagePins;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
@@ -384,8 +385,9 @@ public final class InMemoryJournals implements RangeJournals {
 
     private final int rangeId;
     private final OwnedRecord record;
-    private final long number;
     private final UnaryOperator<RangeRecord> cleaning;
+    private final GarbagePins pins = new GarbagePins();
+    private long number;
     private long bytes;
     private boolean ended;
 
@@ -403,6 +405,20 @@ public final class InMemoryJournals implements RangeJournals {
     }
 
     CompletableFuture<RangeJournal> publish() {
+      return startSegment(
+              number, range -> cleaning.apply(range).toBuilder().setServing(true).build())
+          .thenApply(started -> this);
+    }
+
+    @Override
+    public void rollAfter(Position position) {
+      long next = JournalLayout.nextSegmentNumber(record.value());
+      if (next - 1 <= position.segment()) {
+        var unused = startSegment(next, UnaryOperator.identity());
+      }
+    }
+
+    private CompletableFuture<Void> startSegment(long next, UnaryOperator<RangeRecord> before) {
       long ledgerId = newLedgerId();
       SegmentHeader header =
           SegmentHeader.newBuilder()
@@ -413,14 +429,16 @@ public final class InMemoryJournals implements RangeJournals {
       synchronized (InMemoryJournals.this) {
         range(rangeId)
             .headers
-            .put(number, JournalEntry.newBuilder().setHeader(header).build().toByteArray());
+            .put(next, JournalEntry.newBuilder().setHeader(header).build().toByteArray());
       }
       return record
-          .change(
-              range ->
-                  JournalLayout.withSegment(
-                      cleaning.apply(range).toBuilder().setServing(true).build(), ledgerId, 0))
-          .thenApply(range -> this);
+          .change(range -> JournalLayout.withSegment(before.apply(range), ledgerId, 0))
+          .thenRun(
+              () -> {
+                synchronized (InMemoryJournals.this) {
+                  number = next;
+                }
+              });
     }
 
     @Override
@@ -518,17 +536,50 @@ public final class InMemoryJournals implements RangeJournals {
                   JournalLayout.withSnapshot(
                       range, footprint.addTo(reference), JournalLayout.KEEP_NOTHING))
           .thenCompose(
-              range -> {
+              published -> {
                 synchronized (InMemoryJournals.this) {
                   bytes -= bytesBefore;
-                  range.getGarbageLedgerIdsList().forEach(snapshots::remove);
-                  range.getGarbageLedgerIdsList().forEach(history::delete);
-                  range(rangeId).segments.headMap(range.getSegments(0).getNumber()).clear();
                 }
-                return record.change(
-                    named -> JournalLayout.withoutGarbage(named, range.getGarbageLedgerIdsList()));
-              })
+                return collectGarbage();
+              });
+    }
+
+    private CompletableFuture<Void> collectGarbage() {
+      RangeRecord range = record.value();
+      List<Long> deletable = pins.deletable(range);
+      synchronized (InMemoryJournals.this) {
+        deletable.forEach(snapshots::remove);
+        deletable.forEach(history::delete);
+        if (deletable.size() == range.getGarbageLedgerIdsCount()) {
+          range(rangeId).segments.headMap(range.getSegments(0).getNumber()).clear();
+        }
+      }
+      return record
+          .change(named -> JournalLayout.withoutGarbage(named, deletable))
           .thenApply(done -> null);
+    }
+
+    @Override
+    public void discardPending(Set<Long> needed) {
+      var unused =
+          record
+              .change(range -> JournalLayout.withoutPendingLedgers(range, needed))
+              .thenCompose(changed -> collectGarbage());
+    }
+
+    @Override
+    public Pin pin() {
+      return pins.pin(record.value());
+    }
+
+    @Override
+    public void cleanUp() {
+      var unused = collectGarbage();
+    }
+
+    @Override
+    public boolean isErasurePending() {
+      return record.value().getSnapshot().getErasurePending();
     }
 
     @Override
@@ -556,7 +607,7 @@ public final class InMemoryJournals implements RangeJournals {
     @Override
     public HistoryFileWriter createHistoryFile() {
       long id = newLedgerId();
-      record.change(range -> JournalLayout.withPendingHistoryFile(range, id)).join();
+      record.change(range -> JournalLayout.withPendingLedger(range, id)).join();
       return history.create(id);
     }
 

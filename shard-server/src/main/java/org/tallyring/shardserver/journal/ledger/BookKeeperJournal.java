@@ -14,7 +14,7 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
-import org.tallyring.proto.internal.v1.SnapshotReference;
+import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.history.HistoryException;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.EntryBytes;
@@ -174,6 +174,13 @@ final class BookKeeperJournal implements RangeJournal {
     }
   }
 
+  @Override
+  public void rollAfter(Position position) {
+    if (queue.segment().number() <= position.segment()) {
+      roll();
+    }
+  }
+
   private void roll() {
     if (queue.state() != JournalState.OPEN || !rolling.compareAndSet(false, true)) {
       return;
@@ -254,13 +261,16 @@ final class BookKeeperJournal implements RangeJournal {
     long bytesBefore = bytes.sum();
     return ledgers
         .create(Ledgers.Kind.SNAPSHOT, rangeId, record.epoch(), quorum)
-        .thenCompose(ledger -> write(ledger, upTo, chunks))
+        .thenCompose(this::namePending)
+        .thenCompose(ledger -> SnapshotLedger.write(ledger, upTo, chunks))
         // The place that the snapshot reaches to must be in a segment, where replays begin.
         .thenCombine(entries.join(), (written, joined) -> footprint.addTo(written))
-        .thenCompose(this::publish)
+        .thenCompose(
+            written ->
+                record.change(
+                    range -> JournalLayout.withSnapshot(range, written, retainedFromMillis())))
         .thenRun(() -> bytesOffset = -bytesBefore)
-        .thenRun(() -> history.evict(Set.copyOf(record.value().getGarbageLedgerIdsList())))
-        .thenCompose(published -> garbage.collect())
+        .thenCompose(published -> collectGarbage())
         .whenComplete(
             (done, failure) -> {
               snapshotting.set(false);
@@ -270,30 +280,41 @@ final class BookKeeperJournal implements RangeJournal {
             });
   }
 
-  private CompletableFuture<SnapshotReference> write(
-      WriteHandle ledger, Position upTo, List<byte[]> chunks) {
-    return SnapshotLedger.write(ledger, upTo, chunks)
-        .whenComplete(
-            (written, failure) -> {
-              if (failure != null) {
-                garbage.discard(ledger.getId());
-              }
-            });
+  private long retainedFromMillis() {
+    return settings.retention().isZero()
+        ? JournalLayout.KEEP_NOTHING
+        : clock.millis() - settings.retention().toMillis();
   }
 
-  private CompletableFuture<?> publish(SnapshotReference snapshot) {
-    long keepFrom =
-        settings.retention().isZero()
-            ? JournalLayout.KEEP_NOTHING
-            : clock.millis() - settings.retention().toMillis();
-    return record
-        .change(range -> JournalLayout.withSnapshot(range, snapshot, keepFrom))
-        .whenComplete(
-            (published, failure) -> {
-              if (failure != null) {
-                garbage.discardIfUnnamed(snapshot.getLedgerId(), failure);
-              }
-            });
+  private CompletableFuture<Void> collectGarbage() {
+    history.evict(Set.copyOf(garbage.deletable()));
+    return garbage.collect();
+  }
+
+  @Override
+  public void discardPending(Set<Long> needed) {
+    collectAfter(range -> JournalLayout.withoutPendingLedgers(range, needed));
+  }
+
+  @Override
+  public Pin pin() {
+    return garbage.pin();
+  }
+
+  @Override
+  public void cleanUp() {
+    entries.leaveIfDue();
+    collectAfter(range -> JournalLayout.withoutExpiredSegments(range, retainedFromMillis()));
+  }
+
+  /** Ignores a failure: the record still lists the ledgers, so a later call deletes them. */
+  private void collectAfter(UnaryOperator<RangeRecord> change) {
+    var unused = record.change(change).thenCompose(changed -> collectGarbage());
+  }
+
+  @Override
+  public boolean isErasurePending() {
+    return record.value().getSnapshot().getErasurePending();
   }
 
   @Override
@@ -328,7 +349,7 @@ final class BookKeeperJournal implements RangeJournal {
 
   private CompletableFuture<WriteHandle> namePending(WriteHandle ledger) {
     return record
-        .change(range -> JournalLayout.withPendingHistoryFile(range, ledger.getId()))
+        .change(range -> JournalLayout.withPendingLedger(range, ledger.getId()))
         .whenComplete(
             (named, failure) -> {
               // No snapshot will need it, so it can go even if the record does name it.

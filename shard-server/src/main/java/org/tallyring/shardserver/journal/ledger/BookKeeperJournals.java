@@ -95,6 +95,7 @@ public final class BookKeeperJournals implements RangeJournals {
     try {
       bookies.lookForRemoved();
       sharedLedgers.failIfSilent(TIMEOUTS_OF_SILENCE);
+      sharedLedgers.expire(clock.millis());
       journals.forEach(journal -> journal.loseIfSilent(TIMEOUTS_OF_SILENCE));
     } catch (RuntimeException defect) {
       // One that left this method would end the watch.

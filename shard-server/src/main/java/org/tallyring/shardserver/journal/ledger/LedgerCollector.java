@@ -11,6 +11,8 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.RangeRecord;
 import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.shardserver.journal.JournalLostException;
+import org.tallyring.shardserver.journal.RangeJournal;
+import org.tallyring.shardserver.journal.record.GarbagePins;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
@@ -35,6 +37,7 @@ final class LedgerCollector {
   private final int rangeId;
   private final OwnedRecord record;
   private final SharedLedgers sharedLedgers;
+  private final GarbagePins pins = new GarbagePins();
 
   LedgerCollector(
       Ledgers ledgers,
@@ -49,7 +52,17 @@ final class LedgerCollector {
     this.sharedLedgers = sharedLedgers;
   }
 
-  /** Deletes what the record calls garbage. Never fails: what cannot be deleted now stays named. */
+  /** See {@link RangeJournal#pin}. */
+  RangeJournal.Pin pin() {
+    return pins.pin(record.value());
+  }
+
+  /** The garbage that no reader has pinned. */
+  List<Long> deletable() {
+    return pins.deletable(record.value());
+  }
+
+  /** Deletes the unpinned garbage. Never fails: what cannot be deleted now stays named. */
   CompletableFuture<Void> collect() {
     return collectShared().thenCompose(done -> collectOwn());
   }
@@ -83,7 +96,7 @@ final class LedgerCollector {
   }
 
   private CompletableFuture<Void> collectOwn() {
-    List<Long> named = record.value().getGarbageLedgerIdsList();
+    List<Long> named = deletable();
     if (named.isEmpty()) {
       return CompletableFuture.completedFuture(null);
     }
@@ -102,11 +115,7 @@ final class LedgerCollector {
     // Who has lost the range to another owner leaves it to him, which is as it should be.
     if (failure != null && !(Errors.unwrap(failure) instanceof JournalLostException)) {
       // As text: given as it is, its trace would follow, and nothing is wrong.
-      log.info(
-          "Range {}: {}; cleanup resumes with the next snapshot or owner: {}",
-          rangeId,
-          what,
-          failure.toString());
+      log.info("Range {}: {}; retrying later: {}", rangeId, what, failure.toString());
     }
     return null;
   }

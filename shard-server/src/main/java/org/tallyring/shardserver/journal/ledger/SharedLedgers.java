@@ -15,14 +15,15 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.coordination.RangeStore;
+import org.tallyring.topology.window.Elapsed;
 
 /**
  * The shared ledgers of a process: the one that its ranges write to, and former ones that some of
  * them have not left yet. Thread-safe.
  *
- * <p>A ledger is given up when it is full, when it has failed and when bookies came that allow more
- * copies. Each range then brings what only that ledger has into its own segment and takes its name
- * out of its record. Nobody needs the ledger after that, and it is deleted.
+ * <p>A ledger is given up when it is full, old, unused or has failed, and when bookies came that
+ * allow more copies. Each range then brings what only that ledger has into its own segment and
+ * takes its name out of its record. Nobody needs the ledger after that, and it is deleted.
  *
  * <p><b>A ledger that a lost journal used</b> is left to the next owner of that range, who reads it
  * and then deletes it if no other record names it ({@link #deleteUnlessNamed}). That cannot hit a
@@ -35,6 +36,12 @@ final class SharedLedgers implements AutoCloseable {
 
   /** How long a stop waits for ledgers to be deleted; a ledger left over costs some metadata. */
   private static final long END_SECONDS = 3;
+
+  /**
+   * Part of the erasure deadline. A ledger holds keys of ranges that may have moved since, so the
+   * owner that deletes a key cannot release it.
+   */
+  static final long MAX_AGE_MILLIS = TimeUnit.MINUTES.toMillis(10);
 
   private final Ledgers ledgers;
   private final AvailableBookies bookies;
@@ -54,6 +61,14 @@ final class SharedLedgers implements AutoCloseable {
 
   /** Ledgers that nobody uses any more and that are being closed and deleted. */
   private final Set<CompletableFuture<?>> endings = ConcurrentHashMap.newKeySet();
+
+  /** Unused ledgers whose deletion has failed. No record names them. */
+  private final Set<SharedLedger> undeleted = ConcurrentHashMap.newKeySet();
+
+  /** The ledger that {@link #expire} saw last, and since when. Only its thread uses them. */
+  private @Nullable SharedLedger aging;
+
+  private long agingSinceMillis;
 
   private @Nullable CompletableFuture<SharedLedger> present;
   private boolean allowed;
@@ -155,6 +170,22 @@ final class SharedLedgers implements AutoCloseable {
     inUse.forEach(ledger -> ledger.failIfSilent(intervals));
   }
 
+  /**
+   * Releases the current ledger if it is old, and retries failed deletions. Called periodically.
+   */
+  void expire(long nowMillis) {
+    SharedLedger ledger = written();
+    if (ledger != aging) {
+      aging = ledger;
+      agingSinceMillis = nowMillis;
+    } else if (ledger != null && Elapsed.atLeast(MAX_AGE_MILLIS, agingSinceMillis, nowMillis)) {
+      giveUp(ledger);
+    }
+    for (SharedLedger failed : undeleted) {
+      var unused = ledgers.delete(failed.id()).thenRun(() -> undeleted.remove(failed));
+    }
+  }
+
   /** Gives the present ledger up if the bookies that there are now allow more copies. */
   void bookiesChanged() {
     SharedLedger ledger = written();
@@ -180,8 +211,15 @@ final class SharedLedgers implements AutoCloseable {
 
   /** A range's record does not name a ledger any more, and what it had is in the own segment. */
   void left(SharedLedger ledger, SmallEntryWriter journal) {
+    boolean unused;
     synchronized (this) {
-      users.getOrDefault(ledger, new HashSet<>()).remove(journal);
+      Set<SmallEntryWriter> others = users.getOrDefault(ledger, new HashSet<>());
+      others.remove(journal);
+      unused = others.isEmpty();
+    }
+    if (unused) {
+      // No record may name it any more, so a crash would orphan it.
+      giveUp(ledger);
     }
     endIfUnused(ledger);
   }
@@ -220,8 +258,9 @@ final class SharedLedgers implements AutoCloseable {
         (done, failure) -> {
           endings.remove(ending);
           if (failure != null) {
+            undeleted.add(ledger);
             log.info(
-                "Shared ledger {}: cannot delete the unused ledger: {}",
+                "Shared ledger {}: cannot delete the unused ledger; retrying later: {}",
                 ledger.id(),
                 failure.toString());
           }

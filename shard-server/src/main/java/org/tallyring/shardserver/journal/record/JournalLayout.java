@@ -107,7 +107,8 @@ public final class JournalLayout {
    */
   public static RangeRecord withSnapshot(
       RangeRecord range, SnapshotReference snapshot, long keepFromMillis) {
-    if (refersTo(range, snapshot.getLedgerId())) {
+    if (snapshots(range).stream()
+        .anyMatch(named -> named.getLedgerId() == snapshot.getLedgerId())) {
       return range;
     }
     RangeRecord.Builder changed = range.toBuilder().setSnapshot(snapshot);
@@ -115,29 +116,55 @@ public final class JournalLayout {
       changed.addGarbageLedgerIds(range.getPreviousSnapshot().getLedgerId());
     }
     if (range.hasSnapshot()) {
-      changed.setPreviousSnapshot(range.getSnapshot()).clearSegments();
-      List<JournalSegment> segments = range.getSegmentsList();
-      int first = 0;
-      while (first < segments.size()
-          && segments.get(first).getNumber() < range.getSnapshot().getSegment()
-          && (first + 1 == segments.size()
-              || segments.get(first + 1).getBegunAtMillis() <= keepFromMillis)) {
-        changed.addGarbageLedgerIds(segments.get(first).getLedgerId());
-        first++;
-      }
-      changed.addAllSegments(segments.subList(first, segments.size()));
+      changed.setPreviousSnapshot(range.getSnapshot());
     }
     Set<Long> unnamed = new TreeSet<>(historyFiles(range));
     unnamed.addAll(range.getPendingHistoryLedgerIdsList());
     unnamed.removeAll(historyFiles(changed));
-    return changed.clearPendingHistoryLedgerIds().addAllGarbageLedgerIds(unnamed).build();
+    unnamed.remove(snapshot.getLedgerId());
+    return withoutExpiredSegments(changed.build(), keepFromMillis).toBuilder()
+        .clearPendingHistoryLedgerIds()
+        .addAllGarbageLedgerIds(unnamed)
+        .build();
   }
 
-  /** With a history file that is about to be written, so that it is never left over. */
-  public static RangeRecord withPendingHistoryFile(RangeRecord range, long ledgerId) {
+  /**
+   * With the segments that end before the previous snapshot as garbage.
+   *
+   * @param keepFromMillis as for {@link #withSnapshot}
+   */
+  public static RangeRecord withoutExpiredSegments(RangeRecord range, long keepFromMillis) {
+    RangeRecord.Builder changed = range.toBuilder().clearSegments();
+    List<JournalSegment> segments = range.getSegmentsList();
+    int first = 0;
+    while (first < segments.size()
+        && segments.get(first).getNumber() < range.getPreviousSnapshot().getSegment()
+        && (first + 1 == segments.size()
+            || segments.get(first + 1).getBegunAtMillis() <= keepFromMillis)) {
+      changed.addGarbageLedgerIds(segments.get(first).getLedgerId());
+      first++;
+    }
+    return changed.addAllSegments(segments.subList(first, segments.size())).build();
+  }
+
+  /** With a history file or snapshot that is about to be written, so that it is never orphaned. */
+  public static RangeRecord withPendingLedger(RangeRecord range, long ledgerId) {
     return refersTo(range, ledgerId)
         ? range
         : range.toBuilder().addPendingHistoryLedgerIds(ledgerId).build();
+  }
+
+  /** With the pending ledgers as garbage, except for the history files that the state needs. */
+  public static RangeRecord withoutPendingLedgers(RangeRecord range, Set<Long> needed) {
+    RangeRecord.Builder changed = range.toBuilder().clearPendingHistoryLedgerIds();
+    for (long ledgerId : range.getPendingHistoryLedgerIdsList()) {
+      if (needed.contains(ledgerId)) {
+        changed.addPendingHistoryLedgerIds(ledgerId);
+      } else {
+        changed.addGarbageLedgerIds(ledgerId);
+      }
+    }
+    return changed.build();
   }
 
   /** The history files that the snapshots name. */

@@ -390,9 +390,54 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
         .isInstanceOf(HistoryException.class);
   }
 
+  @Test
+  void failedSnapshotsLeaveNoLedger() throws Exception {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    // Too large to share a ledger.
+    Position position = append(journal, "x".repeat(ROLL_BYTES / 8));
+    HistoryFileWriter installed = journal.createHistoryFile();
+    Set<Long> before = ledgers();
+
+    journal.createHistoryFile();
+    store.happensBeforeNext(
+        () ->
+            store.happensBeforeNext(
+                () -> {
+                  throw new IllegalStateException("ZooKeeper is down");
+                }));
+    assertThatThrownBy(() -> get(journal.snapshot(position, List.of(new byte[] {1}))))
+        .hasMessageContaining("ZooKeeper is down");
+    journal.discardPending(Set.of(installed.id()));
+
+    await().untilAsserted(() -> assertThat(ledgers()).isSubsetOf(before).contains(installed.id()));
+  }
+
+  @Test
+  void obsoleteSegmentsAreDeletedWhenTheirPinIsClosed() throws Exception {
+    int range = newRange();
+    RangeJournal journal = open(range);
+    Position first = append(journal, "x".repeat(ROLL_BYTES / 8));
+    long segment = store.record(range).getSegments(0).getLedgerId();
+    RangeJournal.Pin pin = journal.pin();
+    journal.rollAfter(first);
+    await().until(() -> append(journal, "next").segment() == 2);
+    snapshotNaming(journal, Set.of());
+    snapshotNaming(journal, Set.of());
+    assertThat(ledgers()).contains(segment);
+
+    pin.close();
+    journal.cleanUp();
+
+    await().until(() -> store.record(range).getGarbageLedgerIdsCount() == 0);
+    assertThat(ledgers()).doesNotContain(segment);
+  }
+
   private void snapshotNaming(RangeJournal journal, Set<Long> files) throws Exception {
     Position position = get(journal.append(new StoredBytes(new byte[] {1})));
-    get(journal.snapshot(position, List.of(new byte[] {1}), new SnapshotFootprint(files, 1)));
+    get(
+        journal.snapshot(
+            position, List.of(new byte[] {1}), new SnapshotFootprint(files, 1, false)));
   }
 
   @Test

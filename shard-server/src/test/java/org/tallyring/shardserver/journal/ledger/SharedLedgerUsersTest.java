@@ -114,6 +114,25 @@ final class SharedLedgerUsersTest {
     assertThat(calls).containsExactly("close", "delete");
   }
 
+  @Test
+  void isDeletedAsSoonAsItIsUnused() {
+    ledgers.left(ledgers.use(one).join(), one);
+
+    assertThat(calls).containsExactly("close", "delete");
+  }
+
+  @Test
+  void isReleasedWhenItIsOld() {
+    SharedLedger ledger = used();
+    ledgers.expire(0);
+    ledgers.expire(SharedLedgers.MAX_AGE_MILLIS - 1);
+    assertThat(ledgers.isGivenUp(ledger)).isFalse();
+
+    ledgers.expire(SharedLedgers.MAX_AGE_MILLIS);
+
+    assertThat(ledgers.isGivenUp(ledger)).isTrue();
+  }
+
   /** When bookies fail, journals are lost while they tell their records that they leave. */
   @Test
   void staysForTheNextOwnerOfALostJournalAlthoughAnotherLeavesItTwice() {

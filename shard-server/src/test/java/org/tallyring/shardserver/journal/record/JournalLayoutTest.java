@@ -154,4 +154,14 @@ final class JournalLayoutTest {
     assertThat(JournalLayout.refersTo(range, 2)).isTrue();
     assertThat(JournalLayout.refersTo(range, 4)).isFalse();
   }
+
+  @Test
+  void aRetainedSegmentExpiresWithoutAnotherSnapshot() {
+    RangeRecord first = JournalLayout.withSnapshot(begunAt(100, 200, 300), snapshot(20, 2, 5), 0);
+    RangeRecord retained = JournalLayout.withSnapshot(first, snapshot(21, 3, 9), 0);
+
+    assertThat(JournalLayout.withoutExpiredSegments(retained, 199)).isEqualTo(retained);
+    assertThat(JournalLayout.withoutExpiredSegments(retained, KEEP_NOTHING).getSegmentsList())
+        .isEqualTo(retained.getSegmentsList().subList(1, 3));
+  }
 }
