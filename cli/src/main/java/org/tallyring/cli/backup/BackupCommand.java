@@ -114,10 +114,15 @@ public final class BackupCommand extends AdminCommand {
     String name = TEMPORARY_NAME.formatted(new SecureRandom().nextLong());
     try {
       long keys = snapshots.create(name, namespace).getKeys();
+      // If the command is interrupted earlier, the cluster discards the incomplete snapshot.
+      Thread onStop = new Thread(() -> discard(snapshots, name), "discard-snapshot");
+      Runtime.getRuntime().addShutdownHook(onStop);
       try {
         snapshots.export(name, file);
       } finally {
-        discard(snapshots, name);
+        if (unregister(onStop)) {
+          discard(snapshots, name);
+        }
       }
       return keys;
     } catch (CliException e) {
@@ -125,6 +130,15 @@ public final class BackupCommand extends AdminCommand {
           "the backup in %s is incomplete; delete it and retry. Namespace %s failed: %s"
               .formatted(to, namespace, e.getMessage()),
           e);
+    }
+  }
+
+  /** Returns false if the hook is already running. */
+  private static boolean unregister(Thread hook) {
+    try {
+      return Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException shuttingDown) {
+      return false;
     }
   }
 

@@ -43,6 +43,7 @@ import org.tallyring.shardserver.grpc.record.BatchRouter;
 import org.tallyring.shardserver.grpc.record.Forwarding;
 import org.tallyring.shardserver.grpc.record.RowRecorder;
 import org.tallyring.shardserver.grpc.scan.RangeScans;
+import org.tallyring.shardserver.grpc.snapshot.AbandonedSnapshots;
 import org.tallyring.shardserver.grpc.snapshot.NamedSnapshots;
 import org.tallyring.shardserver.grpc.snapshot.RangeSnapshots;
 import org.tallyring.shardserver.grpc.snapshot.SnapshotCalls;
@@ -124,7 +125,9 @@ final class ShardServices implements AutoCloseable {
             ranges.quotas());
     snapshotCalls =
         Executors.newCachedThreadPool(task -> new Thread(task, shardId + "-snapshot-call"));
-    NamedSnapshots snapshots = new NamedSnapshots(coordination.snapshots(), archive);
+    NamedSnapshots snapshots =
+        new NamedSnapshots(coordination.snapshots(), archive, shardId, coordination.watch());
+    new AbandonedSnapshots(snapshots, shardId, coordination.watch(), snapshotCalls).start();
     OwnerCalls ownerCalls = new OwnerCalls(coordination.watch(), peers, snapshotCalls);
     scans = new RangeScans(shardId, table, ranges, clock);
     rangeEndpoint =
@@ -136,7 +139,7 @@ final class ShardServices implements AutoCloseable {
             router,
             namespaces,
             guard,
-            new RangeSnapshots(ranges, owners, archive),
+            new RangeSnapshots(ranges, owners, snapshots),
             new RangeCorrections(ranges, owners, clock),
             clock,
             scheduler);

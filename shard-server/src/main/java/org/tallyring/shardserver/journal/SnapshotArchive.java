@@ -12,6 +12,8 @@ public interface SnapshotArchive {
 
   /** A part that is being written. Its methods block. */
   interface PartWriter {
+    /** The id under which the part can be deleted, finished or not. */
+    long ledgerId();
 
     /** Appends a chunk, which the caller must not change afterwards. */
     void append(byte[] chunk);
@@ -33,5 +35,5 @@ public interface SnapshotArchive {
   void read(SnapshotReference reference, Consumer<byte[]> chunks);
 
   /** Deletes a part; one that is gone already is fine. */
-  CompletableFuture<Void> delete(SnapshotReference reference);
+  CompletableFuture<Void> delete(long ledgerId);
 }

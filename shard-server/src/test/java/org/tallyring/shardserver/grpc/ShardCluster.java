@@ -5,6 +5,11 @@ import static org.awaitility.Awaitility.await;
 import com.google.common.util.concurrent.Uninterruptibles;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
+import io.grpc.Context;
+import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.inprocess.InProcessServerBuilder;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.ByteBuffer;
@@ -96,6 +101,9 @@ final class ShardCluster {
   /** Which shards' controllers were asked to rebalance, with "dry" if only to say. */
   final List<String> rebalanced = new CopyOnWriteArrayList<>();
 
+  /** The methods that were called with a deadline. */
+  final List<String> withDeadline = new CopyOnWriteArrayList<>();
+
   ShardCluster(InProcessGrpc grpc) {
     this(grpc, RangeSettings.DEFAULT);
   }
@@ -162,7 +170,22 @@ final class ShardCluster {
             ServerSecurity.NONE,
             new InFlightCalls(Integer.MAX_VALUE));
     services.put(id, served);
-    grpc.serve(address, served::addTo);
+    grpc.serve(
+        address,
+        builder ->
+            served
+                .addTo(builder)
+                .intercept(
+                    new ServerInterceptor() {
+                      @Override
+                      public <Q, R> ServerCall.Listener<Q> interceptCall(
+                          ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+                        if (Context.current().getDeadline() != null) {
+                          withDeadline.add(call.getMethodDescriptor().getFullMethodName());
+                        }
+                        return next.startCall(call, headers);
+                      }
+                    }));
     join(
         Member.newBuilder()
             .setId(id)
@@ -249,6 +272,13 @@ final class ShardCluster {
   CountDownLatch holdTimers(String id) {
     CountDownLatch held = new CountDownLatch(1);
     of(schedulers, id).execute(() -> Uninterruptibles.awaitUninterruptibly(held));
+    return held;
+  }
+
+  /** Delays the named snapshots of a shard's ranges, until the latch is counted down. */
+  CountDownLatch holdScanner(String id) {
+    CountDownLatch held = new CountDownLatch(1);
+    of(ranges, id).scanner().execute(() -> Uninterruptibles.awaitUninterruptibly(held));
     return held;
   }
 

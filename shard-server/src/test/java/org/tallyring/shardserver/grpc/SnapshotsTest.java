@@ -2,8 +2,10 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.stub.StreamObserver;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -158,6 +161,66 @@ class SnapshotsTest {
     assertThat(restored.getNamespace()).isEqualTo("then");
     assertCounts("then", 1);
     assertCounts("shop", 11);
+  }
+
+  @Test
+  void noCallLimitsTheDurationOfASnapshotOrRestore() {
+    snapshot("monday", "shop");
+    restore("monday", "then");
+
+    assertThat(cluster.withDeadline).filteredOn(method -> method.endsWith("Namespace")).isEmpty();
+  }
+
+  /** Starts a snapshot of which only the first shard stores its two parts. */
+  private CountDownLatch startSnapshot(String name) {
+    CountDownLatch second = cluster.holdScanner(ShardCluster.SECOND);
+    Iterator<CreateSnapshotResponse> progress =
+        admin.createSnapshot(
+            CreateSnapshotRequest.newBuilder().setName(name).setNamespace("shop").build());
+    progress.next();
+    progress.next();
+    assertThat(cluster.archive.size()).isEqualTo(2);
+    return second;
+  }
+
+  private void awaitNoSnapshot() {
+    await()
+        .pollInterval(5, TimeUnit.MILLISECONDS)
+        .until(() -> list().isEmpty() && cluster.archive.size() == 0);
+  }
+
+  @Test
+  void aSnapshotWhoseCallerLeavesIsDiscarded() throws Exception {
+    CountDownLatch second;
+    try (Context.CancellableContext caller = Context.current().withCancellation()) {
+      second = caller.call(() -> startSnapshot("monday"));
+    }
+    try {
+      awaitNoSnapshot();
+    } finally {
+      second.countDown();
+    }
+
+    snapshot("monday", "shop");
+    assertThat(cluster.archive.size()).isEqualTo(4);
+  }
+
+  @Test
+  void theControllerDiscardsASnapshotWhoseCreatorHasDied() {
+    CountDownLatch second = startSnapshot("monday");
+    try {
+      // The record as a previous process of the shard would have left it.
+      cluster
+          .coordination
+          .snapshots()
+          .tamper("monday", stored -> stored.toBuilder().setCreatorIncarnation(42).build());
+
+      cluster.elect(ShardCluster.SECOND);
+
+      awaitNoSnapshot();
+    } finally {
+      second.countDown();
+    }
   }
 
   @Test

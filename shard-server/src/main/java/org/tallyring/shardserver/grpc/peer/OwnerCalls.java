@@ -1,8 +1,10 @@
 package org.tallyring.shardserver.grpc.peer;
 
 import com.google.common.util.concurrent.ListenableFuture;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.Status.Code;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -10,8 +12,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.function.IntConsumer;
@@ -27,9 +29,18 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
  */
 public final class OwnerCalls {
 
-  private static final long GIVE_UP_NANOS = TimeUnit.SECONDS.toNanos(30);
-  private static final long CALL_SECONDS = 30;
+  /**
+   * How long a snapshot or restore may make no progress. A failover with many ids takes a minute.
+   */
+  public static final Duration STALL_LIMIT = Duration.ofMinutes(2);
+
+  private static final Duration CALL_LIMIT = Duration.ofSeconds(30);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+
+  /**
+   * After a second, the pause before a retry is this fraction of the time since the first failure.
+   */
+  private static final int BACKOFF_DIVISOR = 10;
 
   /** Enough to keep bookies busy, and few enough to leave them for increments. */
   private static final int AT_ONCE = 8;
@@ -51,18 +62,31 @@ public final class OwnerCalls {
 
   /** Calls the owner of a range; the call must be one that may be repeated. */
   public <T> T call(int rangeId, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
-    long giveUpAt = System.nanoTime() + GIVE_UP_NANOS;
-    while (true) {
+    return retry(
+        rangeId,
+        CALL_LIMIT,
+        stub -> rpc.apply(stub.withDeadlineAfter(CALL_LIMIT.toNanos(), TimeUnit.NANOSECONDS)));
+  }
+
+  /**
+   * As {@link #call}, for work whose duration depends on the data. The owner bounds each of its
+   * waits for a bookie, and keepalive pings detect an owner that has stopped.
+   */
+  public <T> T callWithoutDeadline(
+      int rangeId, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
+    return retry(rangeId, STALL_LIMIT, rpc);
+  }
+
+  /** The limit counts from the first failure, so that a long attempt is retried too. */
+  private <T> T retry(
+      int rangeId, Duration limit, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
+    long firstFailureNanos = 0;
+    for (boolean first = true; ; first = false) {
       RuntimeException failure = RangeOwners.unavailable(rangeId);
       Optional<Member> owner = RangeOwners.serving(watch.view(), rangeId);
       if (owner.isPresent()) {
         try {
-          return Calls.toFuture(
-                  rpc.apply(
-                      peers
-                          .ranges(owner.get().getAddress())
-                          .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)))
-              .join();
+          return Calls.toFuture(rpc.apply(peers.ranges(owner.get().getAddress()))).join();
         } catch (CompletionException e) {
           failure = Errors.fromProto(Errors.toProto(Errors.unwrap(e)));
           if (!mayPass(failure)) {
@@ -70,10 +94,16 @@ public final class OwnerCalls {
           }
         }
       }
-      if (System.nanoTime() - giveUpAt >= 0 || Thread.currentThread().isInterrupted()) {
+      if (first) {
+        firstFailureNanos = System.nanoTime();
+      }
+      long failingNanos = System.nanoTime() - firstFailureNanos;
+      if (failingNanos >= limit.toNanos()
+          || Context.current().isCancelled()
+          || Thread.currentThread().isInterrupted()) {
         throw failure;
       }
-      LockSupport.parkNanos(RETRY_NANOS);
+      LockSupport.parkNanos(Math.max(RETRY_NANOS, failingNanos / BACKOFF_DIVISOR));
     }
   }
 
@@ -84,36 +114,36 @@ public final class OwnerCalls {
   }
 
   /**
-   * Does something for every range, several at once. After a failure no other one is begun, and
-   * when those under way have ended it is thrown.
+   * Runs a task for every range, several at once. The first failure cancels the calls in flight,
+   * and is thrown when the tasks have ended. Cancelling the current gRPC context cancels them too.
    */
   public void forEach(int rangeCount, IntConsumer task) {
     AtomicInteger next = new AtomicInteger();
-    AtomicBoolean failed = new AtomicBoolean();
+    AtomicReference<RuntimeException> failure = new AtomicReference<>();
     List<CompletableFuture<Void>> workers = new ArrayList<>();
-    for (int worker = 0; worker < Math.min(AT_ONCE, rangeCount); worker++) {
-      workers.add(
-          CompletableFuture.runAsync(
-              () -> {
-                for (int range = next.getAndIncrement();
-                    range < rangeCount && !failed.get();
-                    range = next.getAndIncrement()) {
-                  try {
-                    task.accept(range);
-                  } catch (RuntimeException e) {
-                    failed.set(true);
-                    throw e;
+    try (Context.CancellableContext calls = Context.current().withCancellation()) {
+      for (int worker = 0; worker < Math.min(AT_ONCE, rangeCount); worker++) {
+        workers.add(
+            CompletableFuture.runAsync(
+                () -> {
+                  for (int range = next.getAndIncrement();
+                      range < rangeCount && failure.get() == null;
+                      range = next.getAndIncrement()) {
+                    try {
+                      task.accept(range);
+                    } catch (RuntimeException e) {
+                      failure.compareAndSet(null, e);
+                      calls.cancel(e);
+                    }
                   }
-                }
-              },
-              executor));
+                },
+                calls.fixedContextExecutor(executor)));
+      }
+      CompletableFuture.allOf(workers.toArray(CompletableFuture[]::new)).join();
     }
-    CompletableFuture<Void> all =
-        CompletableFuture.allOf(workers.toArray(CompletableFuture[]::new));
-    try {
-      all.join();
-    } catch (CompletionException e) {
-      throw e.getCause() instanceof RuntimeException cause ? cause : e;
+    RuntimeException first = failure.get();
+    if (first != null) {
+      throw first;
     }
   }
 }

@@ -5,18 +5,25 @@ import io.grpc.StatusRuntimeException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.function.BooleanSupplier;
+import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.tallyring.access.SnapshotReference;
 import org.tallyring.proto.error.Errors;
+import org.tallyring.proto.internal.v1.Member;
 import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.SnapshotInfo;
+import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.coordination.ConflictException;
-import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.SnapshotStore;
 import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.grpc.peer.Calls;
@@ -27,10 +34,9 @@ import org.tallyring.topology.name.NameRules;
  * The named snapshots of the cluster: records with the coordination service, which name their parts
  * in the archive. Blocks.
  *
- * <p>A record is written twice: without parts, which claims the name, and complete. Nobody reads
- * one that is not complete, so one that was interrupted shows only in the list, and the next
- * snapshot of that name and namespace takes it over. Parts that an interrupted one had stored and
- * could not delete any more are left over: they cost bytes.
+ * <p>A record claims the name, then lists each ledger before it is written, and finally becomes
+ * complete. An incomplete snapshot is never read. It is deleted with its ledgers when it fails,
+ * when its creator dies ({@link AbandonedSnapshots}), or when another snapshot takes its name.
  *
  * <p>Names are unique within a namespace. A record is stored under its plain name, where earlier
  * releases look for it, unless another namespace has that; then under {@code NAMESPACE:NAME}. No
@@ -42,9 +48,14 @@ public final class NamedSnapshots {
 
   private final SnapshotStore store;
   private final SnapshotArchive archive;
+  private final String shardId;
+  private final ClusterWatch watch;
 
   /** Names are in the store, contents in the archive. */
-  public NamedSnapshots(SnapshotStore store, SnapshotArchive archive) {
+  public NamedSnapshots(
+      SnapshotStore store, SnapshotArchive archive, String shardId, ClusterWatch watch) {
+    this.shardId = shardId;
+    this.watch = watch;
     this.store = store;
     this.archive = archive;
   }
@@ -63,18 +74,22 @@ public final class NamedSnapshots {
 
   /** All of them, by name. */
   List<SnapshotInfo> list() {
-    List<CompletableFuture<Versioned<NamedSnapshot>>> asked =
+    return all().stream()
+        .map(NamedSnapshots::info)
+        .sorted(
+            Comparator.comparing(SnapshotInfo::getName).thenComparing(SnapshotInfo::getNamespace))
+        .toList();
+  }
+
+  /** The records of all snapshots, complete or not. */
+  List<NamedSnapshot> all() {
+    List<CompletableFuture<Versioned<NamedSnapshot>>> reads =
         Calls.reaching(store.names()).join().stream().map(store::read).toList();
-    List<SnapshotInfo> found = new ArrayList<>();
-    for (CompletableFuture<Versioned<NamedSnapshot>> answer : asked) {
-      Versioned<NamedSnapshot> snapshot = Calls.reaching(answer).join();
-      if (snapshot.version() != Versioned.ABSENT) {
-        found.add(info(snapshot.value()));
-      }
-    }
-    found.sort(
-        Comparator.comparing(SnapshotInfo::getName).thenComparing(SnapshotInfo::getNamespace));
-    return found;
+    return reads.stream()
+        .map(read -> Calls.reaching(read).join())
+        .filter(stored -> stored.version() != Versioned.ABSENT)
+        .map(Versioned::value)
+        .toList();
   }
 
   /** Returns the complete snapshot that a {@link SnapshotReference} identifies. */
@@ -136,7 +151,7 @@ public final class NamedSnapshots {
   }
 
   /** Takes a name, within its namespace, for a snapshot to be made. */
-  Versioned<NamedSnapshot> claim(NamedSnapshot begun) {
+  NamedSnapshot claim(NamedSnapshot begun) {
     String name = begun.getName();
     checkName(name);
     String namespace = begun.getNamespace().getName();
@@ -155,75 +170,138 @@ public final class NamedSnapshots {
           ErrorReason.ERROR_REASON_SNAPSHOT_EXISTS,
           "snapshot " + name + " already exists. Use another name");
     }
-    return write(stored, begun.toBuilder().setName(key).build());
+    Member creator = watch.view().members().getOrDefault(shardId, Member.getDefaultInstance());
+    NamedSnapshot claimed =
+        begun.toBuilder().setName(key).setCreatorIncarnation(creator.getIncarnation()).build();
+    if (!write(stored, claimed)) {
+      throw conflict(name);
+    }
+    deleteLedgers(stored.value());
+    return claimed;
   }
 
-  /** Makes a claimed one complete. */
-  NamedSnapshot complete(Versioned<NamedSnapshot> claimed, List<NamedSnapshotPart> parts) {
-    return write(claimed, claimed.value().toBuilder().setComplete(true).addAllParts(parts).build())
-        .value();
+  /** Starts a part of the incomplete snapshot with the name and id of {@code claimed}. */
+  SnapshotArchive.PartWriter createPart(NamedSnapshot claimed, int rangeId, long epoch) {
+    SnapshotArchive.PartWriter part = archive.create(rangeId, epoch);
+    try {
+      update(claimed, snapshot -> snapshot.addPendingLedgerIds(part.ledgerId()));
+      return part;
+    } catch (RuntimeException e) {
+      part.abandon();
+      throw e;
+    }
   }
 
-  /** An answer that was lost is looked up: the id tells whose the stored one is. */
-  private Versioned<NamedSnapshot> write(Versioned<NamedSnapshot> before, NamedSnapshot wanted) {
-    return Calls.reaching(
-            store
-                .compareAndSet(before, wanted)
-                .exceptionallyCompose(
-                    failure ->
-                        store
-                            .read(wanted.getName())
-                            .thenApply(
-                                stored -> {
-                                  if (stored.value().equals(wanted)) {
-                                    return stored;
-                                  }
-                                  throw Errors.unwrap(failure) instanceof ConflictException
-                                      ? conflict(nameOf(wanted))
-                                      : new CoordinationException(
-                                          "cannot store snapshot " + nameOf(wanted), failure);
-                                })))
-        .join();
+  /** Completes a claimed snapshot, and deletes the ledgers of attempts that were retried. */
+  NamedSnapshot complete(NamedSnapshot claimed, List<NamedSnapshotPart> parts) {
+    Set<Long> used = ledgersOf(parts).collect(Collectors.toSet());
+    NamedSnapshot done =
+        update(
+            claimed,
+            snapshot -> {
+              List<Long> unused = new ArrayList<>(snapshot.getPendingLedgerIdsList());
+              unused.removeAll(used);
+              return snapshot
+                  .setComplete(true)
+                  .addAllParts(parts)
+                  .clearPendingLedgerIds()
+                  .addAllPendingLedgerIds(unused);
+            });
+    deleteLedgers(done.toBuilder().clearParts().build());
+    return done;
   }
 
-  /** Gives a claimed one up, with the parts that it has. */
-  void discard(Versioned<NamedSnapshot> claimed, List<NamedSnapshotPart> parts) {
-    var unused =
-        store
-            .delete(claimed)
-            .whenComplete(
-                (done, failure) -> {
-                  left(claimed.value().getName(), failure);
-                  // It may have been completed although the answer to that was lost.
-                  if (failure == null) {
-                    deleteParts(claimed.value().getName(), parts);
-                  }
-                });
+  /** Changes an incomplete snapshot, in which owners list their ledgers concurrently. */
+  private NamedSnapshot update(NamedSnapshot claimed, UnaryOperator<NamedSnapshot.Builder> change) {
+    while (true) {
+      Versioned<NamedSnapshot> stored = read(claimed.getName());
+      if (!isSame(stored, claimed) || stored.value().getComplete()) {
+        throw conflict(nameOf(claimed));
+      }
+      NamedSnapshot wanted = change.apply(stored.value().toBuilder()).build();
+      if (write(stored, wanted)) {
+        return wanted;
+      }
+    }
+  }
+
+  private static boolean isSame(Versioned<NamedSnapshot> stored, NamedSnapshot snapshot) {
+    return stored.version() != Versioned.ABSENT && stored.value().getId() == snapshot.getId();
+  }
+
+  /** Returns false after a conflict. If the response is lost, the stored record decides. */
+  private boolean write(Versioned<NamedSnapshot> before, NamedSnapshot wanted) {
+    return succeeds(
+        store.compareAndSet(before, wanted), () -> read(wanted.getName()).value().equals(wanted));
+  }
+
+  private static boolean succeeds(CompletableFuture<?> change, BooleanSupplier applied) {
+    try {
+      Calls.reaching(change).join();
+      return true;
+    } catch (CompletionException e) {
+      if (applied.getAsBoolean()) {
+        return true;
+      }
+      if (Errors.unwrap(e) instanceof ConflictException) {
+        return false;
+      }
+      throw e;
+    }
+  }
+
+  /**
+   * Deletes a claimed snapshot, unless it was completed although the response was lost.
+   *
+   * @param parts those stored so far; owners of earlier releases do not list their ledgers
+   */
+  void discard(NamedSnapshot claimed, List<NamedSnapshotPart> parts) {
+    try {
+      if (delete(claimed, /* evenIfComplete= */ false)) {
+        deleteLedgers(claimed.toBuilder().addAllParts(parts).build());
+      }
+    } catch (RuntimeException e) {
+      left(claimed.getName(), e);
+    }
   }
 
   /** Deletes the snapshot that a {@link SnapshotReference} identifies, complete or not. */
   void delete(String name) {
-    Versioned<NamedSnapshot> stored = single(name, matching(name));
-    Calls.reaching(
-            store
-                .delete(stored)
-                .exceptionallyCompose(
-                    failure ->
-                        CompletableFuture.failedFuture(
-                            Errors.unwrap(failure) instanceof ConflictException
-                                ? conflict(name)
-                                : Errors.unwrap(failure))))
-        .join();
-    deleteParts(name, stored.value().getPartsList());
+    delete(single(name, matching(name)).value(), /* evenIfComplete= */ true);
   }
 
-  private void deleteParts(String name, List<NamedSnapshotPart> parts) {
-    for (NamedSnapshotPart part : parts) {
-      if (part.hasLedger()) {
-        var unused =
-            archive.delete(part.getLedger()).whenComplete((done, failure) -> left(name, failure));
+  /** Returns whether the snapshot is gone. */
+  private boolean delete(NamedSnapshot snapshot, boolean evenIfComplete) {
+    String key = snapshot.getName();
+    for (Versioned<NamedSnapshot> stored = read(key);
+        isSame(stored, snapshot);
+        stored = read(key)) {
+      if (stored.value().getComplete() && !evenIfComplete) {
+        return false;
+      }
+      if (succeeds(store.delete(stored), () -> !isSame(read(key), snapshot))) {
+        deleteLedgers(stored.value());
+        break;
       }
     }
+    return true;
+  }
+
+  private void deleteLedgers(NamedSnapshot snapshot) {
+    Stream.concat(snapshot.getPendingLedgerIdsList().stream(), ledgersOf(snapshot.getPartsList()))
+        .forEach(
+            ledgerId -> {
+              var unused =
+                  archive
+                      .delete(ledgerId)
+                      .whenComplete((done, failure) -> left(snapshot.getName(), failure));
+            });
+  }
+
+  private static Stream<Long> ledgersOf(List<NamedSnapshotPart> parts) {
+    return parts.stream()
+        .filter(NamedSnapshotPart::hasLedger)
+        .map(part -> part.getLedger().getLedgerId());
   }
 
   private static void left(String name, @Nullable Throwable failure) {

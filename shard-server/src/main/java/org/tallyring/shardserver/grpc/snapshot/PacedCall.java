@@ -1,15 +1,18 @@
 package org.tallyring.shardserver.grpc.snapshot;
 
 import io.grpc.Status.Code;
+import io.grpc.StatusRuntimeException;
 import io.grpc.stub.ServerCallStreamObserver;
+import java.util.concurrent.TimeUnit;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.grpc.peer.Calls;
+import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 
 /**
  * A call that is answered by many messages, from a thread that may block: it waits for a caller
- * that reads slowly, and ends when the caller has gone. To be made before the method that takes the
- * call returns.
+ * that reads slowly, and ends when the caller has gone or stalls. To be made before the method that
+ * takes the call returns.
  */
 final class PacedCall<T> {
 
@@ -34,24 +37,36 @@ final class PacedCall<T> {
   /**
    * Sends a message, as soon as the caller can take it.
    *
-   * @throws io.grpc.StatusRuntimeException if the caller has gone
+   * @throws StatusRuntimeException if the caller has gone or stalls
    */
   synchronized void send(T message) {
+    long giveUpAt = System.nanoTime() + OwnerCalls.STALL_LIMIT.toNanos();
     try {
       while (!gone && !call.isReady()) {
-        wait();
+        long left = giveUpAt - System.nanoTime();
+        if (left <= 0) {
+          throw Errors.of(
+              Code.DEADLINE_EXCEEDED,
+              ErrorReason.ERROR_REASON_DEADLINE,
+              "the caller has read nothing for %d s. Check its disk and network, then retry"
+                  .formatted(OwnerCalls.STALL_LIMIT.toSeconds()));
+        }
+        TimeUnit.NANOSECONDS.timedWait(this, left);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       gone = true;
     }
     if (gone) {
-      throw Errors.of(
-          Code.CANCELLED,
-          ErrorReason.ERROR_REASON_DEADLINE,
-          "the caller cancelled the call before the end of the stream");
+      throw cancellation();
     }
     call.onNext(message);
+  }
+
+  /** The error of work that stops because its caller has gone. */
+  static StatusRuntimeException cancellation() {
+    return Errors.of(
+        Code.CANCELLED, ErrorReason.ERROR_REASON_DEADLINE, "the caller cancelled the call");
   }
 
   /** Sends a message that only says how far it is; a caller that has gone is no reason to stop. */

@@ -1,11 +1,16 @@
 package org.tallyring.shardserver.grpc.snapshot;
 
+import io.grpc.Context;
 import io.grpc.Status.Code;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.CutNamespaceRequest;
 import org.tallyring.proto.internal.v1.CutNamespaceResponse;
 import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamedSnapshot;
 import org.tallyring.proto.internal.v1.NamedSnapshotPart;
 import org.tallyring.proto.internal.v1.NamespaceDefined;
 import org.tallyring.proto.internal.v1.NamespaceDeleted;
@@ -16,6 +21,8 @@ import org.tallyring.proto.internal.v1.StageNamespaceResponse;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
+import org.tallyring.shardserver.history.HistoryException;
+import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.NamespaceCut;
 import org.tallyring.shardserver.ownership.OwnedRange;
@@ -30,41 +37,53 @@ public final class RangeSnapshots {
   /** A chunk, a piece that began before it was full, and what surrounds them. */
   private static final int MAX_STAGED_BYTES = 3 * CHUNK_BYTES;
 
+  private static final Duration RETRY_DELAY = Duration.ofMillis(500);
+
   private final ShardRanges ranges;
   private final RangeOwners owners;
-  private final SnapshotArchive archive;
+  private final NamedSnapshots snapshots;
+  private CompletableFuture<?> lastCut = CompletableFuture.completedFuture(null);
 
   /** Works on the ranges held here. */
-  public RangeSnapshots(ShardRanges ranges, RangeOwners owners, SnapshotArchive archive) {
+  public RangeSnapshots(ShardRanges ranges, RangeOwners owners, NamedSnapshots snapshots) {
     this.ranges = ranges;
     this.owners = owners;
-    this.archive = archive;
+    this.snapshots = snapshots;
   }
 
-  /** Cuts a namespace of a range and writes it to the archive. */
-  public CompletableFuture<CutNamespaceResponse> cut(CutNamespaceRequest request) {
-    int rangeId = request.getRangeId();
-    return owned(rangeId)
+  /**
+   * Captures a namespace of a range and writes it to the archive, unless the current call is
+   * cancelled first. Ranges take turns, because a captured state holds heap and pins ledgers.
+   */
+  public synchronized CompletableFuture<CutNamespaceResponse> cut(CutNamespaceRequest request) {
+    Context call = Context.current();
+    CompletableFuture<NamedSnapshotPart> stored =
+        lastCut.handle((before, failure) -> request).thenCompose(turn -> capture(turn, call));
+    lastCut = stored;
+    return stored.thenApply(part -> CutNamespaceResponse.newBuilder().setPart(part).build());
+  }
+
+  private CompletableFuture<NamedSnapshotPart> capture(CutNamespaceRequest request, Context call) {
+    OwnedRange range = owned(request.getRangeId());
+    RangeJournal.Pin pin = range.pin();
+    if (pin == null) {
+      throw RangeOwners.unavailable(request.getRangeId());
+    }
+    return range
         .cut(request.getNamespace(), CHUNK_BYTES)
-        .thenCompose(
-            cut -> {
-              if (cut == null) {
-                throw RangeOwners.unavailable(rangeId);
-              }
-              if (cut.revision() > request.getNamespace().getRevision()) {
-                throw Errors.of(
-                    Code.ABORTED,
-                    ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT,
-                    "namespace "
-                        + request.getNamespace().getName()
-                        + " was modified concurrently. Retry");
-              }
-              return CompletableFuture.supplyAsync(() -> store(rangeId, cut), ranges.scanner());
-            })
-        .thenApply(part -> CutNamespaceResponse.newBuilder().setPart(part).build());
+        .thenApplyAsync(cut -> store(request, cut, call), ranges.scanner())
+        .whenComplete((part, failure) -> pin.close());
   }
 
-  private NamedSnapshotPart store(int rangeId, NamespaceCut cut) {
+  private NamedSnapshotPart store(
+      CutNamespaceRequest request, @Nullable NamespaceCut cut, Context call) {
+    int rangeId = request.getRangeId();
+    if (cut == null) {
+      throw RangeOwners.unavailable(rangeId);
+    }
+    if (cut.revision() > request.getNamespace().getRevision()) {
+      throw NamedSnapshots.conflict("namespace " + request.getNamespace().getName());
+    }
     NamedSnapshotPart.Builder part =
         NamedSnapshotPart.newBuilder()
             .setRangeId(rangeId)
@@ -74,14 +93,43 @@ public final class RangeSnapshots {
     if (state == null) {
       return part.build();
     }
-    SnapshotArchive.PartWriter writer = archive.create(rangeId, cut.epoch());
+    SnapshotArchive.PartWriter writer = createPart(request, cut.epoch());
     try {
-      state.write(writer::append);
+      state.write(
+          chunk -> {
+            if (call.isCancelled()) {
+              throw PacedCall.cancellation();
+            }
+            writer.append(chunk);
+          });
       return part.setLedger(writer.finish(cut.upTo())).build();
+    } catch (HistoryException | CompletionException e) {
+      writer.abandon();
+      // A bookie has timed out, or the range has moved and its new owner has deleted a file.
+      throw Errors.retryable(
+          Code.UNAVAILABLE,
+          e instanceof HistoryException
+              ? ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE
+              : ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
+          "cannot snapshot range %d: %s. Check the bookies, then retry"
+              .formatted(rangeId, e.getMessage()),
+          RETRY_DELAY);
     } catch (RuntimeException e) {
       writer.abandon();
       throw e;
     }
+  }
+
+  private SnapshotArchive.PartWriter createPart(CutNamespaceRequest request, long epoch) {
+    if (request.getSnapshotName().isEmpty()) {
+      return snapshots.archive().create(request.getRangeId(), epoch);
+    }
+    NamedSnapshot claimed =
+        NamedSnapshot.newBuilder()
+            .setName(request.getSnapshotName())
+            .setId(request.getSnapshotId())
+            .build();
+    return snapshots.createPart(claimed, request.getRangeId(), epoch);
   }
 
   /** Keeps a piece of what is to be restored into a range. */

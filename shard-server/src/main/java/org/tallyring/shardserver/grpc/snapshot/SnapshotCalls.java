@@ -1,5 +1,7 @@
 package org.tallyring.shardserver.grpc.snapshot;
 
+import com.google.common.util.concurrent.MoreExecutors;
+import io.grpc.Context;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
@@ -42,9 +44,10 @@ public final class SnapshotCalls {
     this.executor = executor;
   }
 
-  /** Makes a snapshot. */
+  /** Creates a snapshot, and discards it if the caller leaves before it is complete. */
   public void create(CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> call) {
-    run(call, paced -> creation.create(request, paced::sendProgress));
+    Context context = Context.current();
+    run(call, paced -> context.run(() -> creation.create(request, paced::sendProgress)));
   }
 
   /** Lists the snapshots. */
@@ -99,12 +102,14 @@ public final class SnapshotCalls {
         (ServerCallStreamObserver<ImportSnapshotResponse>) call;
     PacedCall<ImportSnapshotResponse> paced = new PacedCall<>(caller);
     SnapshotImport taking = new SnapshotImport(snapshots);
+    // The caller can leave while a block is being stored.
+    Executor inOrder = MoreExecutors.newSequentialExecutor(executor);
     caller.disableAutoRequest();
     caller.request(1);
     return new StreamObserver<>() {
       @Override
       public void onNext(ImportSnapshotRequest block) {
-        executor.execute(
+        inOrder.execute(
             () -> {
               try {
                 paced.sendProgress(taking.receive(block));
@@ -118,12 +123,12 @@ public final class SnapshotCalls {
 
       @Override
       public void onError(Throwable gone) {
-        executor.execute(taking::abandon);
+        inOrder.execute(taking::abandon);
       }
 
       @Override
       public void onCompleted() {
-        executor.execute(
+        inOrder.execute(
             () -> {
               taking.abandon();
               paced.end();

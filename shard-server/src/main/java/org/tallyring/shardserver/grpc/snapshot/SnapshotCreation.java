@@ -14,7 +14,6 @@ import org.tallyring.proto.namespace.Namespaces;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
 import org.tallyring.proto.v1.NamespaceDefinition;
-import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.topology.range.RangeTable;
@@ -43,13 +42,13 @@ public final class SnapshotCreation {
     this.clock = clock;
   }
 
-  /** Makes one, telling how far it is. */
+  /** Creates a snapshot and reports progress. Cancelling the current gRPC context discards it. */
   void create(CreateSnapshotRequest request, Consumer<CreateSnapshotResponse> progress) {
     NamedSnapshots.checkName(request.getName());
     String name = request.getNamespace();
     NamespaceDefinition namespace =
         namespaces.findStored(name.isEmpty() ? Namespaces.DEFAULT : name).join().value();
-    Versioned<NamedSnapshot> claimed =
+    NamedSnapshot claimed =
         snapshots.claim(
             NamedSnapshot.newBuilder()
                 .setId(random.nextLong())
@@ -64,8 +63,13 @@ public final class SnapshotCreation {
           table.rangeCount(),
           range -> {
             CutNamespaceRequest cut =
-                CutNamespaceRequest.newBuilder().setRangeId(range).setNamespace(namespace).build();
-            parts.add(owners.call(range, stub -> stub.cutNamespace(cut)).getPart());
+                CutNamespaceRequest.newBuilder()
+                    .setRangeId(range)
+                    .setNamespace(namespace)
+                    .setSnapshotName(claimed.getName())
+                    .setSnapshotId(claimed.getId())
+                    .build();
+            parts.add(owners.callWithoutDeadline(range, stub -> stub.cutNamespace(cut)).getPart());
             progress.accept(progress(parts.size()).build());
           });
       List<NamedSnapshotPart> ordered = new ArrayList<>(parts);

@@ -17,7 +17,6 @@ import org.tallyring.proto.internal.v1.PortableHeader;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ImportSnapshotRequest;
 import org.tallyring.proto.v1.ImportSnapshotResponse;
-import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.engine.snapshot.NamespaceSplit;
 import org.tallyring.shardserver.grpc.namespace.NamespaceEditor;
 import org.tallyring.shardserver.journal.Position;
@@ -42,7 +41,7 @@ final class SnapshotImport {
   /** The part that chunks are arriving for. */
   private SnapshotArchive.@Nullable PartWriter open;
 
-  private @Nullable Versioned<NamedSnapshot> claimed;
+  private @Nullable NamedSnapshot claimed;
   private PortableHeader header = PortableHeader.getDefaultInstance();
   private NamespaceSplit check = new NamespaceSplit("", NOWHERE, (range, piece) -> {});
   private long blocks;
@@ -74,9 +73,9 @@ final class SnapshotImport {
     ImportSnapshotResponse.Builder response = ImportSnapshotResponse.newBuilder().setBlocks(blocks);
     if (request.getLast()) {
       storeUpTo(header.getPartKeysCount());
-      done = true;
       response.setSnapshot(
           NamedSnapshots.info(snapshots.complete(Objects.requireNonNull(claimed), parts)));
+      done = true;
     }
     return response.build();
   }
@@ -120,7 +119,7 @@ final class SnapshotImport {
       throw bad(String.valueOf(damaged.getMessage()), "an unmodified export");
     }
     if (open == null) {
-      open = snapshots.archive().create(chunk.getPart(), 0);
+      open = snapshots.createPart(Objects.requireNonNull(claimed), chunk.getPart(), 0);
     }
     open.append(pieces);
   }
@@ -141,7 +140,7 @@ final class SnapshotImport {
 
   /** Takes back what was stored, unless all of it was. */
   void abandon() {
-    Versioned<NamedSnapshot> begun = claimed;
+    NamedSnapshot begun = claimed;
     if (begun != null && !done) {
       done = true;
       if (open != null) {

@@ -242,7 +242,7 @@ public final class SnapshotRestoration {
         range -> {
           SettleNamespaceRequest settle =
               SettleNamespaceRequest.newBuilder().setRangeId(range).setNamespace(wanted).build();
-          owners.call(range, stub -> stub.settleNamespace(settle));
+          owners.callWithoutDeadline(range, stub -> stub.settleNamespace(settle));
         });
   }
 

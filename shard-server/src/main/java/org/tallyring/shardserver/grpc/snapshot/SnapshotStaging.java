@@ -16,12 +16,15 @@ import org.tallyring.topology.range.RangeTable;
  * when a range's buffer is full, until its owner has journaled it. Used by one thread.
  */
 final class SnapshotStaging implements NamespaceSplit.Sink {
+  /** Bounds the buffers of all ranges together. */
+  private static final int BUFFERED_BYTES = 16 << 20;
 
   private final RangeTable table;
   private final OwnerCalls owners;
   private final NamespaceRestored first;
   private final ByteString.Output[] buffers;
   private final long[] sequences;
+  private final int pieceBytes;
 
   /**
    * Nothing sent yet.
@@ -45,6 +48,7 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
             .build();
     this.buffers = new ByteString.Output[table.rangeCount()];
     this.sequences = new long[table.rangeCount()];
+    this.pieceBytes = Math.min(RangeSnapshots.CHUNK_BYTES, BUFFERED_BYTES / table.rangeCount());
     for (int range = 0; range < buffers.length; range++) {
       buffers[range] = ByteString.newOutput();
     }
@@ -57,7 +61,7 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    if (buffers[rangeId].size() >= RangeSnapshots.CHUNK_BYTES) {
+    if (buffers[rangeId].size() >= pieceBytes) {
       flush(rangeId);
     }
   }
@@ -84,7 +88,8 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
             .setRangeId(rangeId)
             .setPiece(piece.setSequence(sequence).setPieces(buffers[rangeId].toByteString()))
             .build();
-    buffers[rangeId].reset();
-    owners.call(rangeId, stub -> stub.stageNamespace(request));
+    // A reset would retain the largest array that the buffer has used.
+    buffers[rangeId] = ByteString.newOutput();
+    owners.callWithoutDeadline(rangeId, stub -> stub.stageNamespace(request));
   }
 }

@@ -34,6 +34,11 @@ public final class InMemoryArchive implements SnapshotArchive {
     parts.put(id, chunks);
     return new PartWriter() {
       @Override
+      public long ledgerId() {
+        return id;
+      }
+
+      @Override
       public void append(byte[] chunk) {
         chunks.add(chunk);
       }
@@ -65,8 +70,8 @@ public final class InMemoryArchive implements SnapshotArchive {
   }
 
   @Override
-  public CompletableFuture<Void> delete(SnapshotReference reference) {
-    parts.remove(reference.getLedgerId());
+  public CompletableFuture<Void> delete(long ledgerId) {
+    parts.remove(ledgerId);
     return CompletableFuture.completedFuture(null);
   }
 }

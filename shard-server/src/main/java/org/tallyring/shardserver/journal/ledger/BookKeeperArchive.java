@@ -1,6 +1,8 @@
 package org.tallyring.shardserver.journal.ledger;
 
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.slf4j.Logger;
@@ -13,6 +15,9 @@ import org.tallyring.shardserver.journal.SnapshotArchive;
 final class BookKeeperArchive implements SnapshotArchive {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperArchive.class);
+
+  /** A bookie that is slow for a few seconds must not fail a restore that takes an hour. */
+  private static final int READ_ATTEMPTS = 5;
 
   private final Ledgers ledgers;
   private final AvailableBookies bookies;
@@ -46,6 +51,11 @@ final class BookKeeperArchive implements SnapshotArchive {
                 ledgers.create(Ledgers.Kind.NAMED_SNAPSHOT, rangeId, epoch, quorum)));
     SnapshotChecksum checksum = new SnapshotChecksum();
     return new PartWriter() {
+      @Override
+      public long ledgerId() {
+        return ledger.id();
+      }
+
       @Override
       public void append(byte[] chunk) {
         checksum.add(chunk);
@@ -88,21 +98,32 @@ final class BookKeeperArchive implements SnapshotArchive {
       long step = ChunkedReader.entriesPerChunk(ledger, readBytes);
       SnapshotChecksum checksum = new SnapshotChecksum();
       for (long first = 0; first < footer; first += step) {
-        for (byte[] chunk :
-            BlockingLedger.read(ledger, first, Math.min(first + step, footer) - 1)) {
+        for (byte[] chunk : readEntries(ledger, first, Math.min(first + step, footer) - 1)) {
           checksum.add(chunk);
           chunks.accept(chunk);
         }
       }
       checksum.verify(
-          footer < 0 ? new byte[0] : BlockingLedger.read(ledger, footer, footer).get(0), reference);
+          footer < 0 ? new byte[0] : readEntries(ledger, footer, footer).get(0), reference);
     } finally {
       var unused = ledger.closeAsync();
     }
   }
 
+  private static List<byte[]> readEntries(ReadHandle ledger, long first, long last) {
+    for (int attempt = 1; ; attempt++) {
+      try {
+        return BlockingLedger.read(ledger, first, last);
+      } catch (CompletionException e) {
+        if (attempt == READ_ATTEMPTS || Ledgers.isGone(e)) {
+          throw e;
+        }
+      }
+    }
+  }
+
   @Override
-  public CompletableFuture<Void> delete(SnapshotReference reference) {
-    return ledgers.delete(reference.getLedgerId());
+  public CompletableFuture<Void> delete(long ledgerId) {
+    return ledgers.delete(ledgerId);
   }
 }
