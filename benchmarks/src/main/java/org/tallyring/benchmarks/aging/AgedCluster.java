@@ -17,7 +17,6 @@ import java.util.stream.Stream;
 import org.tallyring.client.Increment;
 import org.tallyring.client.TallyringClient;
 import org.tallyring.load.keys.ZipfKeys;
-import org.tallyring.load.process.FreePorts;
 
 /**
  * Runs ZooKeeper, two bookies and three shards as separate processes on the data of a stopped
@@ -38,14 +37,15 @@ final class AgedCluster implements AutoCloseable {
 
   private final Path tally;
   private final Path directory;
-  private final int port = FreePorts.find(2 * SHARDS + 2);
+  private final int port;
   private final List<Process> processes = new ArrayList<>();
   private final List<Path> logs = new ArrayList<>();
   private final Process[] shards = new Process[SHARDS + 1];
 
   /** Uses the standalone's data in {@code directory/data}. */
-  AgedCluster(Path tally, Path directory) {
-    this.tally = tally;
+  AgedCluster(LauncherOptions launcher, Path directory) {
+    this.tally = launcher.tally();
+    this.port = launcher.port();
     this.directory = directory;
   }
 

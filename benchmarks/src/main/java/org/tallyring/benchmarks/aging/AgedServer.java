@@ -15,7 +15,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.load.process.FreePorts;
 
 /** A {@code tally standalone} process with default settings, which can be killed and restarted. */
 final class AgedServer {
@@ -27,16 +26,17 @@ final class AgedServer {
   private final ProcessBuilder command;
   private final Path directory;
   private final Path log;
-  private final int port = FreePorts.find(20);
+  private final int port;
   private @Nullable Process process;
   private volatile boolean failed;
 
-  AgedServer(Path tally, Path directory, String heap) {
+  AgedServer(LauncherOptions launcher, Path directory, String heap, String... options) {
+    this.port = launcher.port();
     this.directory = directory;
     log = directory.resolve("server.log");
     command =
         new ProcessBuilder(
-                tally.toString(),
+                launcher.tally().toString(),
                 "standalone",
                 "--data",
                 directory.resolve("data").toString(),
@@ -44,6 +44,7 @@ final class AgedServer {
                 Integer.toString(port))
             .redirectErrorStream(true)
             .redirectOutput(log.toFile());
+    command.command().addAll(List.of(options));
     command.environment().put("TALLY_HEAP", heap);
   }
 

@@ -3,6 +3,7 @@ package org.tallyring.benchmarks.aging;
 import com.google.errorprone.annotations.FormatMethod;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
@@ -62,6 +63,13 @@ public final class AgingRun implements Callable<Integer> {
       description = "ids: send every Nth day again. Default: ${DEFAULT-VALUE}.")
   private int resendEvery = 1;
 
+  @Option(
+      names = "--restore-ranges",
+      paramLabel = "N",
+      description =
+          "Also take a backup under load, restore it into a new standalone with N ranges (a power of two), and compare that too.")
+  private @Nullable Integer restoreRanges;
+
   @Option(names = "--data", description = "Where to create the server's temporary directory.")
   private @Nullable Path data;
 
@@ -93,9 +101,13 @@ public final class AgingRun implements Callable<Integer> {
       System.err.println("--days and --resend-every must be at least 1");
       return 2;
     }
+    if (restoreRanges != null && (Integer.bitCount(restoreRanges) != 1 || restoreRanges < 1)) {
+      System.err.println("--restore-ranges must be a power of two");
+      return 2;
+    }
     Arrays.setAll(keys, rank -> ZipfKeys.key(rank).getBytes(StandardCharsets.UTF_8));
     Path directory = ServerProcess.directory(data);
-    AgedServer server = new AgedServer(launcher.tally(), directory, heap);
+    AgedServer server = new AgedServer(launcher, directory, heap);
     server.cleanUpAtExit(keep);
     boolean passed = false;
     try {
@@ -124,9 +136,12 @@ public final class AgingRun implements Callable<Integer> {
         differences.addAll(check(server, client, counts));
       }
     }
+    if (restoreRanges != null) {
+      differences.addAll(backUpAndRestore(server, directory, counts));
+    }
     if (!keep) {
       server.kill();
-      try (AgedCluster cluster = new AgedCluster(launcher.tally(), directory);
+      try (AgedCluster cluster = new AgedCluster(launcher, directory);
           TallyringClient client = cluster.start()) {
         report(
             "failover beyond the session timeout: %.1f s",
@@ -136,6 +151,38 @@ public final class AgingRun implements Callable<Integer> {
     report("rejected: %d, differences: %d", rejected.get(), differences.size());
     differences.stream().limit(SHOWN).forEach(System.out::println);
     return rejected.get() == 0 && differences.isEmpty();
+  }
+
+  /** Stops the server after the backup, and returns the differences of the restored one. */
+  private List<String> backUpAndRestore(AgedServer server, Path directory, SentCounts counts)
+      throws IOException, InterruptedException {
+    BackupTrial trial = new BackupTrial(launcher.tally(), directory.resolve("backup"));
+    try (TallyringClient client = connect(server)) {
+      trial.backUp(server, client);
+    }
+    server.warnings().stream().limit(SHOWN).forEach(System.err::println);
+    server.kill();
+    AgedServer restored =
+        new AgedServer(
+            launcher,
+            Files.createDirectory(directory.resolve("restored")),
+            heap,
+            "--ranges=" + restoreRanges);
+    Runtime.getRuntime().addShutdownHook(new Thread(restored::kill));
+    try {
+      restored.start();
+      trial.restore(restored);
+      try (TallyringClient client = connect(restored)) {
+        List<String> differences = new ArrayList<>(counts.compare(client));
+        differences.addAll(check(restored, client, counts));
+        differences.addAll(trial.checkConcurrentWrites(client));
+        report("differences after the restore: %d", differences.size());
+        return differences.stream().map("restored: "::concat).toList();
+      }
+    } finally {
+      restored.kill();
+      restored.warnings().stream().limit(SHOWN).forEach(System.err::println);
+    }
   }
 
   private void age(AgedServer server, SentCounts counts, DailyTable table)
@@ -207,6 +254,7 @@ public final class AgingRun implements Callable<Integer> {
   /** An id that is not recognized shows as a difference in the counts. */
   private void resend(TallyringClient client) {
     long before = sent;
+    long started = System.nanoTime();
     try (ProgressBar progress = progress("resend", days)) {
       for (int number = 1; number <= days; number += resendEvery) {
         workload.generate(day(number), event -> send(client, event));
@@ -214,7 +262,8 @@ public final class AgingRun implements Callable<Integer> {
       }
     }
     client.flush();
-    report("sent again: %d increments", sent - before);
+    report(
+        "sent again: %d increments in %.1f s", sent - before, (System.nanoTime() - started) / 1e9);
   }
 
   private Workload.Day day(int number) {

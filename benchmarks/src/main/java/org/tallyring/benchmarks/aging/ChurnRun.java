@@ -49,7 +49,7 @@ public final class ChurnRun implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    AgedServer server = new AgedServer(launcher.tally(), ServerProcess.directory(data), "1g");
+    AgedServer server = new AgedServer(launcher, ServerProcess.directory(data), "1g");
     server.cleanUpAtExit(false);
     server.start();
     try (TallyringClient client =

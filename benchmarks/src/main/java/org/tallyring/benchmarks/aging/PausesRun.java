@@ -50,7 +50,7 @@ public final class PausesRun implements Callable<Integer> {
       return 2;
     }
     ScheduledExecutorService load = Executors.newSingleThreadScheduledExecutor();
-    try (AgedCluster cluster = new AgedCluster(launcher.tally(), directory);
+    try (AgedCluster cluster = new AgedCluster(launcher, directory);
         TallyringClient client = cluster.start()) {
       AgedCluster.writeToAllRanges(client, /* withEventIds= */ false);
       Future<?> writes =

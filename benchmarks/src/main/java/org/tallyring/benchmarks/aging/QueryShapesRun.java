@@ -62,7 +62,7 @@ public final class QueryShapesRun implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException, SQLException {
     Path directory = ServerProcess.directory(data);
-    AgedServer server = new AgedServer(launcher.tally(), directory, "1g");
+    AgedServer server = new AgedServer(launcher, directory, "1g");
     server.cleanUpAtExit(keep);
     server.start();
     try (ShopTables tables = new ShopTables(directory.resolve("shop.duckdb"));
