@@ -57,11 +57,18 @@ final class ErasureSchedule {
   }
 
   void applied(ServedRange range, JournalEntry entry, long nowMillis) {
-    if (!waiting && (deletes(entry) || range.engine().deletions() != deletions)) {
+    if (deletes(entry) || range.engine().deletions() != deletions) {
+      deletions = range.engine().deletions();
+      schedule(nowMillis);
+    }
+  }
+
+  /** Schedules another erasure, unless one is waiting. */
+  void schedule(long nowMillis) {
+    if (!waiting) {
       waiting = true;
       waitingSinceMillis = nowMillis;
     }
-    deletions = range.engine().deletions();
   }
 
   /** Starts an erasure that is due, and retries until the range has reached a new segment. */

@@ -248,9 +248,16 @@ final class SnapshotSchedule {
               // The files are durable, and only a later snapshot of this range can delete them.
               checkpoint.install();
               unflushed = false;
+              boolean incomplete = erases && checkpoint.skippedFiles();
+              if (incomplete) {
+                erasure.schedule(clock.millis());
+              }
+
               SnapshotFootprint footprint =
                   new SnapshotFootprint(
-                      checkpoint.files(), range.engine().size().bytes(), erasurePending);
+                      checkpoint.files(),
+                      range.engine().size().bytes(),
+                      erasurePending || incomplete);
               return turns
                   .store(chunks, all -> range.journal().snapshot(position, all, footprint))
                   .thenApply(stored -> bytes(chunks));

@@ -179,8 +179,9 @@ final class ErasureScheduleTest {
     assertErasedAndThenIdle();
   }
 
-  @Test
-  void aHistoryFileIsRewrittenAlthoughMostOfItIsLive() {
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aHistoryFileIsRewrittenAlthoughMostOfItIsLive(boolean unreadableAtFirst) {
     write(KEY);
     for (int hour = 0; hour < 6; hour++) {
       harness.now += Duration.ofHours(1).toMillis();
@@ -192,8 +193,14 @@ final class ErasureScheduleTest {
     Set<Long> files = harness.journals.history().files();
     assertThat(files).as("of minutes and of hours").hasSize(2);
 
+    harness.journals.history().setUnavailable(unreadableAtFirst);
     delete(KEY);
     pass(ERASURE);
+    if (unreadableAtFirst) {
+      assertThat(stored()).doesNotContain(KEY);
+      harness.journals.history().setUnavailable(false);
+      pass(ERASURE);
+    }
 
     assertThat(harness.journals.history().files()).doesNotContainAnyElementsOf(files);
   }

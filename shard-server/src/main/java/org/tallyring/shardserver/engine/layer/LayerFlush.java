@@ -66,6 +66,11 @@ public final class LayerFlush {
     purge = true;
   }
 
+  /** Whether {@link #write} left layers in place because it could not read them. */
+  public boolean skippedFiles() {
+    return !unreadableFiles.isEmpty();
+  }
+
   /** Adds the layers of a bucket. */
   public void add(WindowLevel level, List<Layer> layers) {
     if (!layers.isEmpty()) {

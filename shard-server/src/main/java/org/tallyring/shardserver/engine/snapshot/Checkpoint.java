@@ -58,6 +58,11 @@ public final class Checkpoint {
     layers.purge();
   }
 
+  /** See {@link LayerFlush#skippedFiles}. Known after the snapshot was written. */
+  public boolean skippedFiles() {
+    return layers.skippedFiles();
+  }
+
   /** The snapshot, to be written once. */
   public SnapshotCut cut() {
     return cut;
