@@ -43,7 +43,9 @@ final class SnapshotSchedule {
   /** How long after a snapshot the number of entries is no reason for the next. */
   private static final long BY_NUMBER_EVERY_MILLIS = 15_000;
 
-  /** A snapshot deletes the files that the one before it replaced, and queries may still read them. */
+  /**
+   * A snapshot deletes the files that the one before it replaced, and queries may still read them.
+   */
   private static final long ERASURE_PAUSE_MILLIS = 30_000;
 
   private final int rangeId;
@@ -66,7 +68,7 @@ final class SnapshotSchedule {
   private @Nullable Runnable queuedFlush;
   private long failedAtMillis = Elapsed.LONG_AGO;
   private long begunAtMillis = Elapsed.LONG_AGO;
-private long storedAtMillis = Elapsed.LONG_AGO;
+  private long storedAtMillis = Elapsed.LONG_AGO;
 
   /** Entries that a replay would have to go through, and the bytes of the snapshot before them. */
   private long entries;
@@ -180,7 +182,10 @@ private long storedAtMillis = Elapsed.LONG_AGO;
 
   /** Whether the range needs a turn even if it applies no further entry. */
   private boolean mustQueue(ServedRange range) {
-    return unflushed || head.needsFlush() || (erasure.needsSnapshot(range) && Elapsed.atLeast(ERASURE_PAUSE_MILLIS, storedAtMillis, clock.millis()));
+    return unflushed
+        || head.needsFlush()
+        || (erasure.needsSnapshot(range)
+            && Elapsed.atLeast(ERASURE_PAUSE_MILLIS, storedAtMillis, clock.millis()));
   }
 
   private void flush(ServedRange range) {
@@ -273,7 +278,7 @@ private long storedAtMillis = Elapsed.LONG_AGO;
               meters.snapshotted(begun, failure == null);
               if (failure == null) {
                 snapshotBytes = bytes;
-storedAtMillis = clock.millis();
+                storedAtMillis = clock.millis();
                 if (erases) {
                   erasure.snapshotStored();
                 }

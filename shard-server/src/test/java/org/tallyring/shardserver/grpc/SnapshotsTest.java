@@ -33,6 +33,7 @@ import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
+import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ExportSnapshotRequest;
@@ -203,6 +204,22 @@ class SnapshotsTest {
 
     snapshot("monday", "shop");
     assertThat(cluster.archive.size()).isEqualTo(4);
+  }
+
+  @Test
+  void aSnapshotFailsIfItsNamespaceIsReplacedMeanwhile() {
+    CountDownLatch second = cluster.holdScanner(ShardCluster.SECOND);
+    Iterator<CreateSnapshotResponse> progress =
+        admin.createSnapshot(
+            CreateSnapshotRequest.newBuilder().setName("monday").setNamespace("shop").build());
+    progress.next();
+    admin.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName("shop").build());
+    create("shop", "clicks");
+    second.countDown();
+
+    assertThatThrownBy(() -> progress.forEachRemaining(response -> {}))
+        .satisfies(e -> assertRefused(e, Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT));
+    awaitNoSnapshot();
   }
 
   @Test

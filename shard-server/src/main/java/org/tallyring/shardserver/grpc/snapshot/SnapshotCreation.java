@@ -72,6 +72,11 @@ public final class SnapshotCreation {
             parts.add(owners.callWithoutDeadline(range, stub -> stub.cutNamespace(cut)).getPart());
             progress.accept(progress(parts.size()).build());
           });
+      // A range that has dropped the namespace meanwhile returns an empty part.
+      if (namespaces.findStored(namespace.getName()).join().value().getUid()
+          != namespace.getUid()) {
+        throw NamedSnapshots.conflict("namespace " + namespace.getName());
+      }
       List<NamedSnapshotPart> ordered = new ArrayList<>(parts);
       ordered.sort((a, b) -> Integer.compare(a.getRangeId(), b.getRangeId()));
       NamedSnapshot done = snapshots.complete(claimed, ordered);
