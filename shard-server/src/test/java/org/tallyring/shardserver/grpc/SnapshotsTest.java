@@ -2,8 +2,10 @@ package org.tallyring.shardserver.grpc;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Context;
 import io.grpc.Status;
 import io.grpc.Status.Code;
 import io.grpc.stub.StreamObserver;
@@ -11,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +33,7 @@ import org.tallyring.proto.v1.CreateMetricRequest;
 import org.tallyring.proto.v1.CreateNamespaceRequest;
 import org.tallyring.proto.v1.CreateSnapshotRequest;
 import org.tallyring.proto.v1.CreateSnapshotResponse;
+import org.tallyring.proto.v1.DeleteNamespaceRequest;
 import org.tallyring.proto.v1.DeleteSnapshotRequest;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.ExportSnapshotRequest;
@@ -158,6 +162,82 @@ class SnapshotsTest {
     assertThat(restored.getNamespace()).isEqualTo("then");
     assertCounts("then", 1);
     assertCounts("shop", 11);
+  }
+
+  @Test
+  void noCallLimitsTheDurationOfASnapshotOrRestore() {
+    snapshot("monday", "shop");
+    restore("monday", "then");
+
+    assertThat(cluster.withDeadline).filteredOn(method -> method.endsWith("Namespace")).isEmpty();
+  }
+
+  /** Starts a snapshot of which only the first shard stores its two parts. */
+  private CountDownLatch startSnapshot(String name) {
+    CountDownLatch second = cluster.holdScanner(ShardCluster.SECOND);
+    Iterator<CreateSnapshotResponse> progress =
+        admin.createSnapshot(
+            CreateSnapshotRequest.newBuilder().setName(name).setNamespace("shop").build());
+    progress.next();
+    progress.next();
+    assertThat(cluster.archive.size()).isEqualTo(2);
+    return second;
+  }
+
+  private void awaitNoSnapshot() {
+    await()
+        .pollInterval(5, TimeUnit.MILLISECONDS)
+        .until(() -> list().isEmpty() && cluster.archive.size() == 0);
+  }
+
+  @Test
+  void aSnapshotWhoseCallerLeavesIsDiscarded() throws Exception {
+    CountDownLatch second;
+    try (Context.CancellableContext caller = Context.current().withCancellation()) {
+      second = caller.call(() -> startSnapshot("monday"));
+    }
+    try {
+      awaitNoSnapshot();
+    } finally {
+      second.countDown();
+    }
+
+    snapshot("monday", "shop");
+    assertThat(cluster.archive.size()).isEqualTo(4);
+  }
+
+  @Test
+  void aSnapshotFailsIfItsNamespaceIsReplacedMeanwhile() {
+    CountDownLatch second = cluster.holdScanner(ShardCluster.SECOND);
+    Iterator<CreateSnapshotResponse> progress =
+        admin.createSnapshot(
+            CreateSnapshotRequest.newBuilder().setName("monday").setNamespace("shop").build());
+    progress.next();
+    admin.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName("shop").build());
+    create("shop", "clicks");
+    second.countDown();
+
+    assertThatThrownBy(() -> progress.forEachRemaining(response -> {}))
+        .satisfies(e -> assertRefused(e, Code.ABORTED, ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT));
+    awaitNoSnapshot();
+  }
+
+  @Test
+  void theControllerDiscardsASnapshotWhoseCreatorHasDied() {
+    CountDownLatch second = startSnapshot("monday");
+    try {
+      // The record as a previous process of the shard would have left it.
+      cluster
+          .coordination
+          .snapshots()
+          .tamper("monday", stored -> stored.toBuilder().setCreatorIncarnation(42).build());
+
+      cluster.elect(ShardCluster.SECOND);
+
+      awaitNoSnapshot();
+    } finally {
+      second.countDown();
+    }
   }
 
   @Test

@@ -53,6 +53,16 @@ public final class Checkpoint {
     cut = SnapshotWriter.cut(state, maxChunkBytes, parts, this);
   }
 
+  /** See {@link LayerFlush#purge}. To be called before the snapshot is written. */
+  public void purge() {
+    layers.purge();
+  }
+
+  /** See {@link LayerFlush#skippedFiles}. Known after the snapshot was written. */
+  public boolean skippedFiles() {
+    return layers.skippedFiles();
+  }
+
   /** The snapshot, to be written once. */
   public SnapshotCut cut() {
     return cut;
