@@ -108,8 +108,15 @@ final class CommandsTest {
     cluster.includeRanges(1);
 
     Shell.Outcome top = run("top", "--output", "tsv");
-    assertThat(top.exitCode()).isEqualTo(ExitCode.DONE);
-    assertThat(top.err()).contains("only 1 of 2 ranges");
+    assertThat(top.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(top.err())
+        .isEqualTo(
+            "tally: INCOMPLETE: only 1 of 2 ranges are in this result; `tally ranges` shows which have no owner\n");
+    Shell.Outcome table = run("top");
+    assertThat(table.out())
+        .startsWith("INCOMPLETE: only 1 of 2 ranges")
+        .endsWith("still counting, INCOMPLETE, 1 of 2 ranges\n");
+    assertThat(table.err()).isEqualTo(top.err());
 
     Shell.Outcome count = run("count", "lost", "found", "--output", "tsv");
     assertThat(count.exitCode()).isEqualTo(ExitCode.FAILED);

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.Window;
@@ -76,6 +77,20 @@ final class QueryCommandsTest {
             "1,a,6,12,70,3,2,5,1");
     assertThat(run(top + " --output json").out())
         .contains("\"rank\":1,\"score\":12,\"included\":{\"views\":70},\"compared\":{\"rank\":3,");
+  }
+
+  @Test
+  void anIncompleteComparisonFails() {
+    cluster
+        .queries()
+        .respond(
+            "total { count: 5 compared { count: 1 } } compared { label { ranges_total: 2 ranges_included: 1 } }");
+
+    Shell.Outcome total = run("total --window day --compare week --output tsv");
+
+    assertThat(total.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(total.out()).isEqualTo("5\t1\n");
+    assertThat(total.err()).startsWith("tally: INCOMPLETE: only 1 of 2 ranges");
   }
 
   @Test

@@ -44,7 +44,7 @@ final class OpenWindowPlan {
   }
 
   /** The result of a query; empty if it needs a scan. */
-  Optional<QueryResponse> answer(QueryPlan plan, TimedScan time, long nowMillis) {
+  Optional<QueryResponse> answer(QueryPlan plan, TimedScan time) {
     if (time.state() != Resolved.State.OPEN
         || !DirectLookups.isPlain(
             plan.request().toBuilder().clearRankKeys().clearK().clearTies())) {
@@ -58,6 +58,9 @@ final class OpenWindowPlan {
                 plan.metric().getName(),
                 Windows.level(interval.getBucket()).orElseThrow(),
                 interval.getStartMillis()));
+    if (open.coverage().isEmpty()) {
+      return Optional.empty();
+    }
     MergedTopK merged = open.topK();
     OptionalLong total =
         plan.metric().hasDistinct() || plan.metric().hasHeavyHitters()
@@ -73,7 +76,7 @@ final class OpenWindowPlan {
       roots.put(merged, root);
     }
     QueryResponse.Builder response =
-        ResultTree.header(plan, label(time, open, nowMillis)).setTotal(root.row());
+        ResultTree.header(plan, label(time, open)).setTotal(root.row());
     total.ifPresent(response::setTotalCount);
     return Optional.of(response.build());
   }
@@ -93,13 +96,12 @@ final class OpenWindowPlan {
     return root.build();
   }
 
-  private static AnswerLabel label(TimedScan time, OpenRankings.Open open, long nowMillis) {
+  private static AnswerLabel label(TimedScan time, OpenRankings.Open open) {
     Coverage coverage = open.coverage();
     Quality quality = open.topK().ranking().quality();
     AnswerLabel.Builder label =
         time.label().toBuilder()
-            .setAsOfTime(
-                ProtoTimes.timestamp(coverage.isEmpty() ? nowMillis : coverage.asOfMillis()))
+            .setAsOfTime(ProtoTimes.timestamp(coverage.asOfMillis()))
             .setRevision(open.topK().revision())
             .setExact(quality.isExact())
             .setMaxError(quality.maxError())

@@ -216,7 +216,7 @@ public final class Queries {
             time -> {
               sample.of(time.state());
               return openWindows
-                  .answer(plan, time, now)
+                  .answer(plan, time)
                   .map(CompletableFuture::completedFuture)
                   .orElseGet(() -> run.result(time));
             })

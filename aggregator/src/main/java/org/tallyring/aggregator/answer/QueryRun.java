@@ -106,6 +106,7 @@ final class QueryRun {
   }
 
   private ScanResponse whole(ClusterScans.Result result) {
+    requireAnyRange(result);
     if (plan.request().getRequireComplete() && !result.isComplete()) {
       throw incomplete("some ranges are unavailable; retry");
     }
@@ -139,17 +140,19 @@ final class QueryRun {
 
   private PeriodResult result(
       TimedScan time, ClusterScans.Result found, Map<GroupId, List<QueryRow>> keyRows) {
-    ScanResponse response = found.response();
-    if (response.getRangesCount() == 0 && plan.request().getKeysCount() > 0) {
-      throw DirectLookups.noOwner();
+    requireAnyRange(found);
+    return new PeriodResult(time, found.response(), keyRows, found.rangesTotal());
+  }
+
+  /** A result without any range would look like that of an empty metric. */
+  private void requireAnyRange(ClusterScans.Result found) {
+    if (found.response().getRangesCount() == 0) {
+      throw plan.request().getKeysCount() > 0
+          ? DirectLookups.noOwner()
+          : incomplete(
+              "%1$s of %1$s ranges are unavailable, so there is no result. Check that the shards are running."
+                  .formatted(found.rangesTotal()));
     }
-    return new PeriodResult(
-        time,
-        response.getRangesCount() == 0
-            ? response.toBuilder().setAsOfMillis(nowMillis).build()
-            : response,
-        keyRows,
-        found.rangesTotal());
   }
 
   private CompletableFuture<Page> top(TimedScan time) {

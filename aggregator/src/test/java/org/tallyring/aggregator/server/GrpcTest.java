@@ -17,6 +17,8 @@ import io.grpc.reflection.v1.ServerReflectionRequest;
 import io.grpc.reflection.v1.ServerReflectionResponse;
 import io.grpc.stub.StreamObserver;
 import java.io.IOException;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -352,6 +355,46 @@ final class GrpcTest {
                 assertThat(Errors.retryDelayOf(failure)).isPresent();
               });
     }
+  }
+
+  @Test
+  void aResultWithoutAnyRangeIsAnError() {
+    running.shards.count(HOUR, "a", 3);
+    TopKServiceGrpc.TopKServiceBlockingStub rankings =
+        TopKServiceGrpc.newBlockingStub(running.channel);
+    Iterator<WatchTopKResponse> watch = rankings.withDeadlineAfter(LIMIT).watchTopK(all());
+    assertThat(watch.hasNext()).isTrue();
+
+    for (int range = 0; range < 4; range++) {
+      running.shards.move(range, "dead-shard");
+    }
+    running.shards.tellWatchers();
+
+    String message = "4 of 4 ranges are unavailable";
+    assertThatThrownBy(() -> watch.forEachRemaining(result -> {})).hasMessageContaining(message);
+    assertThatThrownBy(() -> top(all())).hasMessageContaining(message);
+    String clicks = "/v1/namespaces/default/metrics/clicks/";
+    HttpClient http = HttpClient.newHttpClient();
+    // Concurrently, because each waits for ranges that might be moving.
+    Stream.of(
+            clicks + "top-k?window=hour",
+            clicks + "top-k/stream",
+            clicks + "total",
+            clicks + "total?last=1h&keys=true",
+            clicks + "ranking",
+            clicks + "series",
+            clicks + "trending",
+            clicks + "cohorts",
+            "/v1/namespaces/default/funnel?steps=clicks,clicks")
+        .map(route -> HttpRequest.newBuilder(running.uri(route)).build())
+        .map(request -> http.sendAsync(request, HttpResponse.BodyHandlers.ofString()))
+        .toList()
+        .forEach(
+            pending -> {
+              HttpResponse<String> response = pending.join();
+              assertThat(response.statusCode()).as("%s", response.uri()).isEqualTo(503);
+              assertThat(response.body()).contains("\"reason\":\"INCOMPLETE\"", message);
+            });
   }
 
   @Test

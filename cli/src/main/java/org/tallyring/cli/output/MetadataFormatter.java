@@ -17,6 +17,8 @@ import org.tallyring.query.text.MetadataFields;
  */
 public final class MetadataFormatter {
 
+  private static final String INCOMPLETE = "INCOMPLETE";
+
   private final AnswerLabel label;
 
   /** A view of a label. */
@@ -64,7 +66,7 @@ public final class MetadataFormatter {
         + asOf()
         + (label.getFinal() ? ", final" : ", still counting")
         + revision
-        + precision()
+        + (lacksRanges() ? ", " + INCOMPLETE : precision())
         + ", "
         + label.getRangesIncluded()
         + " of "
@@ -100,10 +102,15 @@ public final class MetadataFormatter {
     return label.getRangesIncluded() >= label.getRangesTotal();
   }
 
+  /** Whether the keys of some ranges are missing, and not just stale. */
+  public boolean lacksRanges() {
+    return label.getRangesIncluded() + label.getRangesOutdated() < label.getRangesTotal();
+  }
+
   /** What a person should know when the answer is not complete. */
   public String incomplete() {
     // Missing keys are worse than old counts, and are told of first.
-    if (label.getRangesIncluded() + label.getRangesOutdated() >= label.getRangesTotal()) {
+    if (!lacksRanges()) {
       return label.getRangesOutdated()
           + " of "
           + label.getRangesTotal()
@@ -111,7 +118,8 @@ public final class MetadataFormatter {
           + asOf()
           + "; their shards cannot reach ZooKeeper";
     }
-    return "only "
+    return INCOMPLETE
+        + ": only "
         + (label.getRangesIncluded() + label.getRangesOutdated())
         + " of "
         + label.getRangesTotal()

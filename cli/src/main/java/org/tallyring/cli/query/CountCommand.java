@@ -99,7 +99,7 @@ public final class CountCommand extends QueryCommand {
                 printer.printPart(ofKey, query(connection, ofKey), keyed);
               });
       printer.finish();
-      return exitCode;
+      return printer.exitCode() == ExitCode.DONE ? exitCode : printer.exitCode();
     }
     CountPrinter printer = CountPrinter.of(format, console.out(), request);
     Optional<GetCountsRequest> lookup = DirectLookups.counts(request);

@@ -24,6 +24,9 @@ final class EmptyAdvice {
   static Optional<String> of(Result result) {
     QueryRequest request = result.request();
     QueryRow root = result.response().getTotal();
+    if (result.lacksRanges()) {
+      return Optional.empty();
+    }
     if (request.hasTrend()) {
       return root.getRowsCount() == 0 ? Optional.of(nothingRises(request)) : Optional.empty();
     }

@@ -84,7 +84,9 @@ record ParameterHelp(String valueLabel, String description) {
                   + RequestChecks.MAX_BASELINE_HOURS
                   + ". Default: the same hour in up to 4 earlier weeks, or 24 if those have no counts.");
       case "require_complete" ->
-          new ParameterHelp("", "Fail instead of omitting ranges that have no owner.");
+          new ParameterHelp(
+              "",
+              "Print no result if ranges are missing. Default: print the rest, and exit with 1.");
       default -> throw new IllegalArgumentException("the parameter " + parameter + " has no help");
     };
   }

@@ -7,7 +7,6 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -77,8 +76,9 @@ public abstract class QueryCommand implements Callable<Integer> {
 
   /** Runs the query, prints its result and returns the exit code. */
   int run(ServerConnection connection, QueryRequest request) {
-    new ResultPrinter(console, format).print(request, query(connection, request));
-    return ExitCode.DONE;
+    ResultPrinter printer = new ResultPrinter(console, format);
+    printer.print(request, query(connection, request));
+    return printer.exitCode();
   }
 
   QueryResponse query(ServerConnection connection, QueryRequest request) {

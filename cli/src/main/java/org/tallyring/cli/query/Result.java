@@ -2,9 +2,12 @@ package org.tallyring.cli.query;
 
 import java.math.BigDecimal;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.tallyring.cli.output.MetadataFormatter;
 import org.tallyring.proto.criterion.CriterionText;
 import org.tallyring.proto.namespace.Decimals;
@@ -27,6 +30,17 @@ record Result(QueryRequest request, QueryResponse response) {
 
   MetadataFormatter metadata() {
     return new MetadataFormatter(response.getLabel());
+  }
+
+  /** The metadata of the time that lacks ranges, or else has stale ones; empty if neither does. */
+  Optional<MetadataFormatter> gaps() {
+    return Stream.of(metadata(), new MetadataFormatter(response.getCompared().getLabel()))
+        .filter(time -> !time.isComplete())
+        .max(Comparator.comparing(MetadataFormatter::lacksRanges));
+  }
+
+  boolean lacksRanges() {
+    return gaps().filter(MetadataFormatter::lacksRanges).isPresent();
   }
 
   ResultTable table() {

@@ -9,6 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.output.Console;
 import org.tallyring.cli.output.JsonLine;
+import org.tallyring.console.failure.ExitCode;
 import org.tallyring.console.terminal.TerminalText;
 import org.tallyring.proto.v1.Dimension;
 import org.tallyring.proto.v1.QueryRequest;
@@ -33,6 +34,7 @@ public final class ResultPrinter {
 
   private @Nullable String advice;
   private boolean foundAnything;
+  private boolean lacksRanges;
 
   /** A printer of tables. */
   public ResultPrinter(Console console) {
@@ -104,32 +106,27 @@ public final class ResultPrinter {
   private void addNotes(Result result) {
     QueryRequest request = result.request();
     QueryResponse response = result.response();
-    if (!result.metadata().isComplete()) {
-      // Released tables of rankings and breakdowns end with this line; the others have a note.
-      boolean inTable =
-          !request.hasTrend()
-              && !result.isRank()
-              && (response.getDimensionsCount() > 0
-                  || (request.getWhereCount() > 0 && !result.isCompared()));
-      addLine(result.metadata().incomplete(), inTable);
-    }
+    result.gaps().ifPresent(gaps -> notes.add(gaps.incomplete()));
+    lacksRanges |= result.lacksRanges();
     notes.addAll(response.getNotesList());
     if (request.getFunnelCount() > 0
         && (format == ResultFormat.TSV || format == ResultFormat.CSV)) {
       notes.add(ActivityTables.resolution(result));
     }
     if (!response.getNextPageToken().isEmpty() && format != ResultFormat.JSON) {
-      addLine("next page: --page-token " + response.getNextPageToken(), /* inTable= */ true);
+      String nextPage = "next page: --page-token " + response.getNextPageToken();
+      if (format == ResultFormat.TABLE) {
+        console.out().println(nextPage);
+      } else {
+        notes.add(nextPage);
+      }
     }
     EmptyAdvice.of(result).ifPresentOrElse(text -> advice = text, () -> foundAnything = true);
   }
 
-  private void addLine(String line, boolean inTable) {
-    if (inTable && format == ResultFormat.TABLE) {
-      console.out().println(line);
-    } else {
-      notes.add(line);
-    }
+  /** A script that reads TSV or CSV has no other way to notice a partial result. */
+  int exitCode() {
+    return lacksRanges ? ExitCode.FAILED : ExitCode.DONE;
   }
 
   /**

@@ -27,6 +27,7 @@ final class ResultReport {
   }
 
   void print(PrintWriter out) {
+    result.gaps().ifPresent(gaps -> out.println(gaps.incomplete()));
     out.println(TerminalText.of(title()));
     if (request.getCohorts()) {
       ActivityTables.cohorts(result).print(out);

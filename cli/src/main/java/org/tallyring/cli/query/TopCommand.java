@@ -2,7 +2,6 @@ package org.tallyring.cli.query;
 
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.connection.ServerConnection;
-import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -62,6 +61,6 @@ public final class TopCommand extends QueryCommand {
           },
           failure -> console.note(String.valueOf(failure.getMessage())));
     }
-    return ExitCode.DONE;
+    return printer.exitCode();
   }
 }

@@ -42,8 +42,9 @@ final class MetadataFormatterTest {
 
   @Test
   void outdatedRangesDoNotHideMissingOnes() {
-    assertThat(incomplete(40, 0)).startsWith("only 40 of 64 ranges are in this result");
-    assertThat(incomplete(40, 20)).startsWith("only 60 of 64 ranges are in this result");
+    assertThat(incomplete(40, 0)).startsWith("INCOMPLETE: only 40 of 64 ranges are in this result");
+    assertThat(incomplete(40, 20))
+        .startsWith("INCOMPLETE: only 60 of 64 ranges are in this result");
     assertThat(incomplete(40, 24)).startsWith("24 of 64 ranges in this result are stale");
   }
 

@@ -30,6 +30,7 @@ import org.tallyring.proto.v1.KeyCount;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.window.Intervals;
 import org.tallyring.proto.window.Selections;
+import org.tallyring.query.plan.DirectLookups;
 import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.PeerChannels;
@@ -230,6 +231,9 @@ final class CountsReader {
     if (request.getRequireComplete() && revisions.size() < label.getRangesTotal()) {
       throw incomplete(revisions.size(), label.getRangesTotal());
     }
+    if (revisions.isEmpty()) {
+      throw DirectLookups.noOwner();
+    }
     Map<ByteString, Long> counts = new HashMap<>();
     for (KeyCount count : found.getCountsList()) {
       counts.put(count.getKey(), count.getCount());
@@ -251,7 +255,7 @@ final class CountsReader {
     return response.build();
   }
 
-  private static RuntimeException incomplete(int answered, int total) {
+  static RuntimeException incomplete(int answered, int total) {
     return Errors.retryable(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_INCOMPLETE,

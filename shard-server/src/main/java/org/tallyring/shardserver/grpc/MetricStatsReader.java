@@ -63,11 +63,20 @@ final class MetricStatsReader {
                 return sum(namespace, local(namespace));
               }
               AtomicBoolean unheard = new AtomicBoolean();
-              return wholeAnswers.ask(
-                  () -> ofAllShards(namespace, unheard),
-                  // A range that has moved meanwhile may be in it twice.
-                  found -> unheard.get() || found.getRangesIncluded() == found.getRangesTotal());
+              return wholeAnswers
+                  .<GetMetricStatsResponse>ask(
+                      () -> ofAllShards(namespace, unheard),
+                      // A range that has moved meanwhile may be in it twice.
+                      found -> unheard.get() || found.getRangesIncluded() == found.getRangesTotal())
+                  .thenApply(MetricStatsReader::requireAnyRange);
             });
+  }
+
+  private static GetMetricStatsResponse requireAnyRange(GetMetricStatsResponse stats) {
+    if (stats.getRangesIncluded() == 0) {
+      throw CountsReader.incomplete(0, stats.getRangesTotal());
+    }
+    return stats;
   }
 
   private List<CompletableFuture<GetMetricStatsResponse>> local(NamespaceDefinition namespace) {

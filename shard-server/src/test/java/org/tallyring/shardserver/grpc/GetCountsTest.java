@@ -15,6 +15,7 @@ import io.grpc.Status.Code;
 import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Future;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -176,6 +177,22 @@ final class GetCountsTest {
             ErrorReason.ERROR_REASON_INCOMPLETE,
             () -> counters.getCounts(request.setRequireComplete(true).build()));
     assertThat(Errors.retryDelayOf(failure)).isPresent();
+  }
+
+  @Test
+  void aResultWithoutAnyRangeIsAnError() {
+    refusal(
+        Code.UNAVAILABLE,
+        ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,
+        () -> counters.getCounts(request(Window.WINDOW_ALL, key(UNOWNED)).build()));
+
+    IntStream.range(0, UNOWNED).forEach(cluster::abandon);
+    refusal(
+        Code.UNAVAILABLE,
+        ErrorReason.ERROR_REASON_INCOMPLETE,
+        () ->
+            AdminServiceGrpc.newBlockingStub(cluster.channel(FIRST))
+                .getMetricStats(GetMetricStatsRequest.getDefaultInstance()));
   }
 
   @Test

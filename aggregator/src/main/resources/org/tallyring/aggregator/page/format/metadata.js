@@ -3,7 +3,12 @@
 import { count, percent } from "./numbers.js";
 import { formatInterval, formatTime } from "./times.js";
 
+const missingRanges = ({ ranges_total: total, ranges_included: included, ranges_outdated: outdated = 0 }) => total - included - outdated;
+
 function accuracy(response) {
+  if (missingRanges(response) > 0) {
+    return "incomplete";
+  }
   if (response.exact) {
     return "exact";
   }
@@ -23,11 +28,15 @@ export function describeResponse(response, zone) {
   ].filter(Boolean).join(" · ");
 }
 
+/** The metadata of the selected or the compared time, if it lacks ranges. */
+export const findIncomplete = (response) => [response, response?.compared].find((time) => time && missingRanges(time) > 0);
+
 /** Why a response is incomplete or stale; empty if it is neither. */
-export function describeGaps({ ranges_total: total, ranges_included: included, ranges_outdated: outdated = 0 }) {
-  const missing = total - included - outdated;
-  if (missing > 0) {
-    return `Incomplete: ${missing} of ${total} ranges are unavailable, so their keys are missing.`;
+export function describeGaps(response) {
+  const { ranges_total: total, ranges_outdated: outdated = 0 } = response;
+  const incomplete = findIncomplete(response);
+  if (incomplete) {
+    return `Incomplete: ${missingRanges(incomplete)} of ${incomplete.ranges_total} ranges are unavailable, so their keys are missing.`;
   }
   return outdated > 0 ? `Stale: the shards of ${outdated} of ${total} ranges are disconnected from ZooKeeper.` : "";
 }

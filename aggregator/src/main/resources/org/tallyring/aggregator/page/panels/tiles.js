@@ -3,6 +3,7 @@
 import { ignoring } from "../api/http.js";
 import { holdsEveryKey, isApproximate } from "../api/namespaces.js";
 import { MAX_INCLUDED } from "../api/query.js";
+import { findIncomplete } from "../format/metadata.js";
 import { count } from "../format/numbers.js";
 import { formatInterval } from "../format/times.js";
 import { filterName, filtersFor } from "../state/filters.js";
@@ -50,7 +51,8 @@ async function load(view) {
     batches.push(loadRetained(view, names.splice(0, 1 + MAX_INCLUDED)));
   }
   const results = (await Promise.all(batches)).flat();
-  return { response: results[0]?.response, totals: new Map(results.flatMap(({ totals }) => totals)) };
+  const responses = results.map(({ response }) => response);
+  return { response: responses.find(findIncomplete) ?? responses[0], totals: new Map(results.flatMap(({ totals }) => totals)) };
 }
 
 function footnote(metric, figures, view) {

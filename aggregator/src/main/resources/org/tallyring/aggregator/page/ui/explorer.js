@@ -4,7 +4,7 @@
 // cost allows.
 
 import { CACHE_MILLIS } from "../api/query.js";
-import { describeGaps, describeResponse } from "../format/metadata.js";
+import { describeGaps, describeResponse, findIncomplete } from "../format/metadata.js";
 import { formatTime } from "../format/times.js";
 import { onStateChange } from "../state/url-state.js";
 import { resolveView } from "../state/view.js";
@@ -20,10 +20,13 @@ const fingerprint = ({ probed }) => JSON.stringify([probed.total_count, probed.i
 
 /** Returns the response that the freshness line describes. */
 function renderStatus(view, panels, failure) {
-  const response = panels.map((panel) => panel.response).find(Boolean) ?? view.probed;
+  const responses = [...panels.map((panel) => panel.response).filter(Boolean), view.probed];
+  // A panel's scan can lack ranges that the probe has, and the reverse.
+  const incomplete = responses.find(findIncomplete);
+  const [response] = responses;
   const asOf = response.as_of && formatTime(response.as_of, view.zone, "seconds");
-  const problem = failure ? `${failure.message} The numbers below may be stale. Retrying…` : describeGaps(view.probed);
-  showWarning(problem);
+  const problem = failure ? `${failure.message} The numbers below may be stale. Retrying…` : describeGaps(incomplete ?? view.probed);
+  showWarning(problem, Boolean(failure || incomplete));
   patch(byId("freshness"),
     element("span", { class: problem ? "dot broken" : response.final ? "dot" : "dot live" }),
     describeResponse(response, view.zone),
@@ -74,7 +77,7 @@ export function explore({ panels, onView, adaptState, defaultDays = 30 }) {
   async function show(signal) {
     const context = await loadContext(signal);
     const view = await resolveView({ ...context, state: adaptState(context.state) }, defaultDays, signal);
-    showWarning(describeGaps(view.probed));
+    showWarning(describeGaps(view.probed), Boolean(findIncomplete(view.probed)));
     renderToolbar(view);
     onView(view);
     await Promise.all(panels.map((panel) => panel.show(view)));
@@ -96,7 +99,7 @@ export function explore({ panels, onView, adaptState, defaultDays = 30 }) {
         if (signal.aborted) {
           return;
         }
-        showWarning(failure.message);
+        showWarning(failure.message, true);
         patch(byId("freshness"));
         panels.forEach((panel) => panel.hide());
         main.ariaBusy = "false";

@@ -1,6 +1,6 @@
 // Loads and refreshes one section of a page.
 
-import { describeGaps } from "../format/metadata.js";
+import { describeGaps, findIncomplete } from "../format/metadata.js";
 import { byId, element, patch } from "./dom.js";
 
 /** A panel pauses this many times as long as its queries took, which bounds its load. */
@@ -89,6 +89,7 @@ export class Panel {
     this.#section.classList.remove("loading");
     // After a failed refresh the earlier result stays. That of another view would be wrong.
     this.#section.classList.toggle("failed", !data);
+    this.#section.classList.toggle("incomplete", Boolean(findIncomplete(data?.response)));
     // With an earlier result on screen, the page's banner reports a lost connection.
     const isReported = failure?.status === 0 && data;
     patch(this.#message, isReported ? "" : failure?.message ?? (data.response && describeGaps(data.response)));

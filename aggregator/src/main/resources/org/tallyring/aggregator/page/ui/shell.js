@@ -23,7 +23,10 @@ function renderNavigation(namespace, namespaceOfUsers = namespace) {
 }
 
 /** Shows a problem of the whole page; an empty message hides the banner. */
-export const showWarning = (message) => patch(byId("warning"), message);
+export function showWarning(message, isSevere = false) {
+  byId("warning").classList.toggle("severe", isSevere);
+  patch(byId("warning"), message);
+}
 
 export function renderHeader() {
   renderNavigation();
