@@ -94,6 +94,18 @@ final class QueryCommandsTest {
   }
 
   @Test
+  void zerosFailOnAServerThatIgnoresThem() {
+    Shell.Outcome ignored = run("top --zeros");
+    assertThat(ignored.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(ignored.out()).isEmpty();
+
+    cluster.queries().respond("zeros: true total { count: 0 keys: 1 }");
+    Shell.Outcome total = run("total --zeros --keys --where clicks=0 --output tsv");
+    assertThat(total.out()).isEqualTo("0\t1\n");
+    assertThat(total.err()).isEmpty();
+  }
+
+  @Test
   void anExpiredComparisonAddsNoColumns() {
     run("record a");
 
@@ -292,14 +304,14 @@ final class QueryCommandsTest {
         .respond(
             """
         dimensions { kind: KIND_FUNNEL_STEP } label { bucket: WINDOW_HOUR }
-        total { count: 8 rows { value: "clicks" count: 8 } rows { value: "buys" count: 2 } }
+        total { count: 8 rows { value: "clicks" count: 8 uncertain: 0 } rows { value: "buys" count: 2 uncertain: 1 } }
         """);
 
     assertThat(run("funnel clicks,buys").outLines())
         .containsSequence(
-            "STEP    USERS  OF FIRST  OF PREVIOUS",
-            "clicks      8  100.0 %",
-            "buys        2  25.0 %    25.0 %",
+            "STEP    USERS  OF FIRST  OF PREVIOUS  UNCERTAIN",
+            "clicks      8  100.0 %                        0",
+            "buys        2  25.0 %    25.0 %               1",
             "resolution: hour; steps in the same bucket count as in order");
     Shell.Outcome tsv = run("funnel --steps clicks,buys --output tsv");
     assertThat(tsv.out()).isEqualTo("clicks\t8\nbuys\t2\n");

@@ -53,7 +53,10 @@ public final class Query {
     return with(of(metric).step(step).request.toBuilder().setCohorts(true));
   }
 
-  /** The number of keys that were active in 2 to 8 metrics, in this order. */
+  /**
+   * The number of keys that were active in 2 to 8 metrics, in this order. A metric may be repeated;
+   * each of its steps then needs a count of 1.
+   */
   public static Query funnel(String... metrics) {
     Refusals.refuse(
         ErrorReason.ERROR_REASON_BAD_PARAMETER,
@@ -68,7 +71,8 @@ public final class Query {
 
   /**
    * Adds filters, which must all hold: {@code country!=DE}, {@code country in (DE,FR)}, {@code
-   * purchases>=10}. For a value from user input, use {@link #whereIn}.
+   * purchases>=10}, or with a comparison {@code compared.purchases>0}. For a value from user input,
+   * use {@link #whereIn}.
    */
   public Query where(String... filters) {
     QueryRequest.Builder next = request.toBuilder();
@@ -159,6 +163,14 @@ public final class Query {
   /** Adds the number of matching keys to each group. */
   public Query countKeys() {
     return with(request.toBuilder().setCountKeys(true));
+  }
+
+  /**
+   * Also ranks and counts the keys whose count or weighted sum is 0: all keys of the namespace that
+   * pass the filters.
+   */
+  public Query zeros() {
+    return with(request.toBuilder().setZeros(true));
   }
 
   /** Adds the values of an earlier time to each row. */

@@ -2,6 +2,7 @@ package org.tallyring.client;
 
 import java.time.Duration;
 import java.util.Optional;
+import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -34,6 +35,11 @@ final class QueryCalls {
   }
 
   private QueryResult result(QueryResponse response) {
+    if (request.getZeros() && !response.getZeros()) {
+      throw TallyringException.definite(
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          "the server is too old for Query.zeros(). Upgrade its aggregators");
+    }
     return new QueryResult(response, request.getIncludeList());
   }
 }

@@ -160,6 +160,14 @@ public final class QueryResult {
       return row.hasKeys() ? OptionalLong.of(row.getKeys()) : OptionalLong.empty();
     }
 
+    /**
+     * For a funnel step, the part of {@link #count} that reached it only if steps within one bucket
+     * were in order. Empty for other rows, and from a server that does not report it.
+     */
+    public OptionalLong uncertain() {
+      return row.hasUncertain() ? OptionalLong.of(row.getUncertain()) : OptionalLong.empty();
+    }
+
     /** The count over the baseline of a trend. */
     public OptionalLong baselineCount() {
       return row.hasBaselineCount()

@@ -110,7 +110,14 @@ final class Watch<R, A> {
             backoff.reset();
             withoutService = 0;
           });
-      Optional<A> result = subscription.reading().apply(response);
+      Optional<A> result;
+      try {
+        result = subscription.reading().apply(response);
+      } catch (TallyringException unusable) {
+        ended.completeExceptionally(unusable);
+        close();
+        return;
+      }
       // If one is there already its callback is, too, and takes this one.
       if (result.isPresent() && newest.getAndSet(result.get()) == null) {
         callbacks.execute(Watch.this::tell);

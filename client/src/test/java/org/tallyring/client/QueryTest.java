@@ -46,6 +46,7 @@ final class QueryTest {
                 .include("buys")
                 .score("2*buys")
                 .countKeys()
+                .zeros()
                 .compare(EarlierTime.WEEK)
                 .k(3)
                 .ascending()

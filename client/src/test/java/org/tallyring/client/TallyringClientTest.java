@@ -102,6 +102,11 @@ final class TallyringClientTest {
       assertThat(first.join().total().count()).isEqualTo(1);
       watch.close();
       assertThat(watch.ended()).isCompleted();
+
+      // The fake ignores zeros, as a server of an earlier release does.
+      assertThatThrownBy(() -> client.query(query.zeros())).hasMessageContaining("too old");
+      assertThatThrownBy(client.watch(query.zeros(), result -> {}).ended()::join)
+          .hasMessageContaining("too old");
     }
   }
 

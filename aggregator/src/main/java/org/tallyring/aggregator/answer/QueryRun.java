@@ -15,7 +15,6 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.tallyring.aggregator.collect.ClusterScans;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.GroupId;
@@ -24,6 +23,7 @@ import org.tallyring.proto.internal.v1.PageCursor;
 import org.tallyring.proto.internal.v1.Probe;
 import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.ScanRequest;
 import org.tallyring.proto.internal.v1.ScanResponse;
 import org.tallyring.proto.limit.Limits;
@@ -127,7 +127,11 @@ final class QueryRun {
     CompletableFuture<PeriodResult> before =
         subject.isEmpty()
             ? leaders(earlier)
-                .thenCombine(present, (leaders, page) -> withKeysOf(leaders, page.result()))
+                .thenCombine(
+                    present,
+                    (leaders, page) ->
+                        withKeysOf(leaders, page.result())
+                            .thenCompose(ranked -> withUnrankedKeysOf(ranked, page.result())))
                 .thenCompose(Function.identity())
             : rank(earlier, 0);
     return present.thenCombine(
@@ -135,7 +139,22 @@ final class QueryRun {
   }
 
   private CompletableFuture<ClusterScans.Result> scan(TimedScan time, ScanRequest.Builder request) {
-    return scans.run(plan, request, time.endMillis(), nowMillis, abandoned);
+    // New keys change the zeros of a final window too.
+    long endMillis = time.scan().getZeros() ? Long.MAX_VALUE : time.endMillis();
+    return scans
+        .run(plan, request, endMillis, nowMillis, abandoned)
+        .thenApply(this::requireVersion);
+  }
+
+  private ClusterScans.Result requireVersion(ClusterScans.Result found) {
+    ScanResponse response = found.response();
+    if (response.getRangesCount() > 0 && response.getVersion() < plan.scan().getMinVersion()) {
+      throw Errors.of(
+          Status.Code.FAILED_PRECONDITION,
+          ErrorReason.ERROR_REASON_UPGRADE_REQUIRED,
+          "a shard is too old for zeros and for conditions on the compared time. Upgrade all shards");
+    }
+    return found;
   }
 
   private PeriodResult result(
@@ -297,16 +316,10 @@ final class QueryRun {
                   : positions(time, probes, 0)
                       .thenApply(
                           found -> {
-                            Map<GroupId, List<QueryRow>> rows = new HashMap<>(leaders.keyRows());
-                            KeyRows.located(plan, probes, found.response())
-                                .forEach(
-                                    (group, more) ->
-                                        rows.merge(
-                                            group,
-                                            more,
-                                            (top, rest) ->
-                                                Stream.concat(top.stream(), rest.stream())
-                                                    .toList()));
+                            Map<GroupId, List<QueryRow>> rows =
+                                KeyRows.concat(
+                                    leaders.keyRows(),
+                                    KeyRows.located(plan, probes, found.response()));
                             return found.response().getRangesCount()
                                     < leaders.scan().getRangesCount()
                                 ? result(time, found, rows)
@@ -314,6 +327,36 @@ final class QueryRun {
                                     time, leaders.scan(), rows, leaders.rangesTotal());
                           });
             });
+  }
+
+  /**
+   * With zeros, adds the earlier counts of present keys that failed the conditions then. They would
+   * otherwise show 0, like the keys that had no count.
+   */
+  private CompletableFuture<PeriodResult> withUnrankedKeysOf(
+      PeriodResult earlier, PeriodResult present) {
+    ScanPlan scan = earlier.time().scan();
+    if (!scan.getZeros() || scan.getConditionsCount() == 0) {
+      return CompletableFuture.completedFuture(earlier);
+    }
+    List<ByteString> keys =
+        present.keyRows().values().stream()
+            .flatMap(List::stream)
+            .map(QueryRow::getKey)
+            .distinct()
+            .toList();
+    if (keys.isEmpty()) {
+      return CompletableFuture.completedFuture(earlier);
+    }
+    TimedScan time = earlier.time();
+    return lookUp(time.withScan(scan.toBuilder().clearConditions().build(), time.endMillis()), keys)
+        .thenApply(
+            lookup ->
+                new PeriodResult(
+                    time,
+                    earlier.scan(),
+                    KeyRows.concat(earlier.keyRows(), KeyRows.unranked(plan, lookup)),
+                    earlier.rangesTotal()));
   }
 
   /**

@@ -197,7 +197,7 @@ final class FakeRange {
     return new RangeCounts() {
       @Override
       public RangeKeys keys() {
-        return RangeKeys.of(visible);
+        return RangeKeys.of(visible, slot -> keys.contains(visible.get(slot)));
       }
 
       @Override

@@ -137,6 +137,9 @@ public final class FakeShards {
   /** Whether probes get no response either. */
   public volatile boolean holdsProbes;
 
+  /** The shard that responds to scans without a version, as those of earlier releases do. */
+  public volatile String outdatedShard = "";
+
   /** How many scans without a response were cancelled. */
   public final AtomicLong scansCancelled = new AtomicLong();
 
@@ -371,7 +374,9 @@ public final class FakeShards {
         if (withoutSession) {
           throw outOfTouch();
         }
-        call.onNext(scan(request));
+        ScanResponse response = scan(request);
+        call.onNext(
+            shardId.equals(outdatedShard) ? response.toBuilder().clearVersion().build() : response);
         call.onCompleted();
       } catch (StatusRuntimeException rejected) {
         call.onError(rejected);

@@ -50,6 +50,8 @@ import org.tallyring.proto.v1.GetTopologyRequest;
 import org.tallyring.proto.v1.JournalPosition;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
+import org.tallyring.proto.v1.QueryRequest;
+import org.tallyring.proto.v1.QueryServiceGrpc;
 import org.tallyring.proto.v1.ReadLogRequest;
 import org.tallyring.proto.v1.ReadLogResponse;
 import org.tallyring.proto.v1.RecordBatch;
@@ -395,6 +397,19 @@ final class GrpcTest {
               assertThat(response.statusCode()).as("%s", response.uri()).isEqualTo(503);
               assertThat(response.body()).contains("\"reason\":\"INCOMPLETE\"", message);
             });
+  }
+
+  @Test
+  void zerosFailWhileAShardIgnoresThem() {
+    running.shards.outdatedShard = "shard-2";
+    QueryServiceGrpc.QueryServiceBlockingStub queries =
+        QueryServiceGrpc.newBlockingStub(running.channel);
+    QueryRequest.Builder keys = QueryRequest.newBuilder().setCountKeys(true);
+
+    assertThat(queries.query(keys.build()).getLabel().getRangesIncluded()).isEqualTo(4);
+    assertThatThrownBy(() -> queries.query(keys.setZeros(true).build()))
+        .extracting(Errors::reasonOf)
+        .isEqualTo(ErrorReason.ERROR_REASON_UPGRADE_REQUIRED);
   }
 
   @Test

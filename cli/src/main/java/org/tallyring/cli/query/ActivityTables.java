@@ -42,14 +42,15 @@ final class ActivityTables {
   /** One row per step, with its conversion rates. */
   static TextTable funnel(Result result) {
     QueryRow root = result.response().getTotal();
-    TextTable table = new TextTable("STEP", "USERS", "OF FIRST", "OF PREVIOUS");
+    TextTable table = new TextTable("STEP", "USERS", "OF FIRST", "OF PREVIOUS", "UNCERTAIN");
     long previous = 0;
     for (QueryRow step : root.getRowsList()) {
       table.add(
           step.getValue(),
           step.getCount(),
           Result.share(step.getCount(), root.getCount()),
-          Result.share(step.getCount(), previous));
+          Result.share(step.getCount(), previous),
+          step.hasUncertain() ? step.getUncertain() : "");
       previous = step.getCount();
     }
     return table;

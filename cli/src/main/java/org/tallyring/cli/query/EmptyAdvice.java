@@ -31,7 +31,7 @@ final class EmptyAdvice {
       return root.getRowsCount() == 0 ? Optional.of(nothingRises(request)) : Optional.empty();
     }
     boolean ranksKeys = result.has(Dimension.Kind.KIND_KEY) && request.getRankOf().isEmpty();
-    if (ranksKeys ? !result.leaves().isEmpty() : root.getCount() != 0) {
+    if (ranksKeys ? !result.leaves().isEmpty() : (root.getCount() != 0 || root.getKeys() > 0)) {
       return Optional.empty();
     }
     Optional<String> filters =

@@ -15,7 +15,7 @@ import picocli.CommandLine.Parameters;
     name = "funnel",
     description = {
       "Shows how many users were active in several metrics, in order.",
-      "The namespace must be keyed by user. Steps in the same bucket count as in order; the result states the resolution."
+      "The namespace must be keyed by user. Steps in the same bucket count as in order; UNCERTAIN is the number of users that this affects."
     },
     footer = {
       "",
@@ -28,7 +28,8 @@ public final class FunnelCommand extends QueryCommand {
   @Parameters(
       paramLabel = "METRICS",
       arity = "0..1",
-      description = "The steps: 2 to 8 metrics, comma-separated.")
+      description =
+          "The steps: 2 to 8 metrics, comma-separated. Each repetition of a metric needs one more count.")
   private @Nullable String steps;
 
   public FunnelCommand(Console console) {

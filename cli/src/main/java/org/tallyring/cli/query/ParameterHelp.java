@@ -29,7 +29,11 @@ record ParameterHelp(String valueLabel, String description) {
       case "where" ->
           new ParameterHelp(
               "FILTER",
-              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=. Repeatable; all must hold.");
+              "Filter by a label: country=DE, country!=DE, 'country in (DE,FR)'; none means no value. Or by a key's count of a metric: 'purchases>=10', also <=, >, <, = and !=."
+                  + (form.parameters().contains("compare") && form != QueryForm.SERIES
+                      ? " With --compare, also by its earlier count: 'compared.purchases>0'."
+                      : "")
+                  + " Repeatable; all must hold.");
       case "prefix" -> new ParameterHelp("TEXT", "Read only keys that start with this string.");
       case "contains" -> new ParameterHelp("TEXT", "Read only keys that contain this string.");
       case "filter_scope" ->
@@ -48,6 +52,10 @@ record ParameterHelp(String valueLabel, String description) {
               "TERMS",
               "Compute and rank by a weighted sum, 0.1*views+10*purchases, or a ratio, purchases/views. Keys with a denominator of 0 are not ranked.");
       case "keys" -> new ParameterHelp("", "Add the number of matching keys.");
+      case "zeros" ->
+          new ParameterHelp(
+              "",
+              "Also rank and count keys whose count is 0: all keys of the namespace that pass the filters.");
       case "compare" -> new ParameterHelp("WITH", compare(form));
       case "k" -> new ParameterHelp("K", k(form));
       case "order" ->

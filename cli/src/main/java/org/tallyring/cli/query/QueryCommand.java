@@ -7,6 +7,7 @@ import org.tallyring.cli.option.NamespaceOption;
 import org.tallyring.cli.option.ServerOption;
 import org.tallyring.cli.output.Console;
 import org.tallyring.console.connection.ServerConnection;
+import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryServiceGrpc;
@@ -82,7 +83,17 @@ public abstract class QueryCommand implements Callable<Integer> {
   }
 
   QueryResponse query(ServerConnection connection, QueryRequest request) {
-    return connection.call(
-        QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request));
+    return requireZeros(
+        request,
+        connection.call(
+            QueryServiceGrpc.newBlockingStub(connection.channel()), stub -> stub.query(request)));
+  }
+
+  /** Fails if the server has ignored {@code --zeros}. */
+  static QueryResponse requireZeros(QueryRequest request, QueryResponse response) {
+    if (request.getZeros() && !response.getZeros()) {
+      throw CliException.failed("the server is too old for --zeros. Upgrade its aggregators");
+    }
+    return response;
   }
 }

@@ -25,6 +25,8 @@ import picocli.CommandLine.Option;
       "  tally top --metric views --include clicks,purchases --where 'purchases>=10'",
       "  tally top --score 0.1*views+1*clicks+10*purchases",
       "  tally top --score purchases/views --where 'views>=100' --order asc",
+      "  tally top --metric stock --where 'stock<=3' --order asc --zeros",
+      "  tally top --metric sales --window month --compare previous --where 'sales=0,compared.sales>0' --zeros",
       "  tally top --metric views --where country=DE",
       "  tally top --metric views --by country",
       "  tally top --metric views --by country,key -k 3",
@@ -55,7 +57,7 @@ public final class TopCommand extends QueryCommand {
             if (message.getUnchanged()) {
               newest.setLabel(message.getLabel());
             } else {
-              newest.clear().mergeFrom(message);
+              newest.clear().mergeFrom(requireZeros(request, message));
             }
             printer.redraw(request, newest.build());
           },

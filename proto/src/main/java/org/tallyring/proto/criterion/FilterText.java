@@ -19,7 +19,10 @@ import org.tallyring.topology.name.LabelRules;
  */
 public final class FilterText {
 
-  private static final String NAME = "([a-z0-9][a-z0-9_-]*)";
+  /** Before the name of a metric, it selects the count in the compared time. */
+  public static final String COMPARED = "compared.";
+
+  private static final String NAME = "((?:" + Pattern.quote(COMPARED) + ")?[a-z0-9][a-z0-9_-]*)";
 
   private static final Map<String, Filter.Operator> SIGNS =
       Map.of(

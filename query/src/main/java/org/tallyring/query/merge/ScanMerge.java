@@ -59,6 +59,10 @@ public final class ScanMerge {
             merged.getRangesCount() == 0
                 ? part.getAsOfMillis()
                 : Math.min(merged.getAsOfMillis(), part.getAsOfMillis()))
+        .setVersion(
+            merged.getRangesCount() == 0
+                ? part.getVersion()
+                : Math.min(merged.getVersion(), part.getVersion()))
         .addAllRanges(part.getRangesList())
         .setRevision(merged.getRevision() + part.getRevision())
         .setQuality(Qualities.worse(merged.getQuality(), part.getQuality()))

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.criterion.FilterText;
@@ -28,6 +29,8 @@ import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.ScoreTerm;
 import org.tallyring.proto.v1.Ties;
 import org.tallyring.proto.v1.Window;
+import org.tallyring.query.scan.CountConditions;
+import org.tallyring.query.scan.Scan;
 import org.tallyring.topology.name.NameRules;
 
 /** Checks a query against its namespace, and decides which counts shards read for it. */
@@ -84,12 +87,8 @@ public final class QueryValidator {
         request.getIncludeList().stream().map(name -> index("include", name)).toList();
     score();
     scan.setOutputs(scan.getColumnsCount());
-    conditions.forEach(
-        filter ->
-            scan.addConditions(
-                Condition.newBuilder()
-                    .setColumn(index("where", filter.getName()))
-                    .setFilter(ScaledOptions.condition(filter, read("where", filter.getName())))));
+    conditions.forEach(this::addCondition);
+    zeros();
     scan.addAllKeys(new LinkedHashSet<>(request.getKeysList()))
         .setPrefix(request.getPrefix())
         .setContains(request.getContains())
@@ -144,6 +143,7 @@ public final class QueryValidator {
       throw QueryErrors.invalid("where", FilterText.format(filter), "=, != or in, for a label");
     }
     if (find(name).isPresent()
+        || name.startsWith(FilterText.COMPARED)
         || FilterText.isOrdering(filter.getOperator())
         || (numeric && !isLabel && request.getRankKeys())) {
       if (!filter.getValuesList().stream().allMatch(FilterText::isNumber)) {
@@ -233,6 +233,60 @@ public final class QueryValidator {
     }
   }
 
+  private void addCondition(Filter filter) {
+    boolean ofEarlier = filter.getName().startsWith(FilterText.COMPARED);
+    String name = filter.getName().substring(ofEarlier ? FilterText.COMPARED.length() : 0);
+    ScanColumn.Builder column = column("where", name).toBuilder();
+    if (ofEarlier) {
+      if (!RequestChecks.isCompared(request)) {
+        throw QueryErrors.invalid("where", FilterText.format(filter), "only together with compare");
+      }
+      if (cycle != null || request.getStep() != Window.WINDOW_UNSPECIFIED) {
+        throw QueryErrors.conflict("where=" + FilterText.format(filter), "a grouping by time");
+      }
+      column.setBaseline(Period.getDefaultInstance());
+      scan.setMinVersion(Scan.VERSION);
+    }
+    int index = index(column.build());
+    scan.addConditions(
+        Condition.newBuilder()
+            .setColumn(index)
+            .setFilter(ScaledOptions.condition(filter, read("where", name))));
+  }
+
+  private void zeros() {
+    // A ratio of 0 is always ranked, and no growth of 0 is.
+    boolean applies =
+        (scan.getRankKeys() || request.getCountKeys())
+            && !request.hasRatio()
+            && !request.hasTrend();
+    if (!request.getZeros()) {
+      if (applies && conditionsAdmitZero()) {
+        note(
+            "keys whose "
+                + (scan.hasScoring() ? "score" : "count")
+                + " is 0 are omitted even if they meet the conditions; zeros=true (--zeros) includes them");
+      }
+    } else if (!scan.getBy().isEmpty()) {
+      // A range would have to list its keys under label values that only other ranges have.
+      throw QueryErrors.conflict("zeros", "by=" + scan.getBy() + "; filter by one value instead");
+    } else if (applies) {
+      scan.setZeros(true).setMinVersion(Scan.VERSION);
+    } else {
+      noteIgnored(true, "zeros", "a ranking or number of keys by count or weighted sum");
+    }
+  }
+
+  /** Whether a condition admits 0, and none rules it out for a count that keys are ranked by. */
+  private boolean conditionsAdmitZero() {
+    List<Integer> ranked = scan.hasScoring() ? scan.getScoring().getColumnsList() : List.of(0);
+    Predicate<Condition> admits = each -> CountConditions.predicate(each.getFilter()).test(0);
+    return scan.getConditionsList().stream().anyMatch(admits)
+        && scan.getConditionsList().stream()
+            .filter(each -> ranked.contains(each.getColumn()))
+            .allMatch(admits);
+  }
+
   private ScanColumn column(MetricDefinition of, boolean filtered) {
     return ScanColumn.newBuilder()
         .setMetric(of.getName())
@@ -243,8 +297,8 @@ public final class QueryValidator {
         .build();
   }
 
-  /** The index of the column that an option reads, which is added if it is new. */
-  private int index(String option, String name) {
+  /** The column that an option reads. */
+  private ScanColumn column(String option, String name) {
     MetricDefinition of = read(option, name);
     ScanColumn column =
         column(
@@ -256,6 +310,15 @@ public final class QueryValidator {
               + metric.getName()
               + ", not to include or count conditions; filter_scope=all applies it to them");
     }
+    return column;
+  }
+
+  private int index(String option, String name) {
+    return index(column(option, name));
+  }
+
+  /** The index of a column, which is added if it is new. */
+  private int index(ScanColumn column) {
     if (!scan.getColumnsList().contains(column)) {
       scan.addColumns(column);
     }

@@ -171,7 +171,9 @@ public final class RequestChecks {
     given.put("page_size", isPaged(request));
     given.put("trending", request.hasTrend());
     given.put("cohorts", request.getCohorts());
+    given.put("funnel", request.getFunnelCount() > 0);
     exclude(given, "page_size", isPaged(request), "k", "step", "rank_of");
+    exclude(given, "zeros", request.getZeros(), "trending", "cohorts", "funnel");
     exclude(given, "trending", request.hasTrend(), "step", "score", "compare", "order=asc");
     exclude(
         given,

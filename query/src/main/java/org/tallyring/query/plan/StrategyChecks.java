@@ -1,5 +1,6 @@
 package org.tallyring.query.plan;
 
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
@@ -25,6 +26,7 @@ final class StrategyChecks {
     boolean isOneRanking = scan.getRankKeys() && dimensions == 1;
     if (scan.getAscending()
         || scan.getCountKeys()
+        || scan.getZeros()
         || !request.getRankOf().isEmpty()
         || RequestChecks.isPaged(request)
         || (!ofNamedKeys && scan.getColumnsCount() > 1)) {
@@ -42,6 +44,14 @@ final class StrategyChecks {
       if (metric.hasHeavyHitters() && !ofNamedKeys && !isOneRanking) {
         throw QueryErrors.strategy(
             metric, "retains only heavy hitters (expected: a metric whose counts add up)");
+      }
+      if ((metric.hasDistinct() || metric.getScale() > 0)
+          && Collections.frequency(request.getFunnelList(), metric.getName()) > 1) {
+        throw QueryErrors.strategy(
+            metric,
+            "cannot be repeated in a funnel, because it counts "
+                + (metric.hasDistinct() ? "distinct users" : "decimal amounts")
+                + ". Use a metric that counts events");
       }
       if (metric.hasDistinct() && request.getCohorts()) {
         throw QueryErrors.strategy(

@@ -72,7 +72,8 @@ public final class TimePlanner {
           time);
     }
     long start = present.interval().startMillis();
-    return scan.comparedWith(
+    return ComparedConditions.bind(
+            scan,
             comparison.before() == null
                 ? null
                 : scan(plan, comparison.earlier(time.nowMillis(), time.latenessMillis()), time))

@@ -50,6 +50,11 @@ public record TimedScan(
         scan, series.build(), state, endMillis, List.copyOf(stepStarts), earlier, baseline, notes);
   }
 
+  /** The same time with another plan, whose last bucket may end later. */
+  public TimedScan withScan(ScanPlan other, long otherEndMillis) {
+    return new TimedScan(other, label, state, otherEndMillis, starts, earlier, baseline, notes);
+  }
+
   TimedScan comparedWith(@Nullable TimedScan other) {
     return new TimedScan(scan, label, state, endMillis, starts, other, baseline, notes);
   }

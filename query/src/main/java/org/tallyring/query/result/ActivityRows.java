@@ -1,9 +1,15 @@
 package org.tallyring.query.result;
 
+import com.google.common.math.LongMath;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.stream.Collectors;
 import org.tallyring.proto.internal.v1.ScanGroup;
+import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.time.ProtoTimes;
+import org.tallyring.proto.v1.AnswerLabel;
+import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.proto.v1.QueryRow;
 import org.tallyring.query.plan.QueryPlan;
 
@@ -12,9 +18,12 @@ final class ActivityRows {
 
   private ActivityRows() {}
 
-  /** The root, whose count is the keys in any cohort, or in the first step of a funnel. */
-  static QueryRow of(QueryPlan plan, PeriodResult result) {
-    return plan.request().getCohorts() ? cohorts(result) : funnel(plan, result);
+  /** Sets the root, whose count is the keys in any cohort, or in the first step of a funnel. */
+  static QueryResponse.Builder add(
+      QueryPlan plan, PeriodResult result, QueryResponse.Builder response) {
+    return plan.request().getCohorts()
+        ? response.setTotal(cohorts(result))
+        : withOrderError(response.setTotal(funnel(plan, result)));
   }
 
   private static QueryRow cohorts(PeriodResult result) {
@@ -41,15 +50,39 @@ final class ActivityRows {
   }
 
   private static QueryRow funnel(QueryPlan plan, PeriodResult result) {
-    QueryRow.Builder root = QueryRow.newBuilder();
-    for (int step = 0; step < plan.request().getFunnelCount(); step++) {
+    int steps = plan.request().getFunnelCount();
+    // Shards of earlier releases omit the second half, so all their keys count as uncertain.
+    long[] sums =
+        Arrays.copyOf(
+            result.scan().getGroups(0).getSumsList().stream().mapToLong(Sum::getCount).toArray(),
+            2 * steps);
+    QueryRow.Builder root = QueryRow.newBuilder().setCount(sums[0]);
+    for (int step = 0; step < steps; step++) {
       root.addRowsBuilder()
           .setValue(plan.request().getFunnel(step))
-          .setCount(
-              result.scan().getGroupsCount() == 0
-                  ? 0
-                  : result.scan().getGroups(0).getSums(step).getCount());
+          .setCount(sums[step])
+          .setUncertain(step == 0 ? 0 : sums[step] - sums[steps + step]);
     }
-    return root.setCount(root.getRows(0).getCount()).build();
+    return root.build();
+  }
+
+  /** A funnel is exact only if no count depends on the order within a bucket. */
+  private static QueryResponse.Builder withOrderError(QueryResponse.Builder response) {
+    List<QueryRow> uncertain =
+        response.getTotal().getRowsList().stream().filter(step -> step.getUncertain() > 0).toList();
+    if (uncertain.isEmpty()) {
+      return response;
+    }
+    long most = uncertain.stream().mapToLong(QueryRow::getUncertain).max().orElseThrow();
+    AnswerLabel.Builder label = response.getLabelBuilder();
+    label.setExact(false).setMaxError(LongMath.saturatedAdd(label.getMaxError(), most));
+    return response.addNotes(
+        uncertain.stream()
+            .map(step -> step.getUncertain() + " of " + step.getCount() + " at " + step.getValue())
+            .collect(
+                Collectors.joining(
+                    ", ",
+                    "users whose order is uncertain, because their steps share a bucket: ",
+                    "; they count as in order")));
   }
 }

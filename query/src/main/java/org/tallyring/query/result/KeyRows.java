@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.KeyRow;
 import org.tallyring.proto.internal.v1.PageCursor;
@@ -48,6 +50,26 @@ public final class KeyRows {
               .toList());
     }
     return rows;
+  }
+
+  /** The rows of each group, with rank 0. */
+  public static Map<GroupId, List<QueryRow>> unranked(QueryPlan plan, ScanResponse scan) {
+    return scan.getGroupsList().stream()
+        .collect(
+            Collectors.toMap(
+                ScanGroup::getId,
+                group -> group.getRowsList().stream().map(row -> row(plan, row, 0)).toList()));
+  }
+
+  /** The rows of each group, followed by more. Of two rows with one key, results use the first. */
+  public static Map<GroupId, List<QueryRow>> concat(
+      Map<GroupId, List<QueryRow>> rows, Map<GroupId, List<QueryRow>> more) {
+    Map<GroupId, List<QueryRow>> all = new HashMap<>(rows);
+    more.forEach(
+        (group, added) ->
+            all.merge(
+                group, added, (top, rest) -> Stream.concat(top.stream(), rest.stream()).toList()));
+    return all;
   }
 
   /** The ranks of consecutive rows that follow a cursor. */

@@ -73,7 +73,7 @@ public final class ResultTree {
       includeOffsets(response.getLabelBuilder(), plan, response.getBaseline().getStartTime());
     }
     if (plan.scan().getKind() != ScanPlan.Kind.KIND_GROUPS) {
-      return response.setTotal(ActivityRows.of(plan, present)).build();
+      return ActivityRows.add(plan, present, response).build();
     }
     QueryRow root = tree.root();
     tree.present.total().ifPresent(response::setTotalCount);
@@ -131,6 +131,7 @@ public final class ResultTree {
         .setNamespace(plan.namespace().getName())
         .setMetric(plan.metric().getName())
         .addAllDimensions(plan.dimensions())
+        .setZeros(plan.request().getZeros())
         .addAllNotes(plan.notes())
         .addAllUnfilteredMetrics(plan.unfiltered());
   }

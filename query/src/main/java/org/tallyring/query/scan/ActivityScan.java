@@ -3,7 +3,6 @@ package org.tallyring.query.scan;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import org.tallyring.proto.internal.v1.GroupId;
 import org.tallyring.proto.internal.v1.ScanGroup;
@@ -42,7 +41,7 @@ final class ActivityScan {
       forEachActive(
           0,
           slice,
-          slot -> {
+          (slot, count) -> {
             if (first[slot] == NOT_YET) {
               first[slot] = period < 0 ? BEFORE_THE_PERIOD : period + 1;
             }
@@ -62,36 +61,30 @@ final class ActivityScan {
         .toList();
   }
 
-  /** How many keys reached each output column. Steps within one slice count as in order. */
+  /** How many keys may have reached each output column, and how many certainly did. */
   ScanGroup funnel() {
-    long[] reached = new long[scan.plan().getOutputs()];
-    int[] stepsTaken = new int[scratch.length];
+    FunnelProgress progress =
+        new FunnelProgress(
+            scan.plan().getColumnsList().subList(0, scan.plan().getOutputs()), scratch.length);
+    int[] columns = progress.columns();
     for (int slice = 0; slice < scan.slices().size(); slice++) {
-      for (int column = 0; column < reached.length; column++) {
-        int step = column;
-        forEachActive(
-            column,
-            slice,
-            slot -> {
-              if (stepsTaken[slot] == step) {
-                stepsTaken[slot]++;
-                reached[step]++;
-              }
-            });
+      for (int column : columns) {
+        forEachActive(column, slice, (slot, count) -> progress.set(column, slot, count));
       }
+      progress.endBucket();
     }
-    return group(reached).build();
+    return group(progress.reached()).build();
   }
 
-  private void forEachActive(int column, int slice, IntConsumer consumer) {
+  private void forEachActive(int column, int slice, GroupColumn.ActiveKeys consumer) {
     readers
         .get(column)
         .read(scan.slices().get(slice), GroupColumn.Mode.LIST)
         .forEachActive(
             scratch,
-            slot -> {
+            (slot, count) -> {
               if (selected.test(slot)) {
-                consumer.accept(slot);
+                consumer.accept(slot, count);
               }
             });
   }

@@ -154,7 +154,9 @@ final class ColumnReader {
       OptionalLong stored = total == null ? OptionalLong.empty() : cells.total(interval);
       if (total != null && stored.isPresent()) {
         total.add(0, stored.getAsLong());
-      } else if (baseline != null && cells.kind() == MetricCells.Kind.DISTINCT) {
+      } else if (baseline != null
+          && scan.plan().getScoring().getBaselineMillis() > 0
+          && cells.kind() == MetricCells.Kind.DISTINCT) {
         Router ofInterval = router.empty();
         cells.visit(interval, grain, ofInterval);
         router.addEstimates(ofInterval);

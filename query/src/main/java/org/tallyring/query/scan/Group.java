@@ -7,12 +7,9 @@ import java.util.function.IntToLongFunction;
 import java.util.function.LongPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
-import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.internal.v1.Condition;
 import org.tallyring.proto.internal.v1.ScanPlan;
 import org.tallyring.proto.internal.v1.Sum;
-import org.tallyring.proto.v1.ErrorReason;
-import org.tallyring.proto.v1.Filter;
 
 /** The columns of one group in one range, and the keys that its conditions select. */
 final class Group {
@@ -46,29 +43,12 @@ final class Group {
     }
     for (Condition condition : plan.getConditionsList()) {
       IntToLongFunction counts = byKey(condition.getColumn());
-      LongPredicate holds = predicate(condition.getFilter());
+      LongPredicate holds = CountConditions.predicate(condition.getFilter());
       for (int slot = 0; slot < passing.length; slot++) {
         passing[slot] = passing[slot] && holds.test(counts.applyAsLong(slot));
       }
     }
     return passing;
-  }
-
-  private static LongPredicate predicate(Filter filter) {
-    long[] values = filter.getValuesList().stream().mapToLong(Long::parseLong).sorted().toArray();
-    return switch (filter.getOperator()) {
-      case OPERATOR_IN -> count -> Arrays.binarySearch(values, count) >= 0;
-      case OPERATOR_NOT_IN -> count -> Arrays.binarySearch(values, count) < 0;
-      case OPERATOR_AT_LEAST -> count -> count >= values[0];
-      case OPERATOR_AT_MOST -> count -> count <= values[0];
-      case OPERATOR_ABOVE -> count -> count > values[0];
-      case OPERATOR_BELOW -> count -> count < values[0];
-      case OPERATOR_UNSPECIFIED, UNRECOGNIZED ->
-          throw Errors.invalid(
-              ErrorReason.ERROR_REASON_BAD_PARAMETER,
-              "where",
-              "where: " + filter.getName() + " (expected: a known operator)");
-    };
   }
 
   private IntToLongFunction byKey(int column) {
@@ -123,7 +103,9 @@ final class Group {
       if (scorer.isDefined(row)) {
         slots[size] = slot;
         values[size] = scorer.value(row);
-        size += scorer.isRanked(row, values[size]) ? 1 : 0;
+        boolean ranked =
+            scorer.isRanked(row, values[size]) || (plan.getZeros() && keys.exists(slot));
+        size += ranked ? 1 : 0;
       }
     }
     List<IntToLongFunction> outputs =

@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.IntConsumer;
 import java.util.function.IntPredicate;
 import java.util.function.IntToLongFunction;
 import org.apache.datasketches.hll.Union;
@@ -23,6 +22,11 @@ final class GroupColumn {
     DENSE,
     /** In a list, for when many groups are filled at once or few keys have cells. */
     LIST
+  }
+
+  /** Receives keys whose count is above 0. */
+  interface ActiveKeys {
+    void accept(int slot, long count);
   }
 
   private static final int INITIAL_CAPACITY = 16;
@@ -141,16 +145,17 @@ final class GroupColumn {
   }
 
   /**
-   * Visits the slots whose count is above 0. Only in mode {@link Mode#LIST}.
+   * Visits the slots whose count is above 0. Any number of users is a count of 1. Only in mode
+   * {@link Mode#LIST}.
    *
    * @param scratch one element per key, all 0 before and after
    */
-  void forEachActive(long[] scratch, IntConsumer consumer) {
-    users.keySet().forEach(consumer::accept);
+  void forEachActive(long[] scratch, ActiveKeys consumer) {
+    users.keySet().forEach(slot -> consumer.accept(slot, 1));
     addTo(scratch);
     for (int i = 0; i < size; i++) {
       if (scratch[slots[i]] > 0) {
-        consumer.accept(slots[i]);
+        consumer.accept(slots[i], scratch[slots[i]]);
       }
       scratch[slots[i]] = 0;
     }

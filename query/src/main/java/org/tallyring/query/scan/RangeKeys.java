@@ -2,13 +2,23 @@ package org.tallyring.query.scan;
 
 import com.google.protobuf.ByteString;
 import java.util.List;
+import java.util.function.IntPredicate;
 
 /** Keys, numbered by slot from 0. Immutable. */
 public interface RangeKeys {
 
-  /** The keys of a list, whose indexes are their slots. */
-  static RangeKeys of(List<ByteString> keys) {
+  /**
+   * The keys of a list, whose indexes are their slots.
+   *
+   * @param existing see {@link #exists}
+   */
+  static RangeKeys of(List<ByteString> keys, IntPredicate existing) {
     return new RangeKeys() {
+      @Override
+      public boolean exists(int slot) {
+        return existing.test(slot);
+      }
+
       @Override
       public int size() {
         return keys.size();
@@ -34,6 +44,9 @@ public interface RangeKeys {
 
   /** The number of keys. */
   int size();
+
+  /** Whether the range holds a slot's key. It does not if the key was deleted, or only named. */
+  boolean exists(int slot);
 
   /** The slot of a key, or -1. It may take a pass over all keys. */
   int slotOf(ByteString key);

@@ -216,7 +216,8 @@ public final class RangeScan {
       GroupId id,
       List<GroupColumn> columns,
       @Nullable BiConsumer<ScanGroup.Builder, KeyRanking> rows) {
-    if (columns.stream().limit(plan.getOutputs()).allMatch(GroupColumn::isEmpty)) {
+    if (!plan.getZeros()
+        && columns.stream().limit(plan.getOutputs()).allMatch(GroupColumn::isEmpty)) {
       return;
     }
     checkpoint.run();
@@ -240,6 +241,7 @@ public final class RangeScan {
   private ScanResponse finish() {
     List<CountQuality> qualities = readers.stream().map(ColumnReader::quality).toList();
     response
+        .setVersion(Scan.VERSION)
         .setQuality(
             qualities.stream()
                 .reduce(

@@ -17,6 +17,9 @@ import org.tallyring.topology.window.WindowLevel;
 /** A plan, decoded once for all ranges, and what it needs of each of them. Immutable. */
 public final class Scan {
 
+  /** The version of scans that this release evaluates; see {@code ScanResponse.version}. */
+  public static final int VERSION = 1;
+
   private final ScanPlan plan;
   private final BucketSet period;
   private final List<BucketSet> slices;
@@ -92,7 +95,7 @@ public final class Scan {
             IntStream.concat(
                 plan.getConditionsList().stream().mapToInt(Condition::getColumn),
                 plan.getScoring().getColumnsList().stream().mapToInt(Integer::intValue)),
-            plan.getColumnsCount() > 1 && plan.getKeysCount() == 0
+            plan.getZeros() || (plan.getColumnsCount() > 1 && plan.getKeysCount() == 0)
                 ? IntStream.of(0)
                 : IntStream.empty());
     return deciding.anyMatch(column -> plan.getColumns(column).getMetric().equals(metric));

@@ -24,21 +24,22 @@ import org.tallyring.query.plan.RequestChecks;
 public enum QueryForm {
   /** The top keys or label values. */
   TOP(
-      "window last at align start end where prefix contains filter_scope by step include score keys compare k order ties"),
+      "window last at align start end where prefix contains filter_scope by step include score keys compare k order zeros ties"),
   /** The sum over keys. */
   TOTAL(
-      "window last at align start end where prefix contains by include score keys compare k order ties"),
+      "window last at align start end where prefix contains by include score keys compare k order zeros ties"),
   /** The count of one key. */
-  COUNT("window last at align start end where by include score compare k order ties neighbors"),
+  COUNT(
+      "window last at align start end where by include score compare k order zeros ties neighbors"),
   /** The rank of one key. */
   RANK(
-      "window last at align start end where prefix contains by step include score compare order ties neighbors"),
+      "window last at align start end where prefix contains by step include score compare order zeros ties neighbors"),
   /** A page of the whole ranking. */
   RANKING(
-      "window last at align start end where prefix contains by include score keys compare order ties page_size page_token"),
+      "window last at align start end where prefix contains by include score keys compare order zeros ties page_size page_token"),
   /** The counts of one key or of all, step by step. */
   SERIES(
-      "step window last at start end where prefix contains by include score keys compare k order ties"),
+      "step window last at start end where prefix contains by include score keys compare k order zeros ties"),
   /** The keys or label values that grow most. */
   TRENDING("window at where prefix contains by include keys k ties min_count baseline_hours"),
   /** Keys by their first and later active steps. */
@@ -47,7 +48,7 @@ public enum QueryForm {
   FUNNEL("steps window last at align start end where prefix contains"),
   /** Any query. */
   QUERY(
-      "metric key window last at align start end where prefix contains filter_scope by step include score keys compare k order ties rank_of neighbors page_size page_token trending min_count baseline_hours cohorts steps");
+      "metric key window last at align start end where prefix contains filter_scope by step include score keys compare k order zeros ties rank_of neighbors page_size page_token trending min_count baseline_hours cohorts steps");
 
   /** The parameters that may be given more than once. */
   public static final ImmutableSet<String> REPEATABLE =

@@ -95,6 +95,7 @@ final class QueryParameters {
         .ifPresent(hours -> request.getTrendBuilder().setBaselineHours(hours));
     return request
         .setCountKeys(flag("keys"))
+        .setZeros(flag("zeros"))
         .setCohorts(flag("cohorts"))
         .setRequireComplete(flag("require_complete"));
   }

@@ -66,8 +66,7 @@ public final class ResultDocument {
       case KIND_COHORT -> document.put("cohorts", list(response.getTotal(), this::cohort));
       case KIND_FUNNEL_STEP -> {
         document.put("resolution", MetadataFields.bucket(response.getLabel()));
-        document.put(
-            "steps", list(response.getTotal(), step -> users("metric", step.getValue(), step)));
+        document.put("steps", list(response.getTotal(), ResultDocument::funnelStep));
       }
       default -> total(document, compared);
     }
@@ -285,6 +284,14 @@ public final class ResultDocument {
     fields.put(
         "periods",
         list(cohort, period -> users("start", boundaries.apply(period.getStartTime()), period)));
+    return fields;
+  }
+
+  private static Map<String, @Nullable Object> funnelStep(QueryRow step) {
+    Map<String, @Nullable Object> fields = users("metric", step.getValue(), step);
+    if (step.hasUncertain()) {
+      fields.put("uncertain", step.getUncertain());
+    }
     return fields;
   }
 

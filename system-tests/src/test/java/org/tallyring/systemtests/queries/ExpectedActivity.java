@@ -7,7 +7,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.StringJoiner;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /** Computes cohorts and funnels in SQL. */
@@ -25,7 +24,7 @@ final class ExpectedActivity {
               .formatted(
                   increments,
                   FilterSql.conditions(
-                      query, metric -> FilterSql.sum(metric, query.interval().sql())));
+                      query, where -> FilterSql.sum(where.metric(), query.interval().sql())));
     }
     return query.is("cohorts")
         ? cohorts(
@@ -91,29 +90,58 @@ final class ExpectedActivity {
       List<String> metrics,
       Interval interval,
       Unit resolution) {
-    StringBuilder sql =
-        new StringBuilder(
-            """
-            WITH active AS (SELECT id, metric, %s AS bucket FROM %s WHERE %s
-                            GROUP BY id, metric, bucket HAVING sum(delta) > 0),
-              step0 AS (SELECT DISTINCT id, 0 AS reached FROM active)"""
-                .formatted(Warehouse.column(resolution), increments, interval.sql()));
+    // A count of n is n events in its bucket. Their positions keep two steps from using the same
+    // one.
+    String events =
+        """
+        WITH active AS (SELECT id, metric, %s AS bucket, least(sum(delta), 8)::BIGINT AS n FROM %s WHERE %s
+                        GROUP BY id, metric, bucket HAVING sum(delta) > 0),
+          events AS MATERIALIZED (SELECT id, metric, bucket, 8 * bucket + unnest(range(n)) AS pos FROM active),
+          step0 AS (SELECT DISTINCT id FROM events)"""
+            .formatted(Warehouse.column(resolution), increments, interval.sql());
+    List<Long> users = reached(warehouse, events, metrics, ">=");
+    List<Long> certain = reached(warehouse, events, metrics, ">");
+    List<Map<String, Object>> steps = new ArrayList<>();
+    long maxError = 0;
+    for (int i = 0; i < metrics.size(); i++) {
+      long uncertain = users.get(i) - certain.get(i);
+      steps.add(Map.of("metric", metrics.get(i), "users", users.get(i), "uncertain", uncertain));
+      maxError = Math.max(maxError, uncertain);
+    }
+    Map<String, Object> fields =
+        new HashMap<>(
+            Map.of("resolution", resolution.text(), "steps", steps, "exact", maxError == 0));
+    if (maxError > 0) {
+      fields.put("max_error", maxError);
+    }
+    return fields;
+  }
+
+  /**
+   * The users of each step.
+   *
+   * @param later how the bucket of a step compares with that of a preceding step of another metric
+   */
+  private static List<Long> reached(
+      Warehouse warehouse, String events, List<String> metrics, String later) {
+    StringBuilder sql = new StringBuilder(events);
     StringJoiner counts = new StringJoiner(", ", " SELECT ", "");
     for (int i = 0; i < metrics.size(); i++) {
+      int same = metrics.subList(0, i).lastIndexOf(metrics.get(i));
       sql.append(
           """
-          , step%d AS (SELECT id, min(bucket) AS reached FROM active JOIN step%d USING (id)
-                       WHERE metric = '%s' AND bucket >= reached GROUP BY id)"""
-              .formatted(i + 1, i, metrics.get(i)));
+          , step%1$d AS MATERIALIZED (SELECT step%2$d.*, min(pos) AS pos%2$d FROM step%2$d JOIN events USING (id)
+                       WHERE metric = '%3$s' AND %4$s AND %5$s GROUP BY ALL)"""
+              .formatted(
+                  i + 1,
+                  i,
+                  metrics.get(i),
+                  same < 0 ? "true" : "pos > pos" + same,
+                  same == i - 1 ? "true" : "bucket " + later + " pos" + (i - 1) + " // 8"));
       counts.add("(SELECT count(*) FROM step" + (i + 1) + ")");
     }
-    List<String> users = warehouse.select(sql.append(counts).toString()).get(0);
-    return Map.of(
-        "resolution", resolution.text(),
-        "steps",
-            IntStream.range(0, metrics.size())
-                .mapToObj(
-                    i -> Map.of("metric", metrics.get(i), "users", Long.valueOf(users.get(i))))
-                .toList());
+    return warehouse.select(sql.append(counts).toString()).get(0).stream()
+        .map(Long::valueOf)
+        .toList();
   }
 }

@@ -165,7 +165,7 @@ final class ExpectedRows {
     }
     List<Ranked> keys = ranker.rank(now.keys(id));
     Optional<List<Ranked>> then =
-        earlier.flatMap(groups -> before.map(groups::keys)).map(ranker::rank);
+        earlier.flatMap(groups -> before.map(group -> earlierKeys(groups, group)));
     List<Map<String, Object>> items =
         keys.stream().map(key -> item(key, then.filter(unused -> !query.isRank()))).toList();
     if (!query.isRank()) {
@@ -185,6 +185,15 @@ final class ExpectedRows {
         position < 0 ? List.of() : items.subList(Math.max(0, position - neighbors), position));
     fields.put(
         "below", items.stream().skip(position + 1L).limit(position < 0 ? 0 : neighbors).toList());
+  }
+
+  /** With zeros, the keys that fail the conditions follow with their counts and rank 0. */
+  private List<Ranked> earlierKeys(Groups groups, GroupId id) {
+    List<Ranked> keys = new ArrayList<>(ranker.rank(groups.keys(id)));
+    if (query.has("zeros") && !query.option("score").contains("/")) {
+      groups.keysBeforeConditions(id).forEach(sums -> keys.add(new Ranked(sums, 0)));
+    }
+    return keys;
   }
 
   private Map<String, Object> ownRank(Groups groups, GroupId id) {

@@ -1,7 +1,7 @@
 package org.tallyring.systemtests.queries;
 
 import java.util.List;
-import java.util.function.UnaryOperator;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /** Translates the filters of a query to SQL. */
@@ -11,17 +11,7 @@ final class FilterSql {
 
   /** The increments that pass the key and label filters, as a subquery. */
   static String increments(QuerySpec query) {
-    StringBuilder sql =
-        new StringBuilder("(SELECT * FROM " + query.shop().namespace() + " WHERE true");
-    if (!query.key().isEmpty() && !query.isRank()) {
-      sql.append(" AND id = '").append(query.key()).append("'");
-    }
-    if (query.has("prefix")) {
-      sql.append(" AND starts_with(id, '").append(query.option("prefix")).append("')");
-    }
-    if (query.has("contains")) {
-      sql.append(" AND contains(id, '").append(query.option("contains")).append("')");
-    }
+    StringBuilder sql = ofKeys(query);
     for (Where filter : query.where()) {
       if (!filter.isCondition()) {
         sql.append(" AND (").append(filter.sql(filter.name()));
@@ -37,14 +27,35 @@ final class FilterSql {
     return sql.append(")").toString();
   }
 
-  /** Whether a key passes the count conditions, given the expression of a metric's count. */
-  static String conditions(QuerySpec query, UnaryOperator<String> count) {
+  /** The same without label filters, and without its closing parenthesis. */
+  private static StringBuilder ofKeys(QuerySpec query) {
+    StringBuilder sql =
+        new StringBuilder("(SELECT * FROM " + query.shop().namespace() + " WHERE true");
+    if (!query.key().isEmpty() && !query.isRank()) {
+      sql.append(" AND id = '").append(query.key()).append("'");
+    }
+    if (query.has("prefix")) {
+      sql.append(" AND starts_with(id, '").append(query.option("prefix")).append("')");
+    }
+    if (query.has("contains")) {
+      sql.append(" AND contains(id, '").append(query.option("contains")).append("')");
+    }
+    return sql;
+  }
+
+  /** The keys of the namespace that pass the key filters, whatever their metrics and labels. */
+  static String keys(QuerySpec query) {
+    return "SELECT DISTINCT id FROM " + ofKeys(query) + ")";
+  }
+
+  /** Whether a key passes the count conditions, given the expression of each one's count. */
+  static String conditions(QuerySpec query, Function<Where, String> count) {
     return query.where().stream()
         .filter(Where::isCondition)
         .map(
             condition -> {
-              String unit = query.shop().amount(condition.name(), 1).toPlainString();
-              return " AND " + condition.sql(unit + " * " + count.apply(condition.name()));
+              String unit = query.shop().amount(condition.metric(), 1).toPlainString();
+              return " AND " + condition.sql(unit + " * " + count.apply(condition));
             })
         .collect(Collectors.joining("", "true", ""));
   }
@@ -61,7 +72,7 @@ final class FilterSql {
             metric ->
                 query.measured().contains(metric)
                     || query.list("steps").contains(metric)
-                    || query.where().stream().anyMatch(filter -> filter.name().equals(metric)))
+                    || query.where().stream().anyMatch(filter -> filter.metric().equals(metric)))
         .filter(
             metric ->
                 query.where().stream()

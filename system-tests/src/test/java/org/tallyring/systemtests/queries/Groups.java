@@ -4,7 +4,9 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The keys of every group of a query in one interval, summed and filtered by SQL. */
 final class Groups {
@@ -17,10 +19,26 @@ final class Groups {
   private final Map<GroupId, List<Sums>> passing = new HashMap<>();
   private final Map<GroupId, List<Sums>> all = new HashMap<>();
 
+  /** With zeros, the keys that a group has even without increments. */
+  private final List<String> existing;
+
+  private final boolean zeroPasses;
+
   /**
    * @param baseline the SQL condition for the baseline of a trend
    */
   Groups(Warehouse warehouse, QuerySpec query, Interval interval, String baseline) {
+    existing =
+        query.has("zeros")
+            ? warehouse.select(FilterSql.keys(query)).stream().map(row -> row.get(0)).toList()
+            : List.of();
+    zeroPasses =
+        query.has("zeros")
+            && Boolean.parseBoolean(
+                warehouse
+                    .select("SELECT " + FilterSql.conditions(query, where -> "0"))
+                    .get(0)
+                    .get(0));
     String slot = query.step().map(Warehouse::column).or(query::cycle).orElse("''");
     String label = query.label().orElse("");
     // Each group is the query restricted to its label value, which does not restrict a metric
@@ -37,22 +55,29 @@ final class Groups {
                 .filter(metric -> !Shop.labels(metric).contains(label))
                 .map(metric -> " OR metric = '" + metric + "'")
                 .collect(Collectors.joining("", "val IN ('', " + label + ")", ""));
+    // With a condition on the earlier time, both times have the same keys.
+    String now = (query.hasComparedCondition() ? query.interval() : interval).sql();
+    String then =
+        query.hasComparedCondition() ? Comparison.of(query).earlier().orElseThrow().sql() : "false";
     String sql =
         """
-        SELECT *, %s FROM (
-          SELECT val, slot, id, %s, %s
-          FROM (SELECT *, %s AS slot FROM %s WHERE %s OR %s), %s WHERE %s
-          GROUP BY GROUPING SETS ((val, id)%s))"""
+        SELECT val, slot, id, %s, %s, %s
+        FROM (SELECT *, %s AS slot FROM %s WHERE %s OR %s OR %s OR %s), %s WHERE %s
+        GROUP BY GROUPING SETS ((val, id)%s)"""
             .formatted(
-                FilterSql.conditions(query, metric -> metric),
                 Shop.METRICS.stream()
                     .map(metric -> FilterSql.sum(metric, interval.sql()) + " AS " + metric)
                     .collect(Collectors.joining(", ")),
                 FilterSql.sum(query.metric(), baseline),
+                FilterSql.conditions(
+                    query,
+                    where -> FilterSql.sum(where.metric(), where.isOfEarlierTime() ? then : now)),
                 slot,
                 FilterSql.increments(query),
                 interval.sql(),
                 baseline,
+                now,
+                then,
                 values,
                 restriction,
                 slot.equals("''") ? "" : ", (val, slot, id)");
@@ -73,7 +98,14 @@ final class Groups {
 
   /** The keys of a group that pass the count conditions. */
   List<Sums> keys(GroupId id) {
-    return passing.getOrDefault(id, List.of());
+    Set<String> counted =
+        keysBeforeConditions(id).stream().map(Sums::name).collect(Collectors.toSet());
+    return Stream.concat(
+            passing.getOrDefault(id, List.of()).stream(),
+            existing.stream()
+                .filter(key -> zeroPasses && !counted.contains(key))
+                .map(key -> Sums.of(key, List.of())))
+        .toList();
   }
 
   List<Sums> keysBeforeConditions(GroupId id) {

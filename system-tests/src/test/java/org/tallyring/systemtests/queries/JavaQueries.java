@@ -50,6 +50,7 @@ final class JavaQueries {
             case "include" -> query.include(value.split(",", -1));
             case "score" -> query.score(value);
             case "keys" -> query.countKeys();
+            case "zeros" -> query.zeros();
             case "compare" -> query.compare(EarlierTime.valueOf(value.toUpperCase(Locale.ROOT)));
             case "k" -> query.k(Integer.parseInt(value));
             case "order" -> value.equals("asc") ? query.ascending() : query;

@@ -56,7 +56,7 @@ final class QueryGenerator {
               || (command.equals("series") && chance(50));
       String key = !keyed ? "" : chance(5) ? "never counted" : pick(Shop.KEYS);
       Map<String, String> options = options(shop, command, metric);
-      List<Where> where = where(shop, metric);
+      List<Where> where = where(shop, metric, options);
       for (int attempt = 0; attempt < 20; attempt++) {
         SelectedTime time =
             command.equals("trending")
@@ -85,6 +85,9 @@ final class QueryGenerator {
       return false;
     }
     if (query.has("baseline_hours") && !time.window().equals(Optional.of(Unit.HOUR))) {
+      return false;
+    }
+    if (query.hasComparedCondition() && Comparison.of(query).earlier().isEmpty()) {
       return false;
     }
     Interval interval = query.interval();
@@ -128,7 +131,15 @@ final class QueryGenerator {
     switch (command) {
       case "cohorts" -> maybe(options, 100, "step", "day", "day", "week", "month");
       case "funnel" ->
-          maybe(options, 100, "steps", "views,carts,sales", "views,carts", "views,sales,carts");
+          maybe(
+              options,
+              100,
+              "steps",
+              "views,carts,sales",
+              "views,carts",
+              "views,sales,carts",
+              "views,carts,carts",
+              "carts,views,carts,carts");
       default -> {
         List<String> metrics = grouping(options, command, metric);
         measures(options, shop, command, metrics);
@@ -152,6 +163,9 @@ final class QueryGenerator {
           options, 100, "step", "minute", "hour", "day", "day", "week", "month", "quarter", "year");
     } else if (!command.equals("ranking") && !command.equals("trending") && chance(15)) {
       by.add(pick(List.of("hour_of_day", "weekday")));
+    }
+    if (!command.equals("trending") && Collections.disjoint(by, Shop.labels(metric))) {
+      maybe(options, 30, "zeros", "true");
     }
     if (!by.isEmpty() && (command.equals("top") || command.equals("trending")) && chance(40)) {
       by.add("key");
@@ -198,7 +212,7 @@ final class QueryGenerator {
     }
   }
 
-  private List<Where> where(Shop shop, String metric) {
+  private List<Where> where(Shop shop, String metric, Map<String, String> options) {
     List<Where> where = new ArrayList<>();
     for (String label : Shop.labels(metric)) {
       if (chance(35)) {
@@ -215,7 +229,16 @@ final class QueryGenerator {
               .toList();
       where.add(filter(name, operator, limits));
     }
+    if (options.containsKey("compare") && !groupsByTime(options) && chance(25)) {
+      where.add(
+          new Where("compared." + pick(Shop.METRICS), pick(List.of(">", "=", "<=")), List.of("0")));
+    }
     return where;
+  }
+
+  private static boolean groupsByTime(Map<String, String> options) {
+    return options.containsKey("step")
+        || Stream.of("hour_of_day", "weekday").anyMatch(options.getOrDefault("by", "")::contains);
   }
 
   private Where filter(String name, String operator, List<String> values) {

@@ -69,6 +69,10 @@ record QuerySpec(
     return Optional.ofNullable(options.get("step")).map(Unit::of);
   }
 
+  boolean hasComparedCondition() {
+    return where.stream().anyMatch(Where::isOfEarlierTime);
+  }
+
   /** A compared count comes with its rank. */
   boolean isRank() {
     return is("rank") || (is("count") && has("compare") && !has("by"));

@@ -62,7 +62,9 @@ record Ranker(QuerySpec query, double elapsedShare) {
           && value(sums).orElseThrow().signum() > 0;
     }
     return value(sums)
-        .filter(value -> value.signum() != 0 || query.option("score").contains("/"))
+        .filter(
+            value ->
+                value.signum() != 0 || query.has("zeros") || query.option("score").contains("/"))
         .isPresent();
   }
 

@@ -104,7 +104,7 @@ record Surfaces(Standalone cluster) {
     for (Map.Entry<String, String> parameter : query.parameters()) {
       switch (parameter.getKey()) {
         case "steps" -> {}
-        case "keys" -> arguments.add("--keys");
+        case "keys", "zeros" -> arguments.add("--" + parameter.getKey());
         case "k" -> arguments.addAll(List.of("-k", parameter.getValue()));
         default ->
             arguments.add("--" + parameter.getKey().replace('_', '-') + "=" + parameter.getValue());

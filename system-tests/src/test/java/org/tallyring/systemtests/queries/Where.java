@@ -7,7 +7,15 @@ import java.util.stream.Collectors;
 record Where(String name, String operator, List<String> values) {
 
   boolean isCondition() {
-    return Shop.METRICS.contains(name);
+    return Shop.METRICS.contains(metric());
+  }
+
+  boolean isOfEarlierTime() {
+    return name.startsWith("compared.");
+  }
+
+  String metric() {
+    return name.replace("compared.", "");
   }
 
   /** Whether it can be written in the syntax that existed before {@code filter_scope}. */

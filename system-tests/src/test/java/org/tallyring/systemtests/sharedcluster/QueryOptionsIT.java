@@ -1,6 +1,7 @@
 package org.tallyring.systemtests.sharedcluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
+import org.tallyring.client.TallyringClient;
 import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
 import org.tallyring.systemtests.driver.Tally;
@@ -44,7 +46,7 @@ final class QueryOptionsIT {
         {"name":"options","metrics":[
           {"name":"m","labels":["country","device"]},{"name":"n","labels":["country"]},"tied",
           {"name":"flooded","labels":["country"]},{"name":"users","strategy":"distinct"},
-          {"name":"hitters","strategy":"heavy_hitters"}]}""");
+          {"name":"hitters","strategy":"heavy_hitters"},{"name":"money","scale":2}]}""");
     List<String> events =
         new ArrayList<>(
             List.of(
@@ -176,6 +178,75 @@ final class QueryOptionsIT {
     assertThat(wider.path("wider").asBoolean()).isTrue();
   }
 
+  @Test
+  void zerosAreTheExistingKeysOfTheNamespaceForEveryStrategy() {
+    post(
+        "",
+        """
+        {"name":"zeros","metrics":["fixed",{"name":"morris","strategy":"morris"},
+          {"name":"sliding","strategy":"sliding_window","horizon":"1h"},{"name":"users","strategy":"distinct"},
+          {"name":"hitters","strategy":"heavy_hitters"}]}""");
+    // A deleted key leaves a tombstone while its event id is known.
+    post(
+        "/zeros/events",
+        """
+        {"metric":"fixed","key":"deleted","event_id":"1"}
+        {"metric":"fixed","key":"sold-out","delta":2}
+        {"metric":"fixed","key":"sold-out","delta":-2}
+        {"metric":"hitters","key":"unheld"}
+        {"metric":"fixed","key":"top"}
+        {"metric":"morris","key":"top"}
+        {"metric":"sliding","key":"top"}
+        {"metric":"users","key":"top","user":"ann"}""");
+    try (TallyringClient client = TallyringClient.builder().servers(cluster.address()).build()) {
+      client.namespaces().deleteKeys("zeros", "deleted");
+    }
+
+    for (String metric : List.of("fixed", "morris", "sliding", "users")) {
+      String route = "zeros/metrics/" + metric;
+      assertThat(items(get(route + "/top-k?zeros=true"))).containsExactly("top 1", "sold-out 0");
+      assertThat(get(route + "/ranks/sold-out?zeros=true").path("rank").asInt()).isEqualTo(2);
+      assertThat(get(route + "/ranks/deleted?zeros=true").path("rank").asInt()).isZero();
+    }
+    String named = "{\"zeros\":true,\"by\":\"key\",\"key\":[\"deleted\",\"sold-out\",\"unknown\"]}";
+    assertThat(items(cluster.api().post("/v1/namespaces/zeros/query", named).body()))
+        .containsExactly("sold-out 0");
+  }
+
+  /** The aggregator caches the top keys of a final window, and shards the ranking of pages. */
+  @ParameterizedTest
+  @ValueSource(strings = {"top-k", "ranking"})
+  void aNewKeyJoinsTheZerosOfAFinalWindow(String route) {
+    String namespace = "zeros-" + route;
+    post("", "{\"name\":\"" + namespace + "\",\"metrics\":[\"m\",\"n\"]}");
+    String query = namespace + "/metrics/m/" + route + "?window=month&at=2024-05&zeros=true";
+    assertThat(items(get(query))).isEmpty();
+
+    post("/" + namespace + "/events", "{\"metric\":\"n\",\"key\":\"new\"}");
+
+    await()
+        .atMost(Duration.ofSeconds(20))
+        .untilAsserted(() -> assertThat(items(get(query))).containsExactly("new 0"));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true  | top-k?where=m%3C=3
+          true  | total?where=m=0&keys=true
+          true  | ranking?where=n!=1
+          false | top-k?where=m%3C=3&zeros=true
+          false | top-k?where=m%3C=3,m%3E0
+          false | top-k?where=n=0,m%3E=1
+          false | top-k?where=n%3E0
+          false | total?where=m=0
+          """)
+  void aConditionThatAdmitsZeroHasANote(boolean noted, String query) {
+    assertThat(get(M + query).path("note").asText().contains("zeros=true")).isEqualTo(noted);
+  }
+
   /** The table "Rejected combinations" of docs/reference/queries.md. */
   @ParameterizedTest
   @CsvSource(
@@ -198,6 +269,14 @@ final class QueryOptionsIT {
           BAD_PARAMETER  | "trending":true,"by":"weekday"
           BAD_WINDOW     | "trending":true,"window":"month"
           BAD_WINDOW     | "window":"month","compare":"week"
+          BAD_PARAMETER  | "zeros":true,"by":"country,key"
+          BAD_PARAMETER  | "zeros":true,"trending":true
+          BAD_PARAMETER  | "zeros":true,"steps":"m,n"
+          BAD_STRATEGY   | "zeros":true,"by":"key","metric":"hitters"
+          BAD_PARAMETER  | "window":"day","where":"compared.m>0"
+          BAD_PARAMETER  | "window":"day","where":"compared.m>0","compare":"period","step":"hour"
+          BAD_STRATEGY   | "steps":"users,users"
+          BAD_STRATEGY   | "steps":"m,money,money"
           BAD_PARAMETER  | "step":"day","compare":"previous"
           BAD_PARAMETER  | "trending":true,"window":"day","baseline_hours":3
           BAD_PARAMETER  | "cohorts":true,"step":"month","by":"country"

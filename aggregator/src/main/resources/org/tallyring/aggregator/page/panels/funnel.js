@@ -45,7 +45,8 @@ function column(step, index, steps) {
     element("strong", {}, count(step.users)),
     element("small", {}, index === 0 ? "users" : `${percent(fraction(step.users, before.users))} of ${before.metric}`),
     element("div", { class: "column", style: { "--share": share, "--before": fraction(before.users, steps[0].users) } }),
-    element("small", {}, `${percent(share)} of all`));
+    element("small", {}, `${percent(share)} of all`),
+    Number(step.uncertain) > 0 && element("small", { class: "down" }, `order uncertain for ${count(step.uncertain)}`));
 }
 
 function render({ response }) {

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.query.scan.MetricCells;
 import org.tallyring.query.scan.RangeCounts;
@@ -12,6 +13,7 @@ import org.tallyring.query.scan.Scan;
 import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
 import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
+import org.tallyring.shardserver.engine.key.Tombstone;
 import org.tallyring.shardserver.engine.state.MetricCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
@@ -23,6 +25,10 @@ final class FrozenRange implements RangeCounts {
   private final Scan scan;
   private final RangeKeys stored;
   private final Map<String, FrozenMetric> metrics = new HashMap<>();
+
+  /** By slot, the index in the plan of each named key that the range holds. */
+  private final Map<Integer, Integer> indexes = new HashMap<>();
+
   private @Nullable RangeKeys keys;
 
   FrozenRange(NamespaceCounts namespace, Scan scan) {
@@ -30,7 +36,6 @@ final class FrozenRange implements RangeCounts {
     KeyTable table = namespace.keys();
     stored = new StoredKeys(table.frozenKeys(), table.size());
     List<ByteString> named = scan.plan().getKeysList();
-    Map<Integer, Integer> indexes = new HashMap<>();
     for (int index = 0; index < named.size(); index++) {
       indexes.put(table.slotOf(named.get(index).toByteArray()), index);
     }
@@ -61,7 +66,7 @@ final class FrozenRange implements RangeCounts {
 
   private RangeKeys visibleKeys() {
     if (scan.plan().getKeysCount() > 0) {
-      return RangeKeys.of(scan.plan().getKeysList());
+      return RangeKeys.of(scan.plan().getKeysList(), Set.copyOf(indexes.values())::contains);
     }
     FrozenMetric ranked = metrics.get(scan.plan().getColumns(0).getMetric());
     // The keys of heavy hitters have no slots in the namespace.
@@ -72,7 +77,8 @@ final class FrozenRange implements RangeCounts {
                 .flatMap(interval -> ranked.frequent(interval).entries().stream())
                 .map(FrequentKeys.Entry::key)
                 .distinct()
-                .toList());
+                .toList(),
+            slot -> true);
   }
 
   @Override
@@ -81,6 +87,12 @@ final class FrozenRange implements RangeCounts {
   }
 
   private record StoredKeys(KeyStore store, int size) implements RangeKeys {
+
+    @Override
+    public boolean exists(int slot) {
+      byte[] key = store.get(slot);
+      return key.length > 0 && !Tombstone.is(key, 0, key.length);
+    }
 
     @Override
     public int slotOf(ByteString key) {

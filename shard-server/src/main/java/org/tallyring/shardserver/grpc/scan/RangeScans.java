@@ -262,7 +262,8 @@ public final class RangeScans implements AutoCloseable {
       }
       RankedViews.Key key = new RankedViews.Key(uid, id, owner.getEpoch(), viewKey);
       List<CountsVersion> version = reads.version(uid, scan);
-      RankedViews.View fresh = views.fresh(key, version, now);
+      // An increment of any metric and time can add a key whose count is 0 here.
+      RankedViews.View fresh = views.fresh(key, scan.plan().getZeros() ? null : version, now);
       if (fresh != null) {
         return () -> select(fresh);
       }

@@ -74,8 +74,13 @@ final class RankedViews {
     this.minViews = minViews;
   }
 
-  /** The ranking to reuse, or null. */
-  synchronized @Nullable View fresh(Key key, List<CountsVersion> version, long nowMillis) {
+  /**
+   * The ranking to reuse, or null.
+   *
+   * @param version null if the ranking may change while its counts do not
+   */
+  synchronized @Nullable View fresh(
+      Key key, @Nullable List<CountsVersion> version, long nowMillis) {
     Long number = newest.get(key);
     Held found = number == null ? null : use(number, nowMillis);
     if (found == null) {

@@ -3,10 +3,13 @@ package org.tallyring.shardserver.engine.query;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.common.collect.Collections2;
+import com.google.common.collect.Lists;
 import com.google.protobuf.ByteString;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -14,11 +17,16 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.LongBinaryOperator;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import net.jqwik.api.ForAll;
 import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
+import org.tallyring.proto.internal.v1.RowSelection;
 import org.tallyring.proto.internal.v1.ScanPlan;
+import org.tallyring.proto.internal.v1.Sum;
 import org.tallyring.proto.v1.Filter;
+import org.tallyring.proto.window.Intervals;
 import org.tallyring.query.scan.RangeScan;
 import org.tallyring.query.scan.Scorer;
 import org.tallyring.shardserver.engine.Batches;
@@ -400,6 +408,62 @@ final class ScanReadsTest {
         .isBetween(2_000_000L, 2_400_000L);
     assertThat(half.applyAsLong(-5, -5)).isEqualTo(half.applyAsLong(0, 0));
     assertThat(half.applyAsLong(Long.MAX_VALUE, 0)).isPositive();
+  }
+
+  @Property(tries = 200)
+  void aFunnelIsBoundedByTheBestAndWorstOrderWithinBuckets(@ForAll long seed) {
+    Random random = new Random(seed);
+    List<String> steps =
+        random.ints(random.nextInt(2, 6), 0, 3).mapToObj(metric -> METRICS[metric]).toList();
+    ScanPlan.Builder plan =
+        Scans.plan(steps.get(0), FIVE_HOURS, Map.of())
+            .setKind(ScanPlan.Kind.KIND_FUNNEL)
+            .setOutputs(steps.size());
+    steps.stream().skip(1).forEach(step -> plan.addColumnsBuilder().setMetric(step));
+    Batches batch = Batches.batch();
+    Set<Integer> progress = Set.of(0);
+    for (long hour = FIVE_HOURS.startMillis(); hour < FIVE_HOURS.endMillis(); hour += HOUR) {
+      plan.addSlicesBuilder().addAdded(Intervals.toProto(FIVE_HOURS.bucket(hour)));
+      List<String> events =
+          random.ints(random.nextInt(1, 5), 0, 3).mapToObj(metric -> METRICS[metric]).toList();
+      for (String event : events) {
+        batch.row(event, "user", 1, hour);
+      }
+      progress = afterEveryOrder(steps, progress, events);
+    }
+    RangeEngine engine = new RangeEngine(0);
+    engine.apply(batch.entry());
+
+    List<Sum> sums =
+        Scans.of(engine)
+            .freeze(Batches.UID, FIVE_HOURS, plan)
+            .run(RowSelection.getDefaultInstance(), key -> true)
+            .getGroups(0)
+            .getSumsList();
+
+    assertThat(Lists.transform(sums, Sum::getCount))
+        .containsExactlyElementsOf(
+            Stream.of(Collections.max(progress), Collections.min(progress))
+                .flatMap(
+                    taken ->
+                        IntStream.range(0, steps.size()).mapToObj(step -> step < taken ? 1L : 0L))
+                .toList());
+  }
+
+  /** The numbers of steps that a user may have taken after some more events. */
+  private static Set<Integer> afterEveryOrder(
+      List<String> steps, Set<Integer> before, List<String> events) {
+    Set<Integer> after = new HashSet<>();
+    for (List<String> order : Collections2.permutations(events)) {
+      for (int start : before) {
+        int taken = start;
+        for (String event : order) {
+          taken += taken < steps.size() && steps.get(taken).equals(event) ? 1 : 0;
+        }
+        after.add(taken);
+      }
+    }
+    return after;
   }
 
   @Test
