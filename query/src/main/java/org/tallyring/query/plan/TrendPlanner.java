@@ -72,8 +72,16 @@ public final class TrendPlanner {
     weeks =
         IntStream.rangeClosed(1, hasHours ? 0 : WEEKS)
             .mapToObj(this::weeksBefore)
+            .filter(this::isSameHour)
             .filter(time.kept()::keeps)
             .toList();
+  }
+
+  /** False if the clock skipped the hour in an earlier week, so that another one took its place. */
+  private boolean isSameHour(Interval earlier) {
+    return earlier.level() != WindowLevel.HOUR
+        || Cycle.HOUR_OF_DAY.groupOf(earlier.startMillis(), time.calendar())
+            == Cycle.HOUR_OF_DAY.groupOf(present.interval().startMillis(), time.calendar());
   }
 
   private Interval weeksBefore(int number) {
