@@ -8,6 +8,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
+import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.Window;
@@ -76,6 +77,32 @@ final class QueryCommandsTest {
             "1,a,6,12,70,3,2,5,1");
     assertThat(run(top + " --output json").out())
         .contains("\"rank\":1,\"score\":12,\"included\":{\"views\":70},\"compared\":{\"rank\":3,");
+  }
+
+  @Test
+  void anIncompleteComparisonFails() {
+    cluster
+        .queries()
+        .respond(
+            "total { count: 5 compared { count: 1 } } compared { label { ranges_total: 2 ranges_included: 1 } }");
+
+    Shell.Outcome total = run("total --window day --compare week --output tsv");
+
+    assertThat(total.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(total.out()).isEqualTo("5\t1\n");
+    assertThat(total.err()).startsWith("tally: INCOMPLETE: only 1 of 2 ranges");
+  }
+
+  @Test
+  void zerosFailOnAServerThatIgnoresThem() {
+    Shell.Outcome ignored = run("top --zeros");
+    assertThat(ignored.exitCode()).isEqualTo(ExitCode.FAILED);
+    assertThat(ignored.out()).isEmpty();
+
+    cluster.queries().respond("zeros: true total { count: 0 keys: 1 }");
+    Shell.Outcome total = run("total --zeros --keys --where clicks=0 --output tsv");
+    assertThat(total.out()).isEqualTo("0\t1\n");
+    assertThat(total.err()).isEmpty();
   }
 
   @Test
@@ -277,14 +304,14 @@ final class QueryCommandsTest {
         .respond(
             """
         dimensions { kind: KIND_FUNNEL_STEP } label { bucket: WINDOW_HOUR }
-        total { count: 8 rows { value: "clicks" count: 8 } rows { value: "buys" count: 2 } }
+        total { count: 8 rows { value: "clicks" count: 8 uncertain: 0 } rows { value: "buys" count: 2 uncertain: 1 } }
         """);
 
     assertThat(run("funnel clicks,buys").outLines())
         .containsSequence(
-            "STEP    USERS  OF FIRST  OF PREVIOUS",
-            "clicks      8  100.0 %",
-            "buys        2  25.0 %    25.0 %",
+            "STEP    USERS  OF FIRST  OF PREVIOUS  UNCERTAIN",
+            "clicks      8  100.0 %                        0",
+            "buys        2  25.0 %    25.0 %               1",
             "resolution: hour; steps in the same bucket count as in order");
     Shell.Outcome tsv = run("funnel --steps clicks,buys --output tsv");
     assertThat(tsv.out()).isEqualTo("clicks\t8\nbuys\t2\n");

@@ -24,11 +24,14 @@ final class EmptyAdvice {
   static Optional<String> of(Result result) {
     QueryRequest request = result.request();
     QueryRow root = result.response().getTotal();
+    if (result.lacksRanges()) {
+      return Optional.empty();
+    }
     if (request.hasTrend()) {
       return root.getRowsCount() == 0 ? Optional.of(nothingRises(request)) : Optional.empty();
     }
     boolean ranksKeys = result.has(Dimension.Kind.KIND_KEY) && request.getRankOf().isEmpty();
-    if (ranksKeys ? !result.leaves().isEmpty() : root.getCount() != 0) {
+    if (ranksKeys ? !result.leaves().isEmpty() : (root.getCount() != 0 || root.getKeys() > 0)) {
       return Optional.empty();
     }
     Optional<String> filters =
