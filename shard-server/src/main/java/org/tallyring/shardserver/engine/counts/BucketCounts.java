@@ -30,37 +30,37 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The counts of one metric in one window, and how often late batches corrected them.
+ * The counts of one metric in one bucket, and the number of late batches that corrected them.
  *
- * <p>Counts begin as a small table and turn into pages when these take less memory, or when it gets
- * too large to be copied at once: in a busy window most slots have a count, in a quiet one few. In
- * the end they are sealed, until the next increment. A flush moves exact counts into immutable
- * layers, and later additions go into a new head. The form never shows: it depends on the order of
- * arrival, and a restored bucket may have another one.
+ * <p>Exact counts start in a small hash table, which suits a quiet bucket. They move to pages when
+ * those take less memory or the table is too large to copy in one step. A closed bucket is
+ * compressed until its next increment. A flush moves exact counts into immutable layers, and later
+ * additions go into a new head. The layout never affects a result: it depends on arrival order, and
+ * a restored bucket may have a different one.
  */
 public final class BucketCounts {
 
-  /** What the object takes besides its counts. */
+  /** The heap overhead of this object, excluding its counts. */
   private static final int OBJECT_BYTES = 64;
 
-  /** How large one table may be: copying it takes a tenth of a millisecond. */
-  private static final int MAX_TABLE = 1 << 12;
+  /** The maximum capacity of the hash table. Copying that many entries takes 0.1 ms. */
+  private static final int MAX_TABLE_CAPACITY = 1 << 12;
 
-  /** Tells the coins of conversions from those of increments; slots are added to it. */
+  /** Separates the coin flips of conversions from those of increments. The slot is added to it. */
   private static final long CONVERSION_SALT = 1L << 32;
 
   private final Interval interval;
   private SlotCounts counts = new SparseCounts(SparseCounts.MIN_CAPACITY);
   private @Nullable FrequentKeys frequent;
 
-  /** While pages are being sealed. */
-  private CompressedCounts.@Nullable Sealing sealing;
+  /** Non-null while the pages are being compressed. */
+  private CompressedCounts.@Nullable Compression compression;
 
   private CountQuality inherited = CountQuality.EXACT;
   private long revision;
   private long lastBatch;
 
-  /** The sum of the head's exact counts, as {@link RunningTotal} has it. */
+  /** The {@link RunningTotal} of the head's exact counts. */
   private long total;
 
   /** Exact counts that add to {@link #counts}, the head. Only an exact head has layers. */
@@ -71,11 +71,6 @@ public final class BucketCounts {
   /** Set with the first layer. */
   private @Nullable History history;
 
-  /**
-   * An empty bucket.
-   *
-   * @param interval its time
-   */
   public BucketCounts(Interval interval) {
     this.interval = interval;
   }
@@ -88,40 +83,38 @@ public final class BucketCounts {
     return interval.startMillis();
   }
 
-  /** The end, exclusive. */
+  /** Exclusive. */
   long endMillis() {
     return interval.endMillis();
   }
 
-  /** Its time. */
   public Interval interval() {
     return interval;
   }
 
-  /** How many batches came after the window was final. */
+  /** The number of batches that arrived after the window became final. */
   public long revision() {
     return revision;
   }
 
-  /** Sets what a snapshot says. */
   public void restoreRevision(long restored) {
     revision = restored;
   }
 
   /**
-   * The number of the last batch that added here, 0 for none since the start of the process: as
-   * long as it stays the same, so do the counts.
+   * The number of the last batch that added to this bucket, or 0 if none has in this process. The
+   * counts do not change unless it does.
    */
   public long lastBatch() {
     return lastBatch;
   }
 
   /**
-   * Notes that a batch adds here.
+   * Records that a batch adds to this bucket.
    *
-   * @param batch the number of the batch in this process, rising from 1
-   * @return whether this is the first row of the batch here and the window was final when the batch
-   *     was accepted; then the revision has been raised
+   * @param batch the batch's number in this process, increasing from 1
+   * @return whether the revision was incremented, which happens on the batch's first row here if
+   *     the window was final when the batch was accepted
    */
   public boolean touch(long batch, long acceptedAtMillis, long latenessMillis) {
     if (lastBatch == batch) {
@@ -135,7 +128,7 @@ public final class BucketCounts {
     return true;
   }
 
-  /** Adds rows as a strategy does; counts of another form are converted first. */
+  /** Adds rows with a strategy, first converting counts left by another strategy. */
   public void add(Strategy strategy, RowBlock rows, int from, int to) {
     if (strategy instanceof Strategy.Morris morris) {
       MorrisCounts counters = morris(morris, rows.firstIncrement + from);
@@ -152,7 +145,7 @@ public final class BucketCounts {
     ExactCounts exact = exact();
     int next = exact.add(slots, deltas, from, to);
     while (next < to) {
-      exact = larger(exact);
+      exact = grow(exact);
       counts = exact;
       next = exact.add(slots, deltas, next, to);
     }
@@ -160,15 +153,15 @@ public final class BucketCounts {
   }
 
   /**
-   * Notes that counts were added to, here or in {@link #pagesForWriting}.
+   * Updates the running total after an addition, including one through {@link #pagesForWriting}.
    *
-   * @param sum of what was added, as {@link RunningTotal} has it
+   * @param sum the {@link RunningTotal} of the added deltas
    */
   public void noteAdded(long sum) {
     total = RunningTotal.add(total, sum);
   }
 
-  /** The sum of all counts but frequent keys'; empty if it does not fit in 64 bits. */
+  /** The sum of all counts, excluding heavy hitters; empty if it overflows 64 bits. */
   public OptionalLong total() {
     if (!layers.isEmpty()) {
       return layeredTotal();
@@ -183,9 +176,9 @@ public final class BucketCounts {
   }
 
   /**
-   * Adds rows to the keys with the highest counts.
+   * Adds rows to the heavy hitters sketch.
    *
-   * @return how many keys were dropped
+   * @return the number of evicted keys
    */
   public int addFrequent(int mapSize, RowBlock rows, int from, int to) {
     FrequentKeys keys = frequent(mapSize);
@@ -196,22 +189,25 @@ public final class BucketCounts {
     return dropped;
   }
 
-  /** Takes over another bucket's counts, in the form of a strategy, of keys as they are. */
-  void takeOver(BucketCounts other, Strategy strategy, KeyTable keys) {
+  /**
+   * Copies another bucket's counts during a strategy swap: into a heavy hitters sketch for that
+   * strategy, otherwise into exact counts.
+   */
+  void convertFrom(BucketCounts other, Strategy strategy, KeyTable keys) {
     revision = other.revision;
     inherited = other.quality();
     if (strategy instanceof Strategy.HeavyHitters hitters) {
-      FrequentKeys taken = frequent(hitters.mapSize());
+      FrequentKeys sketch = frequent(hitters.mapSize());
       if (other.frequent != null) {
-        taken.merge(other.frequent);
+        sketch.merge(other.frequent);
         inherited = other.inherited;
       }
       other
           .counts()
           .forEachRising(
               (slot, count) -> {
-                taken.add(ByteString.copyFrom(keys.key(slot)), count);
-                noteLost(count);
+                sketch.add(ByteString.copyFrom(keys.key(slot)), count);
+                recordConversionLoss(count);
               });
       return;
     }
@@ -224,7 +220,7 @@ public final class BucketCounts {
     other.counts().forEachRising(this::addOne);
   }
 
-  /** Adds another bucket's counts, sums by slot, to these. */
+  /** Adds another bucket's counts, which must be additive per slot. */
   void fold(BucketCounts other) {
     inherited = inherited.plus(other.quality());
     revision += other.revision;
@@ -236,28 +232,27 @@ public final class BucketCounts {
     }
   }
 
-  /** Adds to one slot. */
   void addOne(int slot, long delta) {
     add(new int[] {slot}, new long[] {delta}, 0, 1);
   }
 
-  /** The counts, to read at once: the next addition may give the bucket others. */
+  /** The counts, valid only until the next addition, which may replace the object. */
   public SlotCounts counts() {
     return history == null || layers.isEmpty()
         ? counts
         : new LayeredCounts(List.of(counts), new LayerSum(layers, List.of()), history.reads());
   }
 
-  /** The counts to add to, if they are pages. */
+  /** The pages to add to, or null for another layout. Cancels a compression in progress. */
   @Nullable PagedCounts pagesForWriting() {
-    sealing = null;
+    compression = null;
     return counts instanceof PagedCounts pages ? pages : null;
   }
 
   /**
    * A frozen view of the head, which must be exact.
    *
-   * @param sets what its slots stand for; null for the slots of keys
+   * @param sets resolves label set slots; null if the slots are key slots
    */
   public Layer frozenHead(@Nullable LabelSetStore sets) {
     return new FrozenLayer(frozenCounts(), counts.bytes(), total, sets);
@@ -268,20 +263,20 @@ public final class BucketCounts {
   }
 
   /**
-   * A copy that later additions do not change, to be read on another thread.
+   * An immutable copy for another thread to read.
    *
-   * @param only the slots that will be read; null for all. A few counts are copied, because sharing
+   * @param only the slots that will be read, or null for all. They are copied, because sharing
    *     pages would make the writer copy each page that it adds to.
    * @param reader the copy's access to history files
    */
   BucketCounts frozen(int @Nullable [] only, History reader) {
     BucketCounts copy = new BucketCounts(interval);
-    if (only != null && counts instanceof ExactCounts && !isSealed()) {
-      SparseCounts some = new SparseCounts(SparseCounts.capacityFor(only.length));
+    if (only != null && counts instanceof ExactCounts && !isCompressed()) {
+      SparseCounts selected = new SparseCounts(SparseCounts.capacityFor(only.length));
       for (int slot : only) {
-        some.put(slot, counts.get(slot));
+        selected.put(slot, counts.get(slot));
       }
-      copy.counts = some;
+      copy.counts = selected;
     } else if (counts instanceof MorrisCounts morris) {
       copy.counts = morris.frozen();
     } else if (counts instanceof DistinctCounts distinct) {
@@ -317,12 +312,12 @@ public final class BucketCounts {
     if (isFreezable()) {
       addLayer(frozenHead(sets), owner);
       counts = CompressedCounts.EMPTY;
-      sealing = null;
+      compression = null;
       total = 0;
     }
   }
 
-  /** Replaces layers with what a flush has made of them. */
+  /** Replaces layers with the result of a flush. */
   void install(LayerFlush flush) {
     layers = flush.apply(layers);
   }
@@ -351,24 +346,21 @@ public final class BucketCounts {
         }
       }
       if (counts instanceof PagedCounts pages) {
-        pages.forgetLeaders();
+        pages.resetCandidates();
       }
     }
   }
 
-  /**
-   * Drops the counts if they are exact, which all layers are. No cursor may point to this bucket.
-   */
+  /** Drops the counts if they are exact; layers always are. No cursor may point to this bucket. */
   public void discardExact() {
     if (counts instanceof ExactCounts && frequent == null) {
       counts = CompressedCounts.EMPTY;
       layers = List.of();
-      sealing = null;
+      compression = null;
       total = 0;
     }
   }
 
-  /** Removes heavy hitters. */
   public void removeFrequent(Predicate<ByteString> keys) {
     if (frequent != null) {
       frequent = frequent.without(keys);
@@ -392,7 +384,7 @@ public final class BucketCounts {
     }
   }
 
-  /** Gives shared layers identities of their own, which the next flush needs to merge them. */
+  /** Copies shared layers, because a flush needs distinct identities to merge them. */
   public void unshareLayers() {
     if (sharesLayers) {
       layers = layers.stream().map(Layer::copy).toList();
@@ -401,7 +393,7 @@ public final class BucketCounts {
   }
 
   /**
-   * Adds a layer that a snapshot names.
+   * Adds a layer that a snapshot refers to.
    *
    * @throws IllegalArgumentException if the counts are not exact
    */
@@ -434,12 +426,12 @@ public final class BucketCounts {
     return sum.sum();
   }
 
-  /** The keys with the highest counts, or null unless they are what is counted. */
+  /** The heavy hitters sketch, or null for other strategies. */
   public @Nullable FrequentKeys frequent() {
     return frequent;
   }
 
-  /** The keys with the highest counts, to add to. */
+  /** The heavy hitters sketch, created if absent. */
   public FrequentKeys frequent(int mapSize) {
     FrequentKeys keys = frequent;
     if (keys == null) {
@@ -449,7 +441,7 @@ public final class BucketCounts {
     return keys;
   }
 
-  /** The numbers of users, to add to. */
+  /** The distinct-user sketches. Replaces counts of any other kind with empty sketches. */
   public DistinctCounts distinct(int log2Registers) {
     if (counts instanceof DistinctCounts distinct) {
       return distinct;
@@ -459,7 +451,7 @@ public final class BucketCounts {
     return distinct;
   }
 
-  /** Sets what a snapshot says; the counters are restored one by one. */
+  /** The Morris counters to restore a snapshot into. Replaces counts of another kind or base. */
   public MorrisCounts restoreMorris(double base) {
     if (counts instanceof MorrisCounts restored && restored.scale().base() == base) {
       return restored;
@@ -470,7 +462,8 @@ public final class BucketCounts {
   }
 
   /**
-   * Adds exact counts of other keys, in the form of a strategy if they are in another form here.
+   * Merges exact counts of other keys, converting them if both the bucket and the strategy are
+   * Morris.
    */
   public void mergeExact(Strategy strategy, int[] slots, long[] added) {
     if (counts instanceof MorrisCounts && strategy instanceof Strategy.Morris morris) {
@@ -484,9 +477,9 @@ public final class BucketCounts {
   }
 
   /**
-   * Adds Morris's counters of other keys: as they are where all are on one scale, which is so
-   * unless a swap had not reached all of them. Where it had not, those that meet here take the form
-   * of the strategy that it was to.
+   * Merges Morris counters of other keys. Exponents are copied if the bucket is empty or has the
+   * same base. Otherwise a strategy swap had converted only one side, and both are converted to
+   * {@code strategy}.
    */
   public void mergeMorris(Strategy strategy, MorrisScale scale, int[] slots, char[] exponents) {
     boolean same = counts instanceof MorrisCounts here && here.scale().base() == scale.base();
@@ -512,16 +505,15 @@ public final class BucketCounts {
   }
 
   private void addConverted(MorrisCounts counters, int slot, long count) {
-    counters.addAtOnce(slot, count, Coins.flip(startMillis(), CONVERSION_SALT + slot));
-    noteLost(count);
+    counters.setEstimate(slot, count, Coins.flip(startMillis(), CONVERSION_SALT + slot));
+    recordConversionLoss(count);
   }
 
-  /** The count of a slot, 0 if it has none. */
   public long get(int slot) {
     return counts().get(slot);
   }
 
-  /** How many counts are held. A slot that is in several layers counts in each. */
+  /** The number of stored counts. A slot counts once per layer that holds it. */
   public long size() {
     long size = counts.size() + (frequent == null ? 0L : frequent.size());
     for (Layer layer : layers) {
@@ -530,7 +522,7 @@ public final class BucketCounts {
     return size;
   }
 
-  /** What the structures take, about. */
+  /** The approximate heap size. */
   public long bytes() {
     long bytes = OBJECT_BYTES + counts.bytes() + (frequent == null ? 0 : frequent.bytes());
     for (Layer layer : layers) {
@@ -539,7 +531,6 @@ public final class BucketCounts {
     return bytes;
   }
 
-  /** How good the counts are. */
   public CountQuality quality() {
     if (counts instanceof MorrisCounts morris) {
       return inherited.or(new CountQuality(0, morris.scale().standardError(), NOTHING_MISSING));
@@ -553,20 +544,20 @@ public final class BucketCounts {
         : inherited.plus(new CountQuality(frequent.maxError(), 0, NOTHING_MISSING));
   }
 
-  /** What is left of the quality of counts that these were converted from. */
+  /** The error carried over from the counts that these were converted from. */
   public CountQuality inheritedQuality() {
     return inherited;
   }
 
-  /** Sets what a snapshot says. */
   public void restoreInheritedQuality(CountQuality restored) {
     inherited = restored;
   }
 
   /**
-   * The best {@code k}, to be asked for again and again.
+   * The top {@code k}, optimized for repeated calls.
    *
-   * @param floor a count that {@code k} counts are likely to reach
+   * @param likelyFloor a count that {@code k} counts are likely to reach
+   * @param floor lower counts are omitted
    */
   public Ranking ranking(KeyTable keys, int k, long likelyFloor, long floor) {
     if (frequent != null) {
@@ -577,43 +568,44 @@ public final class BucketCounts {
         : RankingHeap.rank(keys, counts(), revision, k, likelyFloor, floor);
   }
 
-  /** Whether the counts are compressed, so that the next addition must decode them. */
-  boolean isSealed() {
+  /** Whether the next addition must decompress the counts. */
+  boolean isCompressed() {
     return counts instanceof CompressedCounts;
   }
 
   /**
-   * Compresses counts, if they are exact, in steps. An addition in between begins it anew.
+   * Runs one step of compressing exact counts. An addition between steps restarts the compression.
    *
-   * @param limit about how many at once
-   * @return how many
+   * @param limit the approximate number of counts per step
+   * @return the number compressed in this step
    */
-  int seal(int limit) {
+  int compress(int limit) {
     if (counts instanceof SparseCounts sparse) {
-      CompressedCounts sealed = CompressedCounts.of(sparse);
-      counts = sealed;
-      return sealed.size();
+      CompressedCounts compressed = CompressedCounts.of(sparse);
+      counts = compressed;
+      return compressed.size();
     }
     if (!(counts instanceof PagedCounts pages)) {
       return 0;
     }
-    CompressedCounts.Sealing step = sealing == null ? new CompressedCounts.Sealing(pages) : sealing;
+    CompressedCounts.Compression step =
+        compression == null ? new CompressedCounts.Compression(pages) : compression;
     int done = step.advance(limit);
-    sealing = step;
+    compression = step;
     if (step.isDone()) {
-      counts = step.sealed();
-      sealing = null;
+      counts = step.compressed();
+      compression = null;
     }
     return done;
   }
 
-  /** Whether {@link #seal} must be called again for the rest. */
-  boolean isBeingSealed() {
-    return sealing != null;
+  /** Whether {@link #compress} must be called again to finish. */
+  boolean isCompressing() {
+    return compression != null;
   }
 
   private ExactCounts exact() {
-    sealing = null;
+    compression = null;
     if (counts instanceof ExactCounts exact) {
       return exact;
     }
@@ -629,49 +621,50 @@ public final class BucketCounts {
     if (counts instanceof MorrisCounts same && same.scale().base() == morris.base()) {
       return same;
     }
-    sealing = null;
+    compression = null;
     inherited = quality();
     MorrisCounts converted = new MorrisCounts(new MorrisScale(morris.base()));
     counts()
         .forEachRising(
             (slot, count) -> {
-              converted.addAtOnce(slot, count, Coins.flip(increment, CONVERSION_SALT + slot));
-              noteLost(count);
+              converted.setEstimate(slot, count, Coins.flip(increment, CONVERSION_SALT + slot));
+              recordConversionLoss(count);
             });
     counts = converted;
     layers = List.of();
     return converted;
   }
 
-  /** Counts that have been corrected to less than nothing cannot be converted. */
-  private void noteLost(long count) {
+  /** A negative count cannot be converted, so it widens the error bound. */
+  private void recordConversionLoss(long count) {
     if (count < 0) {
       inherited = inherited.or(new CountQuality(AbsoluteSum.of(count), 0, NOTHING_MISSING));
     }
   }
 
-  private static ExactCounts larger(ExactCounts full) {
+  private static ExactCounts grow(ExactCounts full) {
     if (full == CompressedCounts.EMPTY) {
       return new SparseCounts(SparseCounts.MIN_CAPACITY);
     }
-    if (full instanceof CompressedCounts sealed) {
-      return copy(sealed, sealed.highestSlot(), SparseCounts.capacityFor(sealed.size()));
+    if (full instanceof CompressedCounts compressed) {
+      return copy(
+          compressed, compressed.highestSlot(), SparseCounts.capacityFor(compressed.size()));
     }
     SparseCounts sparse = (SparseCounts) full;
-    SparseCounts roomier = sparse.roomier();
-    return isTable(sparse.highestSlot(), roomier.capacity())
-        ? roomier
-        : copy(sparse, sparse.highestSlot(), roomier.capacity());
+    SparseCounts writableCopy = sparse.writableCopy();
+    return prefersTable(sparse.highestSlot(), writableCopy.capacity())
+        ? writableCopy
+        : copy(sparse, sparse.highestSlot(), writableCopy.capacity());
   }
 
-  /** Whether a table takes less memory than pages, and is not too large to be copied at once. */
-  private static boolean isTable(int highestSlot, int capacity) {
-    return capacity <= MAX_TABLE
+  /** Whether a hash table takes less memory than pages and is small enough to copy in one step. */
+  private static boolean prefersTable(int highestSlot, int capacity) {
+    return capacity <= MAX_TABLE_CAPACITY
         && PagedCounts.bytesFor(highestSlot) > (long) capacity * SparseCounts.ENTRY_BYTES;
   }
 
   private static ExactCounts copy(ExactCounts counts, int highestSlot, int capacity) {
-    if (!isTable(highestSlot, capacity)) {
+    if (!prefersTable(highestSlot, capacity)) {
       PagedCounts pages = new PagedCounts();
       counts.forEach(Long.MIN_VALUE, pages::put);
       return pages;

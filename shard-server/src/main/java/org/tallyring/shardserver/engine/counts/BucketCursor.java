@@ -5,9 +5,9 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Stands on the buckets of one metric, one of each level, that hold one moment. Increments come
- * mostly in the order of time, so that it seldom moves. Before its first move, and after {@link
- * #drop}, it is nowhere.
+ * Caches the buckets of one metric, one per level, that contain a timestamp. Increments arrive
+ * mostly in time order, so the cursor rarely moves. It is unpositioned before the first move and
+ * after {@link #drop}.
  */
 public final class BucketCursor {
 
@@ -15,14 +15,13 @@ public final class BucketCursor {
 
   private final MetricBuckets buckets;
 
-  /** By level; null where the bucket of that moment is not kept. */
+  /** Indexed by level; null where the bucket is not retained. */
   public final @Nullable BucketCounts[] current = new BucketCounts[LEVELS.length];
 
   private final long[] startMillis = new long[LEVELS.length];
   private final long[] endMillis = new long[LEVELS.length];
-  private boolean isSomewhere;
+  private boolean isPositioned;
 
-  /** A cursor that is nowhere yet. */
   public BucketCursor(MetricBuckets buckets) {
     this.buckets = buckets;
   }
@@ -33,10 +32,9 @@ public final class BucketCursor {
    * @param finest the finest level that the metric counts in buckets
    */
   public void moveTo(long timeMillis, WindowLevel finest) {
-    // Minutes lie within hours, hours within days, and so on: a level whose bucket still contains
-    // the time ends the search.
+    // Levels nest, so the search ends at the first level whose bucket still contains the time.
     for (int i = 0; i < LEVELS.length; i++) {
-      if (isSomewhere && timeMillis < endMillis[i] && timeMillis >= startMillis[i]) {
+      if (isPositioned && timeMillis < endMillis[i] && timeMillis >= startMillis[i]) {
         return;
       }
       WindowLevel level = LEVELS[i];
@@ -44,22 +42,21 @@ public final class BucketCursor {
       endMillis[i] = buckets.width().end(level, startMillis[i]);
       current[i] = level.compareTo(finest) < 0 ? null : buckets.forWriting(level, startMillis[i]);
     }
-    isSomewhere = true;
+    isPositioned = true;
   }
 
-  /** The start of the bucket of a level, whether it is kept or not. */
+  /** The start of a level's current bucket, even if it is not retained. */
   public long startMillis(WindowLevel level) {
     return startMillis[level.ordinal()];
   }
 
-  /** Its end. */
   public long endMillis(WindowLevel level) {
     return endMillis[level.ordinal()];
   }
 
-  /** Leaves the buckets: some were retired or sealed. */
+  /** Resets the cursor. Required after buckets have expired or been compressed. */
   public void drop() {
-    isSomewhere = false;
+    isPositioned = false;
     Arrays.fill(current, null);
   }
 }

@@ -8,24 +8,22 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /*
- * A span from as few buckets as possible
- * --------------------------------------
- * The last 24 hours by the minute are 1,440 minutes; or, since every increment was counted in the
- * buckets of all levels, 23 hours and the 60 minutes at the edges. And since counts are sums, a part
- * can as well be taken off what is too much. At half past ten the last 24 hours are
+ * Every increment is counted at all levels, so the last 24 hours by the minute can be read as 23
+ * hours and 60 minutes instead of 1,440 minutes. Counts are sums, so buckets can also be
+ * subtracted. At 10:30 the last 24 hours are
  *
- *     today + yesterday - yesterday's ten hours up to 10:00 - the thirty minutes up to 10:30.
+ * today + yesterday - yesterday's 10 hours up to 10:00 - the 30 minutes up to 10:30.
  *
- * At each edge and level it takes whichever is less: what lies inside, added to the coarser buckets
- * that are whole, or what lies outside, taken off one coarser bucket more. The end of a span is mostly
- * now, and outside of it there is nothing to take off. So a day takes 2 days, 12 hours and 30 minutes at
- * most instead of 23 hours and 60 minutes, and half of that on average.
+ * At each boundary and level, the cover uses whichever needs fewer buckets: adding the finer
+ * buckets inside the span, or adding one more coarser bucket and subtracting the finer ones
+ * outside. A span usually ends now, with nothing after it to subtract. A day then needs at most 2
+ * days, 12 hours and 30 minutes, and half of that on average.
  *
- * It holds to the increment as long as all the buckets are kept and have exact counts: sums of 64 bits
- * may wrap on the way, and wrap back.
+ * The result is exact if all buckets are retained and exact. Intermediate 64-bit overflows cancel
+ * out.
  */
 
-/** The counts of an interval as a sum and difference of buckets. */
+/** Expresses an interval's counts as a sum and difference of few buckets. */
 public final class BucketSum {
 
   private final MetricBuckets buckets;
@@ -46,10 +44,11 @@ public final class BucketSum {
   private void cover(WindowLevel level, long start, long end) {
     if (level.compareTo(WindowLevel.MONTH) < 0) {
       WindowLevel coarser = WindowLevel.values()[level.ordinal() + 1];
-      long first = firstEdge(level, coarser, start, end);
-      long last = lastEdge(level, coarser, start, end);
-      int fewer = size(level, start, first) + size(coarser, first, last) + size(level, last, end);
-      if (first < last && fewer < size(level, start, end)) {
+      long first = coarseStart(level, coarser, start, end);
+      long last = coarseEnd(level, coarser, start, end);
+      int withCoarser =
+          size(level, start, first) + size(coarser, first, last) + size(level, last, end);
+      if (first < last && withCoarser < size(level, start, end)) {
         add(level, start, first);
         cover(coarser, first, last);
         add(level, last, end);
@@ -59,31 +58,36 @@ public final class BucketSum {
     add(level, start, end);
   }
 
-  /** Where the coarser buckets begin: after the start, or before it if less lies there. */
-  private long firstEdge(WindowLevel level, WindowLevel coarser, long start, long end) {
+  /**
+   * The start of the coarser buckets: {@code start} rounded up, or down if that needs fewer
+   * buckets.
+   */
+  private long coarseStart(WindowLevel level, WindowLevel coarser, long start, long end) {
     long after = buckets.width().endAtOrAfter(coarser, Math.max(start, buckets.edge(coarser)));
     long before = buckets.width().start(coarser, start);
-    boolean kept = before >= buckets.edge(coarser) && before >= buckets.edge(level);
-    return kept
+    boolean retained = before >= buckets.edge(coarser) && before >= buckets.edge(level);
+    return retained
             && size(level, before, start)
                 < size(level, start, Math.max(start, Math.min(after, end)))
         ? before
         : after;
   }
 
-  /** Where they end: before the end, or after it if less lies there. */
-  private long lastEdge(WindowLevel level, WindowLevel coarser, long start, long end) {
+  /**
+   * The end of the coarser buckets: {@code end} rounded down, or up if that needs fewer buckets.
+   */
+  private long coarseEnd(WindowLevel level, WindowLevel coarser, long start, long end) {
     long before = buckets.width().start(coarser, end);
     long after = buckets.width().endAtOrAfter(coarser, end);
     return size(level, end, after) < size(level, Math.max(before, start), end) ? after : before;
   }
 
-  /** How many buckets there are between two times, whichever is first. */
+  /** The number of buckets between two times, in either order. */
   private int size(WindowLevel level, long one, long other) {
     return buckets.between(level, Math.min(one, other), Math.max(one, other)).size();
   }
 
-  /** Adds what is between two times; takes it off if they are the other way round. */
+  /** Adds the buckets between two times, or subtracts them if {@code end < start}. */
   private void add(WindowLevel level, long start, long end) {
     if (start < end) {
       addAll(buckets.between(level, start, end), false);
@@ -92,8 +96,8 @@ public final class BucketSum {
     }
   }
 
-  private void addAll(Collection<BucketCounts> some, boolean negated) {
-    for (BucketCounts bucket : some) {
+  private void addAll(Collection<BucketCounts> selected, boolean negated) {
+    for (BucketCounts bucket : selected) {
       exact &= bucket.quality().equals(CountQuality.EXACT);
       parts.add(negated ? negate(bucket.counts()) : bucket.counts());
     }

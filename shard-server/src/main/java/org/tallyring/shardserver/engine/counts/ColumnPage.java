@@ -1,10 +1,10 @@
 package org.tallyring.shardserver.engine.counts;
 
-/** One bucket's part of a page that several buckets have together. */
+/** One bucket's column of an {@link OpenPage}. */
 final class ColumnPage implements CountPage {
 
-  /** Up to so many counts are kept as a table. */
-  private static final int FEW = 96;
+  /** A copy with at most this many counts is a hash table. */
+  private static final int MAX_SPARSE_SIZE = 96;
 
   private final OpenPage page;
   private final int column;
@@ -14,42 +14,42 @@ final class ColumnPage implements CountPage {
     this.column = column;
   }
 
-  boolean isOf(OpenPage one) {
-    return page == one;
+  boolean belongsTo(OpenPage other) {
+    return page == other;
   }
 
   @Override
-  public long get(int place) {
-    return page.data[place * OpenPage.COLUMNS + column];
+  public long get(int offset) {
+    return page.data[offset * OpenPage.COLUMNS + column];
   }
 
   @Override
-  public CountPage added(int place, long delta) {
-    long sum = get(place) + delta;
+  public CountPage added(int offset, long delta) {
+    long sum = get(offset) + delta;
     if (page.isShared() || sum != (int) sum) {
-      // From here on the column is nobody's.
+      // Detaches this column, so the interleaved page must no longer be written in place.
       page.close();
-      return copy().added(place, delta);
+      return copy().added(offset, delta);
     }
-    page.data[place * OpenPage.COLUMNS + column] = (int) sum;
+    page.data[offset * OpenPage.COLUMNS + column] = (int) sum;
     return this;
   }
 
-  /** The counts as a page of their own. */
+  /** Copies the column into a standalone page. */
   CountPage copy() {
     int[] counts = new int[SLOTS];
     int size = 0;
-    for (int place = 0; place < SLOTS; place++) {
-      counts[place] = (int) get(place);
-      size += counts[place] == 0 ? 0 : 1;
+    for (int offset = 0; offset < SLOTS; offset++) {
+      counts[offset] = (int) get(offset);
+      size += counts[offset] == 0 ? 0 : 1;
     }
     IntPage copy = new IntPage(counts);
-    if (size > FEW) {
+    if (size > MAX_SPARSE_SIZE) {
       return copy;
     }
-    SparseCounts few = new SparseCounts(SparseCounts.capacityFor(Math.max(1, size)));
-    copy.forEach(0, Long.MIN_VALUE, few::put);
-    return few;
+    SparseCounts sparse = new SparseCounts(SparseCounts.capacityFor(Math.max(1, size)));
+    copy.forEach(0, Long.MIN_VALUE, sparse::put);
+    return sparse;
   }
 
   @Override
@@ -66,13 +66,13 @@ final class ColumnPage implements CountPage {
   public int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer) {
     int lower = 0;
     int[] data = page.data;
-    for (int place = 0, at = column; place < SLOTS; place++, at += OpenPage.COLUMNS) {
+    for (int offset = 0, at = column; offset < SLOTS; offset++, at += OpenPage.COLUMNS) {
       int count = data[at];
       if (count == 0) {
         continue;
       }
       if (count >= lowest) {
-        consumer.accept(firstSlot + place, count);
+        consumer.accept(firstSlot + offset, count);
       } else {
         lower++;
       }

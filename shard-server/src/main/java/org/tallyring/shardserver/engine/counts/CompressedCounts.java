@@ -5,24 +5,20 @@ import com.google.protobuf.CodedOutputStream;
 import java.util.Arrays;
 
 /**
- * Counts that rest, compressed: rising slots as the varint of their distance, each followed by the
- * zigzag varint of its count, all in one array. Most counts of a quiet bucket take 2 to 4 bytes,
- * against 8 in a page and 16 to 32 in a table.
+ * Immutable, compressed counts of a closed bucket. One array holds the slots in ascending order as
+ * delta varints, each followed by its count as a zigzag varint. Most counts of a quiet bucket take
+ * 2 to 4 bytes, compared with 8 in a page and 16 to 32 in a hash table.
  *
- * <p>Nearly all buckets of a range are in the past: of a day by the minute all but the last ten
- * minutes, of forty days by the hour all but the last hour or two. They are read, in one sweep for
- * a span or by key for a series, and hardly ever written. So a sweep decodes about as fast as
- * memory delivers, and an index with one entry for each {@value #BLOCK} counts, an eighth of a byte
- * per count, makes a look-up one binary search and half a block.
+ * <p>Nearly all buckets of a range are closed and rarely written. Spans scan them, and series look
+ * up single keys. A scan decodes at about memory bandwidth. A sparse index with one entry per
+ * {@value #BLOCK} counts (1/8 byte per count) reduces a lookup to a binary search and half a block.
  *
- * <p>Nothing can be added in place: {@link #add} has no room for anything, as a table that is full,
- * and the bucket then takes a larger form.
+ * <p>{@link #add} accepts no rows, like a full table, so the bucket switches to a writable layout.
  */
 public final class CompressedCounts implements ExactCounts {
 
   private static final int BLOCK = 64;
 
-  /** No counts. */
   static final CompressedCounts EMPTY = new CompressedCounts(new Encoder());
 
   private static final int MAX_ENTRY_BYTES = 5 + 10;
@@ -30,10 +26,10 @@ public final class CompressedCounts implements ExactCounts {
   private final byte[] bytes;
   private final int size;
 
-  /** For each block, its first slot, which the bytes leave out. */
+  /** The first slot of each block, which {@link #bytes} omits. */
   private final int[] firstSlots;
 
-  /** For each block, where its bytes start. */
+  /** The offset of each block in {@link #bytes}. */
   private final int[] offsets;
 
   private final int highestSlot;
@@ -47,7 +43,6 @@ public final class CompressedCounts implements ExactCounts {
     highestSlot = encoder.lastSlot;
   }
 
-  /** The sealed form of counts. */
   static CompressedCounts of(SlotCounts counts) {
     Encoder encoder = new Encoder();
     counts.forEachRising(encoder);
@@ -55,25 +50,20 @@ public final class CompressedCounts implements ExactCounts {
   }
 
   /**
-   * The sealing of counts in steps, so that it stops nobody for long; they must not change until it
-   * is done.
+   * Compresses pages in steps, to bound the writer's pauses. The counts must not change until it is
+   * done.
    */
-  static final class Sealing {
+  static final class Compression {
 
     private final PagedCounts counts;
     private final Encoder encoder = new Encoder();
     private int nextPage;
 
-    /** Nothing sealed yet. */
-    Sealing(PagedCounts counts) {
+    Compression(PagedCounts counts) {
       this.counts = counts;
     }
 
-    /**
-     * Seals some more, about so many.
-     *
-     * @return how many
-     */
+    /** Compresses about {@code limit} more counts, and returns the actual number. */
     int advance(int limit) {
       int before = encoder.size;
       while (!isDone() && encoder.size - before < limit) {
@@ -86,8 +76,8 @@ public final class CompressedCounts implements ExactCounts {
       return nextPage >= counts.pages();
     }
 
-    /** The sealed form of all. */
-    CompressedCounts sealed() {
+    /** The result, once {@link #isDone}. */
+    CompressedCounts compressed() {
       return new CompressedCounts(encoder);
     }
   }
@@ -182,7 +172,7 @@ public final class CompressedCounts implements ExactCounts {
     return loaded;
   }
 
-  /** Reads varints one after the other. */
+  /** Reads consecutive varints. */
   private static final class Cursor {
     private final byte[] bytes;
     private int at;
@@ -205,7 +195,7 @@ public final class CompressedCounts implements ExactCounts {
     }
   }
 
-  /** Takes counts by rising slot. */
+  /** Encodes counts, which must arrive in ascending slot order. */
   private static final class Encoder implements Consumer {
     private byte[] bytes = new byte[BLOCK];
     private int length;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
-/** A sum of counts that does not fit in 64 bits: there is nothing to answer with. */
+/** Thrown when a query's sum of counts overflows 64 bits. */
 public final class CountOverflowException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;

@@ -1,53 +1,49 @@
 package org.tallyring.shardserver.engine.counts;
 
 /**
- * The counts of {@value #SLOTS} consecutive slots, in one of several forms; a place is a slot's
- * offset in the page.
+ * The counts of {@value #SLOTS} consecutive slots, addressed by offset in the page.
  *
- * <p>A page can be shared with a frozen view, and is then never written again: {@link #added} gives
- * another page that takes its place.
+ * <p>Pages are copy-on-write. Once shared with a frozen view, a page is never written again, and
+ * {@link #added} returns its replacement.
  */
 sealed interface CountPage permits SparseCounts, IntPage, LongPage, ColumnPage {
 
-  /** How many bits of a slot tell the place. */
+  /** The number of low bits of a slot that form the offset. */
   int BITS = 10;
 
-  /** How many slots a page has. */
   int SLOTS = 1 << BITS;
 
-  /** What of a slot tells the place. */
   int MASK = SLOTS - 1;
 
-  /** The count of a place. */
-  long get(int place);
+  long get(int offset);
 
   /**
-   * Adds to a place.
+   * Adds to one count.
    *
-   * @return the page that holds the result, this one if it has the room and is not shared
+   * @return the page that holds the result: this one if it has room and is not shared
    */
-  CountPage added(int place, long delta);
+  CountPage added(int offset, long delta);
 
-  /** Whether no count has left 32 bits. */
+  /** Whether every count fits in 32 bits. */
   boolean isNarrow();
 
-  /** Makes it a page that is never written again. */
+  /** Makes the page immutable. */
   void share();
 
   /**
-   * Gives every count that is not 0 and at least {@code lowest}, by the slots of which the first is
-   * given, in any order.
+   * Visits every non-zero count of at least {@code lowest}, in any order.
    *
-   * @return how many counts that are not 0 are lower
+   * @param firstSlot the slot at offset 0
+   * @return the number of non-zero counts below {@code lowest}
    */
   int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer);
 
-  /** The same by rising slot, with all counts that are not 0. */
+  /** Visits every non-zero count in ascending slot order. */
   void forEachRising(int firstSlot, SlotCounts.Consumer consumer);
 
   /** See {@link SlotCounts#addTo}. */
   void addTo(CountSum sum, int firstSlot, int sign);
 
-  /** What the structure takes, about. */
+  /** The approximate heap size. */
   long bytes();
 }

@@ -3,22 +3,23 @@ package org.tallyring.shardserver.engine.counts;
 import org.tallyring.shardserver.engine.batch.AbsoluteSum;
 
 /**
- * How good counts are.
+ * The accuracy and completeness of counts.
  *
- * @param maxError no count differs by more from the true one, what {@code standardError} says apart
+ * @param maxError the bound on the absolute error of any count, in addition to {@code
+ *     standardError}
  * @param standardError the relative standard error of large counts; 0 unless they are approximate
  * @param sinceMillis counts of earlier event times are missing; {@link #NOTHING_MISSING} if none
  *     are
  */
 public record CountQuality(long maxError, double standardError, long sinceMillis) {
 
-  /** In place of a time: nothing is missing. */
+  /** The {@code sinceMillis} of complete counts. */
   public static final long NOTHING_MISSING = Long.MIN_VALUE;
 
-  /** Exact, and nothing is missing. */
+  /** Exact and complete. */
   public static final CountQuality EXACT = new CountQuality(0, 0, NOTHING_MISSING);
 
-  /** The quality of counts of which each is one of two such. */
+  /** The quality of a count that comes from either source: the worse value of each component. */
   public CountQuality or(CountQuality other) {
     return new CountQuality(
         Math.max(maxError, other.maxError),
@@ -26,7 +27,7 @@ public record CountQuality(long maxError, double standardError, long sinceMillis
         Math.max(sinceMillis, other.sinceMillis));
   }
 
-  /** The quality of the sum of two such counts. */
+  /** The quality of a sum of two counts: absolute error bounds add up. */
   public CountQuality plus(CountQuality other) {
     return new CountQuality(
         AbsoluteSum.add(maxError, other.maxError),
@@ -35,7 +36,6 @@ public record CountQuality(long maxError, double standardError, long sinceMillis
         Math.max(sinceMillis, other.sinceMillis));
   }
 
-  /** The message of this quality. */
   public org.tallyring.proto.internal.v1.CountQuality toProto() {
     org.tallyring.proto.internal.v1.CountQuality.Builder message =
         org.tallyring.proto.internal.v1.CountQuality.newBuilder()

@@ -4,8 +4,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts of several buckets, added up: 8 bytes a slot in pages of {@value #PAGE_SLOTS}, which exist
- * from their first count on and are kept for the next sum.
+ * Accumulates the counts of several buckets, at 8 bytes per slot. Pages of {@value #PAGE_SLOTS}
+ * slots are allocated on first use, and reused after {@link #clear}.
  */
 public final class CountSum implements SlotCounts {
 
@@ -23,7 +23,6 @@ public final class CountSum implements SlotCounts {
     }
   }
 
-  /** Adds to one slot. */
   public void add(int slot, long count) {
     pageOf(slot >>> PAGE_BITS)[slot & PAGE_MASK] += count;
   }
@@ -33,10 +32,10 @@ public final class CountSum implements SlotCounts {
     for (int from = 0; from < counts.length; ) {
       int slot = firstSlot + from;
       long[] page = pageOf(slot >>> PAGE_BITS);
-      int place = slot & PAGE_MASK;
-      int size = Math.min(PAGE_SLOTS - place, counts.length - from);
+      int offset = slot & PAGE_MASK;
+      int size = Math.min(PAGE_SLOTS - offset, counts.length - from);
       for (int i = 0; i < size; i++) {
-        page[place + i] += (long) sign * counts[from + i];
+        page[offset + i] += (long) sign * counts[from + i];
       }
       from += size;
     }

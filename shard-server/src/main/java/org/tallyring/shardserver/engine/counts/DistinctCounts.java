@@ -9,8 +9,8 @@ import org.tallyring.shardserver.engine.strategy.FreezableTree;
 import org.tallyring.shardserver.engine.strategy.UserSketch;
 
 /**
- * The numbers of different users by slot, each from a sketch. Those of several buckets are no sums:
- * they come from the unions of the sketches.
+ * Distinct-user counts, with one sketch per slot. They are not additive across buckets; see {@link
+ * DistinctUnion}.
  */
 public final class DistinctCounts implements SlotCounts {
 
@@ -18,7 +18,6 @@ public final class DistinctCounts implements SlotCounts {
   private final FreezableTree<UserSketch> sketches;
   private long sketchBytes;
 
-  /** Nobody yet. */
   DistinctCounts(int log2Registers) {
     this.log2Registers = log2Registers;
     this.sketches = new FreezableTree<>(UserSketch::copy);
@@ -30,7 +29,7 @@ public final class DistinctCounts implements SlotCounts {
     sketchBytes = other.sketchBytes;
   }
 
-  /** A view of them as they are, which stays the same, also on another thread. */
+  /** A view that later changes do not affect. Any thread may read it. */
   public DistinctCounts frozen() {
     return new DistinctCounts(this);
   }
@@ -39,7 +38,7 @@ public final class DistinctCounts implements SlotCounts {
     return log2Registers;
   }
 
-  /** Notes the users of rows; a row without one, or that takes something back, notes nobody. */
+  /** Adds the users of rows, skipping corrections and rows without a user. */
   void add(RowBlock rows, int from, int to) {
     for (int i = from; i < to; i++) {
       if (rows.addsUser(i)) {
@@ -57,12 +56,11 @@ public final class DistinctCounts implements SlotCounts {
     return sketches.get(slot);
   }
 
-  /** Gives all sketches, by rising slot. */
+  /** Visits all sketches in ascending slot order. */
   public void forEachSketch(FreezableTree.Consumer<UserSketch> consumer) {
     sketches.forEach(consumer);
   }
 
-  /** Sets what a snapshot says. */
   public void restore(int slot, UserSketch sketch) {
     UserSketch before = sketches.get(slot);
     sketchBytes += sketch.bytes() - (before == null ? 0 : before.bytes());
@@ -109,7 +107,7 @@ public final class DistinctCounts implements SlotCounts {
     return lower[0];
   }
 
-  /** A sketch is made for its first user. */
+  /** Every sketch has at least one user, so none has a count of 0. */
   @Override
   public int size() {
     return sketches.size();

@@ -6,8 +6,7 @@ import java.util.TreeSet;
 import org.tallyring.shardserver.engine.strategy.UserSketch;
 
 /**
- * The numbers of different users over several buckets: whoever is in many of them is one. A count
- * costs the union of as many sketches.
+ * Distinct-user counts over several buckets. Reading one count unions a sketch from each bucket.
  */
 public final class DistinctUnion implements SlotCounts {
 
@@ -47,7 +46,7 @@ public final class DistinctUnion implements SlotCounts {
     return lower;
   }
 
-  /** Nothing: the sketches are the buckets'. */
+  /** Returns 0: the sketches belong to the buckets. */
   @Override
   public long bytes() {
     return 0;

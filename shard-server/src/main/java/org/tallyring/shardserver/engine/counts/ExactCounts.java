@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
-/** Counts by slot that are sums of what was added. */
+/** Counts by slot that are exact sums of their deltas. */
 public sealed interface ExactCounts extends SlotCounts
     permits SparseCounts, PagedCounts, CompressedCounts {
 
@@ -12,9 +12,6 @@ public sealed interface ExactCounts extends SlotCounts
    */
   int add(int[] slots, long[] deltas, int from, int to);
 
-  /**
-   * A view of the counts as they are now, which stays the same while these are added to, also on
-   * another thread. It costs little: what both hold is shared until it changes.
-   */
+  /** A copy-on-write view that later additions do not affect. Any thread may read it. */
   ExactCounts frozen();
 }

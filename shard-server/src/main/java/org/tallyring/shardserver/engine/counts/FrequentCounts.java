@@ -5,8 +5,8 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 
 /**
- * The counts of heavy hitters, to be looked up beside keys that another metric ranks. There is no
- * giving all of them: those of the keys that are not held are not known.
+ * Looks up heavy hitter counts by slot, for keys that another metric ranks. It cannot be iterated,
+ * because the counts of keys outside the sketch are unknown.
  */
 public final class FrequentCounts implements SlotCounts {
 
@@ -20,14 +20,14 @@ public final class FrequentCounts implements SlotCounts {
     this.frequent = frequent;
   }
 
-  /** The largest count that the slot's key can have; 0 if it is not held. */
+  /** The upper bound of the key's count, or 0 if the sketch does not hold it. */
   @Override
   public long get(int slot) {
     return frequent.count(ByteString.copyFrom(keys.key(slot)));
   }
 
   /**
-   * Not possible.
+   * Not supported.
    *
    * @throws KeysNotHeldException always
    */
@@ -36,7 +36,7 @@ public final class FrequentCounts implements SlotCounts {
     throw new KeysNotHeldException(metric);
   }
 
-  /** Nothing: the counters are the buckets'. */
+  /** Returns 0: the counters belong to the buckets. */
   @Override
   public long bytes() {
     return 0;

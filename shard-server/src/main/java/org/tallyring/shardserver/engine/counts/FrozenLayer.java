@@ -13,7 +13,7 @@ public final class FrozenLayer implements Layer {
   private final long total;
   private final long heapBytes;
 
-  /** What the slots of the counts stand for; null if they are the slots of keys. */
+  /** Resolves label set slots; null if the slots are key slots. */
   private final @Nullable LabelSetStore sets;
 
   /** Computed on first use, by any thread, because counting takes a scan. */

@@ -36,7 +36,7 @@ public final class HitCounts implements SlotCounts {
     return lower[0];
   }
 
-  /** Nothing: the hits are the log's. */
+  /** Returns 0: the hits belong to the log. */
   @Override
   public long bytes() {
     return 0;

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
-/** A page in which many slots have a count and none leaves 32 bits. */
+/** A dense page whose counts all fit in 32 bits. */
 final class IntPage implements CountPage {
 
   static final int BYTES = SLOTS * Integer.BYTES;
@@ -8,12 +8,12 @@ final class IntPage implements CountPage {
   private final int[] counts;
   private boolean shared;
 
-  /** A page of counts, which are its own from now on. */
+  /** Takes ownership of the array. */
   IntPage(int[] counts) {
     this.counts = counts;
   }
 
-  /** The counts, to write to only if the page is not shared. */
+  /** The backing array, which may be written only if the page is not shared. */
   int[] counts() {
     return counts;
   }
@@ -23,18 +23,18 @@ final class IntPage implements CountPage {
   }
 
   @Override
-  public long get(int place) {
-    return counts[place];
+  public long get(int offset) {
+    return counts[offset];
   }
 
   @Override
-  public CountPage added(int place, long delta) {
-    long sum = counts[place] + delta;
+  public CountPage added(int offset, long delta) {
+    long sum = counts[offset] + delta;
     if (sum != (int) sum) {
-      return LongPage.of(this).added(place, delta);
+      return LongPage.of(this).added(offset, delta);
     }
     IntPage page = shared ? new IntPage(counts.clone()) : this;
-    page.counts[place] = (int) sum;
+    page.counts[offset] = (int) sum;
     return page;
   }
 
@@ -51,13 +51,13 @@ final class IntPage implements CountPage {
   @Override
   public int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer) {
     int lower = 0;
-    for (int place = 0; place < SLOTS; place++) {
-      int count = counts[place];
+    for (int offset = 0; offset < SLOTS; offset++) {
+      int count = counts[offset];
       if (count == 0) {
         continue;
       }
       if (count >= lowest) {
-        consumer.accept(firstSlot + place, count);
+        consumer.accept(firstSlot + offset, count);
       } else {
         lower++;
       }

@@ -10,11 +10,11 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.state.LabelSets;
 
 /**
- * What a {@link LabelSets set} consists of, by slot. Append-only.
+ * Append-only storage of the key slot and combination of each {@linkplain LabelSets label set}.
  *
- * <p>Numbers in pages of {@value #PAGE_SLOTS} slots: growing copies no page but the first, and a
- * frozen view shares them all. Combinations are apart from the others, as whoever adds up all
- * counts reads only these.
+ * <p>Pages hold {@value #PAGE_SLOTS} sets. Growing copies only the first page, and a frozen view
+ * shares all pages. Combinations have their own array, because a sum over all keys reads nothing
+ * else.
  */
 public final class LabelSetStore {
 
@@ -23,20 +23,19 @@ public final class LabelSetStore {
   private static final int PAGE_SLOTS = 1 << PAGE_BITS;
   private static final int PAGE_MASK = PAGE_SLOTS - 1;
 
-  // The first page grows to its full size by doubling, so that few sets cost little.
+  // The first page grows by doubling, so that a few sets need little memory.
   private static final int FIRST_PAGE_SLOTS = 16;
 
   private int[][] pages;
   private int[][] combinations;
 
-  /** The set that each key got last; null while sets are added. */
+  /** Maps a key slot to its newest set; null until the store is closed. */
   private final @Nullable IntUnaryOperator latestOf;
 
-  /** Keeps the compiler from leaving out reads whose values nobody needs. */
+  /** Keeps the JIT compiler from eliminating the prefetching reads. */
   @SuppressWarnings("UnusedVariable")
-  private int touched;
+  private int prefetchSink;
 
-  /** No sets. */
   public LabelSetStore() {
     this(
         new int[][] {new int[FIRST_PAGE_SLOTS * COLUMNS]},
@@ -50,12 +49,16 @@ public final class LabelSetStore {
     this.combinations = combinations;
   }
 
-  /** A view of the sets that are here now, to be read while others are added, on any thread. */
+  /** A view of the current sets, which any thread may read while more are appended. */
   public LabelSetStore frozen() {
     return new LabelSetStore(pages.clone(), combinations.clone(), latestOf);
   }
 
-  /** The same sets, to which none is added any more, with the set that each key got last. */
+  /**
+   * A read-only store of the same sets.
+   *
+   * @param latest maps a key slot to its newest set
+   */
   public LabelSetStore closed(IntUnaryOperator latest) {
     return new LabelSetStore(pages, combinations, latest);
   }
@@ -68,40 +71,38 @@ public final class LabelSetStore {
         this::before);
   }
 
-  /** The slot of the key. */
   public int keySlot(int set) {
     return pages[set >>> PAGE_BITS][(set & PAGE_MASK) * COLUMNS];
   }
 
-  /** The number of the combination of values. */
+  /** The number of the set's combination of label values. */
   public int combination(int set) {
     return combinations[set >>> PAGE_BITS][set & PAGE_MASK];
   }
 
-  /** The set that the key got before, or {@link KeyTable#NO_SLOT}. */
+  /** The previous set of the same key, or {@link KeyTable#NO_SLOT}. */
   public int before(int set) {
     return pages[set >>> PAGE_BITS][(set & PAGE_MASK) * COLUMNS + 1];
   }
 
-  /** Whether a set is that of a key and a combination. */
   public boolean matches(int set, int keySlot, int combination) {
     return keySlot(set) == keySlot && combination(set) == combination;
   }
 
-  /** As {@link KeyStore#touch}. */
+  /** Prefetches sets; see {@link KeyStore#touch}. */
   public void touch(int[] sets, int count) {
     int sum = 0;
     for (int i = 0; i < count; i++) {
       int set = Math.max(sets[i], 0);
       sum += pages[set >>> PAGE_BITS][(set & PAGE_MASK) * COLUMNS];
     }
-    touched = sum;
+    prefetchSink = sum;
   }
 
-  /** Stores a set, which is the next. */
+  /** Stores a set, whose slot must be the next unused one. */
   public void append(int set, int keySlot, int combination, int before) {
     int index = set >>> PAGE_BITS;
-    int place = set & PAGE_MASK;
+    int offset = set & PAGE_MASK;
     if (index == pages.length) {
       pages = Arrays.copyOf(pages, pages.length * 2);
       combinations = Arrays.copyOf(combinations, pages.length);
@@ -109,19 +110,19 @@ public final class LabelSetStore {
     if (pages[index] == null) {
       pages[index] = new int[PAGE_SLOTS * COLUMNS];
       combinations[index] = new int[PAGE_SLOTS];
-    } else if (place == combinations[index].length) {
-      pages[index] = Arrays.copyOf(pages[index], place * 2 * COLUMNS);
-      combinations[index] = Arrays.copyOf(combinations[index], place * 2);
+    } else if (offset == combinations[index].length) {
+      pages[index] = Arrays.copyOf(pages[index], offset * 2 * COLUMNS);
+      combinations[index] = Arrays.copyOf(combinations[index], offset * 2);
     }
-    pages[index][place * COLUMNS] = keySlot;
-    pages[index][place * COLUMNS + 1] = before;
-    combinations[index][place] = combination;
+    pages[index][offset * COLUMNS] = keySlot;
+    pages[index][offset * COLUMNS + 1] = before;
+    combinations[index][offset] = combination;
   }
 
   /**
-   * What the sets take, about.
+   * The approximate heap size.
    *
-   * @param size how many there are
+   * @param size the number of sets
    */
   public long bytes(int size) {
     long full = (long) (size + PAGE_SLOTS - 1) >>> PAGE_BITS;

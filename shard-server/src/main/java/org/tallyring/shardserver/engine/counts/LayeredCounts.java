@@ -8,10 +8,10 @@ import org.tallyring.shardserver.engine.layer.LayerSum;
 
 /**
  * The sum of mutable heads and immutable layers, for one query. Layers are read through {@link
- * HistoryReads}, so a query can leave that to another thread.
+ * HistoryReads}, so a query can defer the I/O to another thread.
  *
- * <p>The heads of labelled counts go by label set and their layers by key, so those are read
- * through {@link #heads} and {@link #layers} and not as {@link SlotCounts}.
+ * <p>Labelled counts index their heads by label set and their layers by key. Read them through
+ * {@link #heads} and {@link #layers}, not as {@link SlotCounts}.
  */
 public final class LayeredCounts implements SlotCounts {
 
@@ -27,7 +27,6 @@ public final class LayeredCounts implements SlotCounts {
     this.reads = reads;
   }
 
-  /** The sum of parts. */
   public static LayeredCounts of(List<SlotCounts> parts) {
     List<SlotCounts> heads = new ArrayList<>();
     List<Layer> added = new ArrayList<>();
@@ -46,7 +45,7 @@ public final class LayeredCounts implements SlotCounts {
     return new LayeredCounts(heads, new LayerSum(added, subtracted), reads);
   }
 
-  /** The same parts, as a single one if any has layers: all layers then share one scratch sum. */
+  /** Merges the parts into one if any has layers, so that all layers share one scratch sum. */
   public static List<SlotCounts> combine(List<SlotCounts> parts) {
     return parts.size() > 1 && parts.stream().anyMatch(LayeredCounts.class::isInstance)
         ? List.of(of(parts))
@@ -60,12 +59,10 @@ public final class LayeredCounts implements SlotCounts {
         reads);
   }
 
-  /** The mutable parts. */
   public List<SlotCounts> heads() {
     return heads;
   }
 
-  /** The immutable parts. */
   public LayerSum layers() {
     return layers;
   }
@@ -100,7 +97,7 @@ public final class LayeredCounts implements SlotCounts {
     heads.forEach(head -> head.addTo(sum, sign));
   }
 
-  /** Nothing: heads and layers belong to their buckets. */
+  /** Returns 0: heads and layers belong to their buckets. */
   @Override
   public long bytes() {
     return 0;

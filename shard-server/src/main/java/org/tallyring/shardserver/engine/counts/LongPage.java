@@ -2,7 +2,7 @@ package org.tallyring.shardserver.engine.counts;
 
 import org.jspecify.annotations.Nullable;
 
-/** A page in which some count has left 32 bits. */
+/** A dense page in which some count needs more than 32 bits. */
 final class LongPage implements CountPage {
 
   private final long[] counts;
@@ -12,19 +12,18 @@ final class LongPage implements CountPage {
     this.counts = counts;
   }
 
-  /** The same counts, wider. */
   static LongPage of(CountPage page) {
     long[] counts = new long[SLOTS];
-    page.forEach(0, Long.MIN_VALUE, (place, count) -> counts[place] = count);
+    page.forEach(0, Long.MIN_VALUE, (offset, count) -> counts[offset] = count);
     return new LongPage(counts);
   }
 
-  /** The same counts in 32 bits, or null if one has left them. */
+  /** A 32-bit copy, or null if a count does not fit. */
   @Nullable IntPage narrowed() {
     int[] narrow = new int[SLOTS];
-    for (int place = 0; place < SLOTS; place++) {
-      narrow[place] = (int) counts[place];
-      if (narrow[place] != counts[place]) {
+    for (int offset = 0; offset < SLOTS; offset++) {
+      narrow[offset] = (int) counts[offset];
+      if (narrow[offset] != counts[offset]) {
         return null;
       }
     }
@@ -32,14 +31,14 @@ final class LongPage implements CountPage {
   }
 
   @Override
-  public long get(int place) {
-    return counts[place];
+  public long get(int offset) {
+    return counts[offset];
   }
 
   @Override
-  public CountPage added(int place, long delta) {
+  public CountPage added(int offset, long delta) {
     LongPage page = shared ? new LongPage(counts.clone()) : this;
-    page.counts[place] += delta;
+    page.counts[offset] += delta;
     return page;
   }
 
@@ -56,13 +55,13 @@ final class LongPage implements CountPage {
   @Override
   public int forEach(int firstSlot, long lowest, SlotCounts.Consumer consumer) {
     int lower = 0;
-    for (int place = 0; place < SLOTS; place++) {
-      long count = counts[place];
+    for (int offset = 0; offset < SLOTS; offset++) {
+      long count = counts[offset];
       if (count == 0) {
         continue;
       }
       if (count >= lowest) {
-        consumer.accept(firstSlot + place, count);
+        consumer.accept(firstSlot + offset, count);
       } else {
         lower++;
       }

@@ -20,77 +20,75 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The buckets of one metric that are kept and in which anything was counted, by time. */
+/** The retained, non-empty buckets of one metric, by level and start time. */
 public final class MetricBuckets {
 
-  private final RetentionCutoffs edges;
+  private final RetentionCutoffs retention;
   private BucketWidth width;
 
-  /** The finest buckets hold everything from here on, if retention does not say later. */
+  /** Base-resolution buckets are complete from this time on, subject to retention. */
   private long finestFromMillis = RetentionCutoffs.NONE;
 
-  private final UncompressedBuckets unsealed;
+  private final UncompressedBuckets uncompressed;
   private final List<NavigableMap<Long, BucketCounts>> byLevel = new ArrayList<>();
 
   /**
-   * No buckets.
+   * The cutoffs and the compression queue are shared by the namespace.
    *
-   * @param edges of the namespace
-   * @param unsealed of the namespace
-   * @param width how long the finest buckets are, in the namespace's calendar
+   * @param width the base resolution, in the namespace's calendar
    */
-  public MetricBuckets(RetentionCutoffs edges, UncompressedBuckets unsealed, BucketWidth width) {
-    this.edges = edges;
+  public MetricBuckets(
+      RetentionCutoffs retention, UncompressedBuckets uncompressed, BucketWidth width) {
+    this.retention = retention;
     this.width = width;
-    this.unsealed = unsealed;
+    this.uncompressed = uncompressed;
     for (int level = 0; level < WindowLevel.values().length; level++) {
       byLevel.add(new TreeMap<>());
     }
   }
 
-  /** How long the finest buckets are. */
+  /** The base resolution. */
   public BucketWidth width() {
     return width;
   }
 
-  /** From when on the finest buckets hold everything, if retention does not say later. */
+  /** The time from which base-resolution buckets are complete, subject to retention. */
   public long finestFromMillis() {
     return finestFromMillis;
   }
 
-  /** Sets what a snapshot says. */
   public void restoreFinestFrom(long restored) {
     finestFromMillis = restored;
   }
 
   /**
-   * The start of the first bucket of a level from which on everything is here.
+   * A level's retention cutoff: the start of the first bucket from which its counts are complete.
    *
-   * <p>Finest buckets that are longer than a minute straddle the namespace's edge, which is the
-   * border of a minute: the one that contains it is kept, since its end lies after it.
+   * <p>The namespace's cutoff is a minute boundary, which a wider base-resolution bucket can
+   * straddle. That bucket is retained, because it ends after the cutoff.
    */
   public long edge(WindowLevel level) {
-    return edge(level, edges.of(level));
+    return edge(level, retention.of(level));
   }
 
-  /** What the edge of a level would be if that of the namespace was this one. */
-  public long edge(WindowLevel level, long ofNamespace) {
-    if (level != WindowLevel.MINUTE || ofNamespace == RetentionCutoffs.NONE) {
-      return level == WindowLevel.MINUTE ? finestFromMillis : ofNamespace;
+  /** The cutoff that a level would have under a given namespace cutoff. */
+  public long edge(WindowLevel level, long namespaceCutoff) {
+    if (level != WindowLevel.MINUTE || namespaceCutoff == RetentionCutoffs.NONE) {
+      return level == WindowLevel.MINUTE ? finestFromMillis : namespaceCutoff;
     }
-    return Math.max(finestFromMillis, width.start(level, ofNamespace));
+    return Math.max(finestFromMillis, width.start(level, namespaceCutoff));
   }
 
-  /** The bucket of a window, or null when nothing was ever counted in it or it was retired. */
+  /** A bucket, or null if it has expired or was never written. */
   public @Nullable BucketCounts find(WindowLevel level, long startMillis) {
     return of(level).get(startMillis);
   }
 
   /**
-   * The bucket of a window, made if there is none and noted as unsealed, which the caller's
-   * addition will make it.
+   * Returns a bucket, creating it if absent. A new or compressed bucket is queued for compression,
+   * because the caller is about to write to it.
    *
-   * @return null if it lies before the level's edge
+   * @return null if the bucket starts before the level's cutoff
    */
   public @Nullable BucketCounts forWriting(WindowLevel level, long startMillis) {
     if (startMillis < edge(level)) {
@@ -101,9 +99,9 @@ public final class MetricBuckets {
       bucket =
           new BucketCounts(new Interval(level, width, startMillis, width.end(level, startMillis)));
       of(level).put(startMillis, bucket);
-      unsealed.addNew(bucket);
-    } else if (bucket.isSealed()) {
-      unsealed.addAgain(bucket);
+      uncompressed.addNew(bucket);
+    } else if (bucket.isCompressed()) {
+      uncompressed.requeue(bucket);
     }
     return bucket;
   }
@@ -113,18 +111,17 @@ public final class MetricBuckets {
     return of(level).lowerKey(startMillis);
   }
 
-  /** The buckets of an interval's own level in it, in the order of time. */
+  /** The buckets of an interval at its own level, in time order. */
   public Collection<BucketCounts> within(Interval interval) {
     return between(interval.level(), interval.startMillis(), interval.endMillis());
   }
 
   /**
-   * As few buckets as hold together what those of an interval's own level hold: the coarser ones
-   * that lie in it as a whole, the finer ones at its edges. A day by the minute takes 23 hours and
-   * 60 minutes instead of 1,440 minutes.
+   * The fewest buckets that cover an interval: coarser ones that lie wholly inside it, and finer
+   * ones at its ends. A day by the minute takes 23 hours and 60 minutes instead of 1,440 minutes.
    *
-   * <p>They hold the same counts because every increment was counted in both, from the edge of the
-   * finer level on, before which the interval must not start, and from that of the coarser.
+   * <p>This is valid because every increment is counted at each level from that level's cutoff on.
+   * The interval must not start before the cutoff of its own level.
    */
   public List<BucketCounts> covering(Interval interval) {
     List<BucketCounts> found = new ArrayList<>();
@@ -149,14 +146,13 @@ public final class MetricBuckets {
   }
 
   /**
-   * Has finest buckets of another length from here on. Those held are folded if the new ones are
-   * put together of whole old ones; the first new one that would lack any is dropped. Otherwise
-   * they are dropped: the coarser buckets hold the same counts, and answer for the past.
+   * Changes the base resolution. If the old width divides the new one, existing buckets are merged,
+   * except into a first new bucket that would be incomplete. Otherwise they are dropped, and only
+   * the coarser levels serve the past.
    *
-   * @param newWidth the new length
-   * @param nextMillis no event time so far lies here or later
+   * @param nextMillis a time after every event time so far
    */
-  void cut(BucketWidth newWidth, long nextMillis) {
+  void changeWidth(BucketWidth newWidth, long nextMillis) {
     if (newWidth.millis() == width.millis()) {
       return;
     }
@@ -179,8 +175,8 @@ public final class MetricBuckets {
   }
 
   /**
-   * Drops all buckets, and has finest ones of another length from here on. Those not sealed yet
-   * stay known as such until they are due.
+   * Drops all buckets and sets the base resolution. Uncompressed buckets stay in the compression
+   * queue until they are due.
    */
   void clear(BucketWidth newWidth) {
     byLevel.forEach(NavigableMap::clear);
@@ -188,14 +184,14 @@ public final class MetricBuckets {
     finestFromMillis = RetentionCutoffs.NONE;
   }
 
-  /** Drops the buckets before the edges. */
+  /** Drops the buckets before the retention cutoffs. */
   public void retire() {
     for (WindowLevel level : RetentionCutoffs.LEVELS) {
       of(level).headMap(edge(level)).clear();
     }
   }
 
-  /** What all buckets take, about, and what those take that the newest of each level hold. */
+  /** The approximate heap size of all buckets, and of the newest bucket of each level. */
   public StateSize size() {
     long bytes = 0;
     long newest = 0;
@@ -224,14 +220,15 @@ public final class MetricBuckets {
   /** Whether {@link #freeze} would move a compressed head, which cannot be changed in place. */
   public boolean hasCompressedHead(ToLongFunction<WindowLevel> cutoffs) {
     boolean[] found = {false};
-    forEachUpTo(cutoffs, bucket -> found[0] |= bucket.isSealed() && bucket.freezableBytes() > 0);
+    forEachUpTo(
+        cutoffs, bucket -> found[0] |= bucket.isCompressed() && bucket.freezableBytes() > 0);
     return found[0];
   }
 
   /**
    * Turns the exact heads of buckets into layers. The caller must drop its cursor.
    *
-   * @param sets what the slots stand for; null for the slots of keys
+   * @param sets resolves label set slots; null if the slots are key slots
    */
   public void freeze(
       ToLongFunction<WindowLevel> cutoffs, History history, @Nullable LabelSetStore sets) {
@@ -249,7 +246,7 @@ public final class MetricBuckets {
     }
   }
 
-  /** Replaces layers with what a flush has made of them. */
+  /** Replaces layers with the result of a flush. */
   public void install(LayerFlush flush) {
     byLevel.forEach(ofLevel -> ofLevel.values().forEach(bucket -> bucket.install(flush)));
   }
@@ -257,26 +254,26 @@ public final class MetricBuckets {
   /**
    * Removes the counts of some slots from all heads. The caller must drop its cursor.
    *
-   * @param deletions the latest of which layers must hide from now on
+   * @param deletions ends with the deletion that layers must hide from now on
    */
   public void remove(BitSet slots, Deletions deletions) {
     int[] listed = slots.stream().toArray();
     for (BucketCounts bucket : sorted()) {
-      boolean wasSealed = bucket.isSealed();
+      boolean wasCompressed = bucket.isCompressed();
       bucket.remove(slots, listed, deletions);
-      if (wasSealed && !bucket.isSealed()) {
-        unsealed.addAgain(bucket);
+      if (wasCompressed && !bucket.isCompressed()) {
+        uncompressed.requeue(bucket);
       }
     }
   }
 
-  /** Drops all buckets, which takes them out of the namespace's queue too. */
+  /** Drops all buckets, and removes them from the compression queue. */
   public void discard() {
-    unsealed.remove(Set.copyOf(sorted()));
+    uncompressed.remove(Set.copyOf(sorted()));
     byLevel.forEach(NavigableMap::clear);
   }
 
-  /** Where the layers in files are. */
+  /** The references of the layers that are in history files. */
   public Stream<LayerReference> storedLayers() {
     return sorted().stream()
         .flatMap(bucket -> bucket.layers().stream())
@@ -290,7 +287,7 @@ public final class MetricBuckets {
     return all;
   }
 
-  /** For each level that has buckets and an end, the interval from the first to the last. */
+  /** The interval from the first to the last bucket of each non-empty level, except all-time. */
   public List<Interval> extents() {
     return Arrays.stream(WindowLevel.values())
         .filter(level -> level != WindowLevel.ALL && !of(level).isEmpty())
@@ -309,7 +306,7 @@ public final class MetricBuckets {
    * BucketCounts#frozen}.
    */
   public MetricBuckets frozen(List<Interval> bounds, int @Nullable [] only, History reader) {
-    MetricBuckets copy = new MetricBuckets(edges.copy(), new UncompressedBuckets(), width);
+    MetricBuckets copy = new MetricBuckets(retention.copy(), new UncompressedBuckets(), width);
     copy.finestFromMillis = finestFromMillis;
     for (Interval bound : bounds) {
       long start = bound.startMillis();
@@ -331,7 +328,7 @@ public final class MetricBuckets {
     return copy;
   }
 
-  /** The buckets of a level that start in {@code [start, end)}, in the order of time. */
+  /** The buckets of a level that start in {@code [start, end)}, in time order. */
   Collection<BucketCounts> between(WindowLevel level, long start, long end) {
     return of(level).subMap(start, end).values();
   }

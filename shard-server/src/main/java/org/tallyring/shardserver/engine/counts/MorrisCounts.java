@@ -7,8 +7,8 @@ import org.tallyring.shardserver.engine.strategy.FreezableTree;
 import org.tallyring.shardserver.engine.strategy.MorrisScale;
 
 /**
- * Approximate counts: a Morris exponent of 2 bytes for each slot, in pages of 256, which exist from
- * their first increment on. What is read of them are the counts that the exponents stand for.
+ * Approximate counts, stored as a 2-byte Morris exponent per slot in lazily allocated pages of 256.
+ * Reads return the estimated count, not the exponent.
  */
 public final class MorrisCounts implements SlotCounts {
 
@@ -19,10 +19,9 @@ public final class MorrisCounts implements SlotCounts {
   private final MorrisScale scale;
   private final FreezableTree<char[]> pages;
 
-  /** How many exponents are not 0. */
+  /** The number of non-zero exponents. */
   private int size;
 
-  /** Counts on a scale. */
   MorrisCounts(MorrisScale scale) {
     this.scale = scale;
     this.pages = new FreezableTree<>(char[]::clone);
@@ -41,38 +40,36 @@ public final class MorrisCounts implements SlotCounts {
   /**
    * Adds rows.
    *
-   * @param salt tells the coins of these counts from those of others that the same rows reach
+   * @param salt makes the coin flips independent of those of other buckets that get the same rows
    */
   void add(RowBlock rows, long salt, int from, int to) {
     for (int i = from; i < to; i++) {
       char[] page = pageOf(rows.slots[i]);
-      int place = rows.slots[i] & PAGE_MASK;
+      int offset = rows.slots[i] & PAGE_MASK;
       double coin = Coins.flip(rows.firstIncrement + i, salt);
-      set(page, place, scale.add(page[place], rows.deltas[i], coin));
+      set(page, offset, scale.add(page[offset], rows.deltas[i], coin));
     }
   }
 
-  /** Takes over a count, so that it is right on average over all {@code coin}s. */
-  void addAtOnce(int slot, long count, double coin) {
+  /** Sets a counter to an estimate of {@code count} that is unbiased over {@code coin}. */
+  void setEstimate(int slot, long count, double coin) {
     set(pageOf(slot), slot & PAGE_MASK, scale.add((char) 0, count, coin));
   }
 
-  private void set(char[] page, int place, char exponent) {
-    size += (exponent == 0 ? 0 : 1) - (page[place] == 0 ? 0 : 1);
-    page[place] = exponent;
+  private void set(char[] page, int offset, char exponent) {
+    size += (exponent == 0 ? 0 : 1) - (page[offset] == 0 ? 0 : 1);
+    page[offset] = exponent;
   }
 
-  /** A view of the counts as they are, which stays the same, also on another thread. */
+  /** A view that later changes do not affect. Any thread may read it. */
   public MorrisCounts frozen() {
     return new MorrisCounts(this);
   }
 
-  /** Sets what a snapshot says. */
   public void restore(int slot, char exponent) {
     set(pageOf(slot), slot & PAGE_MASK, exponent);
   }
 
-  /** The exponent of a slot. */
   public int exponent(int slot) {
     char @Nullable [] page = pages.get(slot >>> PAGE_BITS);
     return page == null ? 0 : page[slot & PAGE_MASK];

@@ -1,6 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
-/** The counts of a bucket with the opposite sign: what is to be taken off a sum. */
+/** A negated view of a bucket's counts, for subtracting them from a sum. */
 final class NegatedCounts implements SlotCounts {
 
   private final SlotCounts counts;
@@ -34,7 +34,7 @@ final class NegatedCounts implements SlotCounts {
     counts.addTo(sum, -sign);
   }
 
-  /** Nothing: the counts are the bucket's. */
+  /** Returns 0: the counts belong to the bucket. */
   @Override
   public long bytes() {
     return 0;

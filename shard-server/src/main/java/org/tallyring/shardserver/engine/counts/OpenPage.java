@@ -7,12 +7,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A page of several buckets at once: for each place, the counts of all of them side by side. Each
- * of the columns belongs to a bucket's counts, which have a {@link ColumnPage} for it.
+ * A page that interleaves the counts of several buckets, so that a slot's counts are adjacent in
+ * memory. Each bucket accesses its column through a {@link ColumnPage}.
  */
 final class OpenPage {
 
-  /** How many buckets there are: one of each level. */
+  /** One column per level. */
   static final int COLUMNS = 5;
 
   private final OpenWindows windows;
@@ -20,15 +20,15 @@ final class OpenPage {
   final int[] data;
 
   /**
-   * Weak, because a page that is not written again never changes its owners. It would keep all
-   * their other pages on the heap after their bucket was sealed, flushed or dropped.
+   * Weak, because a page that is never written again keeps its owners. Strong references would pin
+   * all their other pages after their bucket was compressed, flushed or dropped.
    */
   private final List<@Nullable WeakReference<PagedCounts>> owners =
       new ArrayList<>(Collections.nCopies(COLUMNS, null));
 
   private boolean shared;
 
-  /** A page of zeros that belong to nobody. */
+  /** A zeroed page without owners. */
   OpenPage(OpenWindows windows, int index) {
     this(windows, index, new int[CountPage.SLOTS * COLUMNS]);
   }
@@ -39,7 +39,7 @@ final class OpenPage {
     this.data = data;
   }
 
-  /** Whether a frozen view reads it, so that it is never written again. */
+  /** Whether a frozen view reads the page, which makes it immutable. */
   boolean isShared() {
     return shared;
   }
@@ -50,38 +50,38 @@ final class OpenPage {
   }
 
   /**
-   * What takes the place of a shared page whose columns all belong to the present buckets: in one
-   * copy, where column by column it would take ten of a fifth, each number by number. After a
-   * snapshot was cut, one batch can need this of a thousand pages.
+   * Replaces a shared page whose columns all belong to the current buckets with a writable clone.
+   * One array copy is much cheaper than copying five columns out and back in, and after a snapshot
+   * a single batch can need this for 1,000 pages.
    *
-   * @return null if it is not such a page
+   * @return null if the page is not shared, or a column belongs to another bucket
    */
-  @Nullable OpenPage renewed(PagedCounts[] current) {
-    if (!shared || !has(0, current) || !hasAllBut(0, current)) {
+  @Nullable OpenPage writableCopy(PagedCounts[] current) {
+    if (!shared || !isCurrent(0, current) || !isCurrentExcept(0, current)) {
       return null;
     }
-    OpenPage renewed = new OpenPage(windows, index, data.clone());
+    OpenPage writableCopy = new OpenPage(windows, index, data.clone());
     for (int column = 0; column < COLUMNS; column++) {
-      renewed.owners.set(column, owners.get(column));
-      current[column].setPage(index, new ColumnPage(renewed, column));
+      writableCopy.owners.set(column, owners.get(column));
+      current[column].setPage(index, new ColumnPage(writableCopy, column));
     }
-    return renewed;
+    return writableCopy;
   }
 
-  /** Whether all columns but one belong to the present buckets. */
-  boolean hasAllBut(int one, PagedCounts[] current) {
+  /** Whether all columns, ignoring {@code excluded}, belong to the current buckets. */
+  boolean isCurrentExcept(int excluded, PagedCounts[] current) {
     for (int column = 0; column < COLUMNS; column++) {
-      if (column != one && !has(column, current)) {
+      if (column != excluded && !isCurrent(column, current)) {
         return false;
       }
     }
     return true;
   }
 
-  private boolean has(int column, PagedCounts[] current) {
+  private boolean isCurrent(int column, PagedCounts[] current) {
     return isOwner(column, current[column])
         && current[column].page(index) instanceof ColumnPage page
-        && page.isOf(this);
+        && page.belongsTo(this);
   }
 
   private boolean isOwner(int column, PagedCounts counts) {
@@ -89,47 +89,47 @@ final class OpenPage {
     return owner != null && owner.refersTo(counts);
   }
 
-  /** Sees to it that no column is written in place until the page is put together again. */
+  /** Disables in-place writes until the page is interleaved again. */
   void close() {
     windows.close(index);
   }
 
-  /** Gives a column to counts, whose page it becomes, with what that held. */
-  void give(int column, PagedCounts counts) {
+  /** Assigns a column to a bucket's counts, and moves the contents of their page into it. */
+  void assign(int column, PagedCounts counts) {
     CountPage before = counts.page(index);
-    if (before instanceof ColumnPage page && page.isOf(this)) {
+    if (before instanceof ColumnPage page && page.belongsTo(this)) {
       return;
     }
-    takeBack(column);
+    detach(column);
     if (before != null) {
       before.forEach(
-          0, Long.MIN_VALUE, (place, count) -> data[place * COLUMNS + column] = (int) count);
+          0, Long.MIN_VALUE, (offset, count) -> data[offset * COLUMNS + column] = (int) count);
     }
     owners.set(column, new WeakReference<>(counts));
     counts.setPage(index, new ColumnPage(this, column));
   }
 
-  /** Lets a column's owner keep its counts for itself and empties the column. */
-  private void takeBack(int column) {
+  /** Moves a column into a standalone page of its owner, and clears it. */
+  private void detach(int column) {
     WeakReference<PagedCounts> reference = owners.set(column, null);
     if (reference == null) {
       return;
     }
     PagedCounts owner = reference.get();
-    if (owner != null && owner.page(index) instanceof ColumnPage page && page.isOf(this)) {
+    if (owner != null && owner.page(index) instanceof ColumnPage page && page.belongsTo(this)) {
       owner.setPage(index, page.copy());
     }
-    // What is shared stays as it is.
+    // A shared page must not change.
     for (int at = column; !shared && at < data.length; at += COLUMNS) {
       data[at] = 0;
     }
   }
 
-  /** Lets the owners of all columns but those given keep their counts for themselves. */
-  void leaveTo(PagedCounts[] current) {
+  /** Detaches the columns that do not belong to the current buckets. */
+  void detachStale(PagedCounts[] current) {
     for (int column = 0; column < COLUMNS; column++) {
       if (!isOwner(column, current[column])) {
-        takeBack(column);
+        detach(column);
       }
     }
   }

@@ -6,55 +6,51 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.batch.RowBlock;
 
 /*
- * Five counts, one wait
- * ---------------------
- * Nearly every increment is of now: it adds to the present minute, hour, day, month and to all time. If
- * each of these buckets had the key's count somewhere of its own, an increment would wait for memory
- * five times, which costs more than all the rest of it. So while they are the present ones, their
- * counts lie side by side, five numbers for each slot, 20 bytes of mostly one cache line.
+ * Nearly every increment adds to the current minute, hour, day and month and to the all-time
+ * bucket. With separate pages that is five cache misses, which cost more than the rest of the
+ * increment. So the current buckets interleave their counts: five ints per slot, 20 bytes, usually
+ * in one cache line.
  *
- * Nothing else knows. A bucket's counts are pages, and a page may be a column of an OpenPage instead of
- * an array of its own; reading, ranking, freezing and sealing go through the page. Nor is there a moment
- * at which anything turns: when the minute is over, the next one takes over the column page by page,
- * each when it is first added to, and leaves the counts that were there to the old minute as a page of
- * its own. So no turn of a window stops the writer.
+ * The layout is transparent: a bucket's page may be a column of an OpenPage, and reading, ranking,
+ * freezing and compression all go through CountPage. Rollover is lazy, so it never stalls the
+ * writer. A new minute takes over the column page by page as it is written, and the old minute gets
+ * a standalone copy.
  *
- * A page is put together when the page of the finest bucket has grown dense, since five columns of a
- * page where little happens would waste memory; and not while a count in it does not fit in 32 bits.
- * Once it is, the next minute takes its column over after a dozen counts.
- * Until then, and for increments that are not of now, each bucket is added to by itself.
+ * A page is first interleaved when the base-resolution page has become dense, because five sparse
+ * columns would waste memory, and only if all its counts fit in 32 bits. After that, the next
+ * minute takes over the column at about 12 counts. Until then, and for late increments, each bucket
+ * is updated separately.
  */
 
-/** The counts of the buckets that increments of now go to. */
+/** Adds increments to the current buckets of all levels in one pass. */
 public final class OpenWindows implements RowBlock.Sink {
 
   private static final int COLUMNS = OpenPage.COLUMNS;
 
-  /** No count of 32 bits comes near: nobody is watched for. */
-  private static final long NOBODY = Long.MAX_VALUE / 2;
+  /** The floor of a bucket without top-k candidates. No 32-bit count reaches it. */
+  private static final long UNREACHABLE_FLOOR = Long.MAX_VALUE / 2;
 
-  /** A table of so many places has a dozen counts. */
-  private static final int TURN_CAPACITY = 32;
+  /** The capacity at which a sparse page takes over its column: about 12 counts. */
+  private static final int ROLLOVER_CAPACITY = 32;
 
   private final PagedCounts[] current = new PagedCounts[COLUMNS];
   private final long[] starts = new long[COLUMNS];
   private boolean bound;
 
-  /** Keeps the compiler from leaving out reads whose values nobody needs. */
+  /** Keeps the JIT compiler from eliminating the prefetching reads. */
   @SuppressWarnings("UnusedVariable")
-  private int touched;
+  private int prefetchSink;
 
-  /** By index, the data of pages whose columns all belong to the present buckets, unshared. */
-  private int[] @Nullable [] ready = new int[4][];
+  /** By page index, the data of unshared pages whose columns all belong to the current buckets. */
+  private int[] @Nullable [] writable = new int[4][];
 
   private @Nullable OpenPage[] pages = new @Nullable OpenPage[4];
 
   /**
-   * Makes buckets the present ones.
+   * Sets the current buckets.
    *
-   * @param buckets one of each level
-   * @return false if they cannot be: some is of an earlier time than the present one, does not
-   *     exist or has too few counts for pages
+   * @param buckets one per level
+   * @return false if a bucket is missing, is not paged, or is older than the current one
    */
   public boolean bind(@Nullable BucketCounts[] buckets) {
     boolean same = bound;
@@ -75,70 +71,72 @@ public final class OpenWindows implements RowBlock.Sink {
         }
       }
       bound = true;
-      Arrays.fill(ready, null);
+      Arrays.fill(writable, null);
     }
     return true;
   }
 
-  /** A page must not be written in place any more. */
+  /** Disables in-place writes to a page. */
   void close(int index) {
-    ready[index] = null;
+    writable[index] = null;
   }
 
-  /** Adds to all the present buckets. */
+  /** Adds to all current buckets. */
   @Override
   public void add(int[] slots, long[] deltas, int from, int to) {
-    touch(slots, from, to);
+    prefetch(slots, from, to);
     int next = from;
     while (next < to) {
       next = addInPlace(slots, deltas, next, to);
-      if (next < to && !renew(slots[next] >>> CountPage.BITS)) {
-        addAlone(slots[next], deltas[next]);
+      if (next < to && !unshare(slots[next] >>> CountPage.BITS)) {
+        addSeparately(slots[next], deltas[next]);
         next++;
       }
     }
   }
 
   /**
-   * Reads what will be added to, and does nothing with it. The processor has only so many
-   * instructions under way; since adding takes many and this few, this has more waits overlap.
+   * Prefetches the counts of the rows. This loop has far fewer instructions than the one that adds,
+   * so more cache misses overlap in the CPU's out-of-order window.
    */
-  private void touch(int[] slots, int from, int to) {
-    int[] @Nullable [] ours = ready;
+  private void prefetch(int[] slots, int from, int to) {
+    int[] @Nullable [] directory = writable;
     int sum = 0;
     for (int i = from; i < to; i++) {
       int index = slots[i] >>> CountPage.BITS;
-      int[] data = index < ours.length ? ours[index] : null;
+      int[] data = index < directory.length ? directory[index] : null;
       if (data != null) {
         int at = (slots[i] & CountPage.MASK) * COLUMNS;
         sum += data[at] + data[at + COLUMNS - 1];
       }
     }
-    touched = sum;
+    prefetchSink = sum;
   }
 
-  /** Makes a page ready that is not only because a view shares it; says whether it was. */
-  private boolean renew(int index) {
+  /**
+   * Copies a page that is unwritable only because a view shares it; false if it is no such page.
+   */
+  private boolean unshare(int index) {
     OpenPage page = index < pages.length ? pages[index] : null;
-    OpenPage renewed = page == null ? null : page.renewed(current);
-    if (renewed == null) {
+    OpenPage writableCopy = page == null ? null : page.writableCopy(current);
+    if (writableCopy == null) {
       return false;
     }
-    pages[index] = renewed;
-    ready[index] = renewed.data;
+    pages[index] = writableCopy;
+    writable[index] = writableCopy.data;
     return true;
   }
 
-  private void addAlone(int slot, long delta) {
+  private void addSeparately(int slot, long delta) {
     int index = slot >>> CountPage.BITS;
     if ((slot & CountPage.MASK) == 0 && isEmpty(index)) {
-      // Slots are given one after the other, so the others of the page will come, too.
-      putTogether(index);
+      // Slots are assigned sequentially, so the rest of the page will fill soon.
+      interleave(index);
     }
     for (PagedCounts counts : current) {
       counts.add(slot, delta);
     }
-    gather(index);
+    maybeInterleave(index);
   }
 
   private boolean isEmpty(int index) {
@@ -151,23 +149,24 @@ public final class OpenWindows implements RowBlock.Sink {
   }
 
   /**
-   * Adds to pages that are ready.
+   * The fast path: adds to writable interleaved pages.
    *
-   * @return {@code to}, or the first row that cannot be added so
+   * @return {@code to}, or the first row that needs the slow path
    */
   private int addInPlace(int[] slots, long[] deltas, int from, int to) {
-    int[] @Nullable [] ours = ready;
+    int[] @Nullable [] directory = writable;
     long floor0 = floor(0);
     long floor1 = floor(1);
     long floor2 = floor(2);
     long floor3 = floor(3);
     long floor4 = floor(4);
-    boolean isWatched =
-        Math.min(Math.min(floor0, floor1), Math.min(floor2, Math.min(floor3, floor4))) < NOBODY;
+    boolean hasCandidates =
+        Math.min(Math.min(floor0, floor1), Math.min(floor2, Math.min(floor3, floor4)))
+            < UNREACHABLE_FLOOR;
     for (int i = from; i < to; i++) {
       int slot = slots[i];
       int index = slot >>> CountPage.BITS;
-      int[] data = index < ours.length ? ours[index] : null;
+      int[] data = index < directory.length ? directory[index] : null;
       if (data == null) {
         return i;
       }
@@ -196,19 +195,19 @@ public final class OpenWindows implements RowBlock.Sink {
       data[at + 2] = (int) after2;
       data[at + 3] = (int) after3;
       data[at + 4] = (int) after4;
-      // Not negative where before <= floor <= after; one branch for all five, as in PagedCounts.
-      if (isWatched
+      // Non-negative if before <= floor <= after in any column. One branch, as in PagedCounts.
+      if (hasCandidates
           && (((floor0 - before0) | (after0 - floor0))
                   & ((floor1 - before1) | (after1 - floor1))
                   & ((floor2 - before2) | (after2 - floor2))
                   & ((floor3 - before3) | (after3 - floor3))
                   & ((floor4 - before4) | (after4 - floor4)))
               >= 0) {
-        updateLeader(0, slot, before0, delta);
-        updateLeader(1, slot, before1, delta);
-        updateLeader(2, slot, before2, delta);
-        updateLeader(3, slot, before3, delta);
-        updateLeader(4, slot, before4, delta);
+        updateColumnCandidates(0, slot, before0, delta);
+        updateColumnCandidates(1, slot, before1, delta);
+        updateColumnCandidates(2, slot, before2, delta);
+        updateColumnCandidates(3, slot, before3, delta);
+        updateColumnCandidates(4, slot, before4, delta);
         floor0 = floor(0);
         floor1 = floor(1);
         floor2 = floor(2);
@@ -220,19 +219,19 @@ public final class OpenWindows implements RowBlock.Sink {
   }
 
   private long floor(int column) {
-    TopKCandidates leaders = current[column].leaders();
-    return leaders == null ? NOBODY : leaders.floor();
+    TopKCandidates candidates = current[column].candidates();
+    return candidates == null ? UNREACHABLE_FLOOR : candidates.floor();
   }
 
-  private void updateLeader(int column, int slot, long before, long delta) {
-    current[column].updateLeaders(slot, before, delta);
+  private void updateColumnCandidates(int column, int slot, long before, long delta) {
+    current[column].updateCandidates(slot, before, delta);
   }
 
-  /** Puts a page together, if it is worth it and its counts allow it. */
-  private void gather(int index) {
+  /** Interleaves a page if it is dense enough and all its counts fit in 32 bits. */
+  private void maybeInterleave(int index) {
     CountPage finest = current[0].page(index);
     boolean isDense = finest instanceof IntPage || finest instanceof ColumnPage;
-    if (!isDense && !(finest instanceof SparseCounts few && isWorthTheTurn(few, index))) {
+    if (!isDense && !(finest instanceof SparseCounts sparse && shouldRollOver(sparse, index))) {
       return;
     }
     for (PagedCounts counts : current) {
@@ -241,35 +240,37 @@ public final class OpenWindows implements RowBlock.Sink {
         return;
       }
     }
-    putTogether(index);
+    interleave(index);
   }
 
   /**
-   * Whether the finest bucket may take its column over though it has few counts: the page is there,
-   * for the other columns, so that it costs no memory but the time in which some rows are added.
+   * Whether a sparse base-resolution page should take over its column. The other columns already
+   * use the interleaved page, so this costs no memory, only the time of a few rows.
    */
-  private boolean isWorthTheTurn(SparseCounts few, int index) {
+  private boolean shouldRollOver(SparseCounts sparse, int index) {
     OpenPage page = index < pages.length ? pages[index] : null;
-    return few.capacity() >= TURN_CAPACITY && page != null && page.hasAllBut(0, current);
+    return sparse.capacity() >= ROLLOVER_CAPACITY
+        && page != null
+        && page.isCurrentExcept(0, current);
   }
 
-  private void putTogether(int index) {
+  private void interleave(int index) {
     if (index >= pages.length) {
       int length = Math.max(index + 1, pages.length + pages.length / 2);
       pages = Arrays.copyOf(pages, length);
-      ready = Arrays.copyOf(ready, length);
+      writable = Arrays.copyOf(writable, length);
     }
     OpenPage page = pages[index];
     if (page == null || page.isShared()) {
       if (page != null) {
-        page.leaveTo(current);
+        page.detachStale(current);
       }
       page = new OpenPage(this, index);
       pages[index] = page;
     }
     for (int column = 0; column < COLUMNS; column++) {
-      page.give(column, current[column]);
+      page.assign(column, current[column]);
     }
-    ready[index] = page.data;
+    writable[index] = page.data;
   }
 }

@@ -5,43 +5,41 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
 /*
- * Why pages, and why these
- * ------------------------
- * An increment adds to five buckets, each with a count of the key somewhere in it. With more keys than
- * the caches hold, nearly every one of the five additions waits for memory; what decides is how many
- * cache lines are touched and whether the waits overlap.
+ * An increment adds to five buckets. With more keys than the CPU caches hold, nearly every addition
+ * is a cache miss, so throughput depends on the number of cache lines touched and on whether the
+ * misses overlap.
  *
- * Hence counts of 4 bytes where they fit, which is nearly everywhere: half the lines of 8-byte counts,
- * half the memory. A page that some count outgrows turns into one of 8 bytes; a page with few counts is
- * a small table. So a bucket costs what it holds, whatever the number of keys that others have.
+ * Counts therefore take 4 bytes where they fit, which halves cache lines and memory. A page widens
+ * to 8 bytes when a count overflows, and a page with few counts is a small hash table. A bucket's
+ * size thus follows its own counts, not the number of keys in the namespace.
  *
- * Hence also the directory `open`: the arrays of those pages that may be written in place. The loop of
- * `add` looks at nothing else, its iterations do not depend on each other, and the processor has many
- * of them under way at once. All other pages are the exception and go the slow way.
+ * The directory `writable` holds the arrays that may be written in place. The loop in `addInPlace`
+ * reads nothing else and its iterations are independent, so the CPU overlaps them. All other pages
+ * take the slow path.
  *
- * Growing adds pages and copies no count. Freezing, for a snapshot, shares the pages with the frozen
- * view and empties the directory: the first addition to a page thereafter copies it, 4 KiB at a time.
- * So neither stops the writer for longer than the copying of some pages takes, however many there are.
+ * Growing adds pages and copies no counts. Freezing shares the pages with the view and clears the
+ * directory, so the next addition to a page copies its 4 KiB. Neither stalls the writer for longer
+ * than a few page copies, whatever the bucket's size.
  */
 
-/** Counts of many slots, in pages of {@value CountPage#SLOTS}. */
+/** Exact counts of many slots, in copy-on-write pages of {@value CountPage#SLOTS}. */
 final class PagedCounts implements ExactCounts {
 
-  /** A floor that no count of 32 bits reaches. */
-  private static final long NOBODY = Long.MAX_VALUE / 2;
+  /** A floor that no 32-bit count reaches. */
+  private static final long UNREACHABLE_FLOOR = Long.MAX_VALUE / 2;
 
-  /** Beyond so many counts a small table in a page takes no less than the page of all. */
-  private static final int FEW_CAPACITY = 256;
+  /** Above this capacity, a hash table is no smaller than a dense page. */
+  private static final int MAX_SPARSE_CAPACITY = 256;
 
-  /** By index, the counts of the pages that are {@link IntPage}s and not shared. */
-  private int[] @Nullable [] open = new int[4][];
+  /** By page index, the arrays of unshared {@link IntPage}s. */
+  private int[] @Nullable [] writable = new int[4][];
 
   private @Nullable CountPage[] pages = new @Nullable CountPage[4];
 
-  /** The highest counts, once somebody asked for them. */
-  private @Nullable TopKCandidates leaders;
+  /** Null until the first ranking. */
+  private @Nullable TopKCandidates candidates;
 
-  /** What slots up to {@code highestSlot} take at most while no count leaves 32 bits. */
+  /** The maximum size of the pages up to {@code highestSlot}, if all counts fit in 32 bits. */
   static long bytesFor(int highestSlot) {
     return ((long) (highestSlot >>> CountPage.BITS) + 1) * IntPage.BYTES;
   }
@@ -60,96 +58,100 @@ final class PagedCounts implements ExactCounts {
   }
 
   /**
-   * Adds to pages that can be written in place.
+   * The fast path: adds to pages that can be written in place.
    *
-   * @return {@code to}, or the first row that cannot be added so
+   * @return {@code to}, or the first row that needs the slow path
    */
   private int addInPlace(int[] slots, long[] deltas, int from, int to) {
-    int[] @Nullable [] ours = open;
-    TopKCandidates watching = leaders;
-    long floor = watching == null ? NOBODY : watching.floor();
+    int[] @Nullable [] directory = writable;
+    TopKCandidates tracked = candidates;
+    long floor = tracked == null ? UNREACHABLE_FLOOR : tracked.floor();
     for (int i = from; i < to; i++) {
       int slot = slots[i];
       int index = slot >>> CountPage.BITS;
-      int[] page = index < ours.length ? ours[index] : null;
+      int[] page = index < directory.length ? directory[index] : null;
       if (page == null) {
         return i;
       }
-      int place = slot & CountPage.MASK;
-      long before = page[place];
+      int offset = slot & CountPage.MASK;
+      long before = page[offset];
       long after = before + deltas[i];
       if (after != (int) after) {
         return i;
       }
-      page[place] = (int) after;
-      // before <= floor <= after, as one branch that is hardly ever taken: one that is taken by
-      // chance would wait for the count, and nothing after it could be under way meanwhile.
-      if (((floor - before) | (after - floor)) >= 0 && watching != null) {
-        watching.rise(slot, this);
-        floor = watching.floor();
+      page[offset] = (int) after;
+      // Tests before <= floor <= after in one rarely taken branch. An unpredictable branch would
+      // stall the pipeline until the count has been loaded.
+      if (((floor - before) | (after - floor)) >= 0 && tracked != null) {
+        tracked.promote(slot, this);
+        floor = tracked.floor();
       }
     }
     return to;
   }
 
-  /** Adds to one slot, whatever form its page has. */
+  /** The slow path: adds to one slot in any kind of page. */
   void add(int slot, long delta) {
     long before = get(slot);
     put(slot, delta);
-    updateLeaders(slot, before, delta);
+    updateCandidates(slot, before, delta);
   }
 
-  /** Notes that a count has changed, if there are leaders. */
-  void updateLeaders(int slot, long before, long delta) {
-    if (leaders != null && before <= leaders.floor() && before + delta >= leaders.floor()) {
-      leaders.rise(slot, this);
+  /** Reports a changed count to the top-k candidates, if there are any. */
+  void updateCandidates(int slot, long before, long delta) {
+    if (candidates != null
+        && before <= candidates.floor()
+        && before + delta >= candidates.floor()) {
+      candidates.promote(slot, this);
     }
   }
 
-  @Nullable TopKCandidates leaders() {
-    return leaders;
+  @Nullable TopKCandidates candidates() {
+    return candidates;
   }
 
-  /** The candidates are ordered by key, so they are void when slots get other keys. */
-  void forgetLeaders() {
-    leaders = null;
+  /** Required when slots are reassigned, because candidates are ordered by key. */
+  void resetCandidates() {
+    candidates = null;
   }
 
-  /** The page of an index, or null where nothing was counted. */
+  /** A page, or null if none of its slots was ever written. */
   @Nullable CountPage page(int index) {
     return index < pages.length ? pages[index] : null;
   }
 
-  /** Puts a page of the same counts, which is written by others, in the place of one. */
+  /** Replaces a page with one that has the same counts and that {@link OpenWindows} may write. */
   void setPage(int index, CountPage page) {
-    makeRoom(index);
+    ensureCapacity(index);
     pages[index] = page;
-    open[index] = null;
+    writable[index] = null;
   }
 
-  /** Adds to a page that cannot be written in place; afterwards it can, if it is one of ints. */
+  /**
+   * Adds to a slot without updating the candidates. An int page is writable in place afterwards.
+   */
   void put(int slot, long delta) {
     int index = slot >>> CountPage.BITS;
-    makeRoom(index);
+    ensureCapacity(index);
     CountPage page = pages[index];
     if (page == null) {
       page = new SparseCounts(SparseCounts.MIN_CAPACITY);
     }
     CountPage after = page.added(slot & CountPage.MASK, delta);
-    if (after instanceof SparseCounts few && few.capacity() > FEW_CAPACITY) {
-      LongPage wide = LongPage.of(few);
+    if (after instanceof SparseCounts sparse && sparse.capacity() > MAX_SPARSE_CAPACITY) {
+      LongPage wide = LongPage.of(sparse);
       IntPage narrow = wide.narrowed();
       after = narrow == null ? wide : narrow;
     }
     pages[index] = after;
-    open[index] = after instanceof IntPage ints && !ints.isShared() ? ints.counts() : null;
+    writable[index] = after instanceof IntPage ints && !ints.isShared() ? ints.counts() : null;
   }
 
-  private void makeRoom(int index) {
+  private void ensureCapacity(int index) {
     if (index >= pages.length) {
       int length = Math.max(index + 1, pages.length + pages.length / 2);
       pages = Arrays.copyOf(pages, length);
-      open = Arrays.copyOf(open, length);
+      writable = Arrays.copyOf(writable, length);
     }
   }
 
@@ -179,12 +181,12 @@ final class PagedCounts implements ExactCounts {
     }
   }
 
-  /** How many pages there may be. */
+  /** An exclusive upper bound of the page indexes. */
   int pages() {
     return pages.length;
   }
 
-  /** Gives the counts of one page, by rising slot. */
+  /** Visits the counts of one page in ascending slot order. */
   void forEachRising(int index, Consumer consumer) {
     CountPage page = pages[index];
     if (page != null) {
@@ -203,21 +205,21 @@ final class PagedCounts implements ExactCounts {
   }
 
   /**
-   * The best {@code k}. The first time all counts are scanned; from then on those that may be among
-   * the best are known, so that however many counts there are, a few thousand are looked at.
+   * The top {@code k}. The first call scans all counts. Later calls usually read only the {@link
+   * TopKCandidates}, a few thousand at most.
    *
-   * @param floor lower counts are left out
-   * @param revision what the ranking will say of itself
+   * @param floor lower counts are omitted
+   * @param revision the revision that the ranking reports
    */
   Ranking best(KeyTable keys, int k, long floor, long revision) {
-    TopKCandidates known = leaders;
-    Ranking ranking = known == null ? null : known.best(this, k, floor, revision);
+    TopKCandidates tracked = candidates;
+    Ranking ranking = tracked == null ? null : tracked.best(this, k, floor, revision);
     if (ranking != null) {
       return ranking;
     }
-    known = TopKCandidates.of(keys, this, k, floor);
-    leaders = known;
-    ranking = known == null ? null : known.best(this, k, floor, revision);
+    tracked = TopKCandidates.of(keys, this, k, floor);
+    candidates = tracked;
+    ranking = tracked == null ? null : tracked.best(this, k, floor, revision);
     return ranking == null
         ? RankingHeap.rank(keys, this, revision, k, RankingHeap.NO_FLOOR, floor)
         : ranking;
@@ -232,8 +234,8 @@ final class PagedCounts implements ExactCounts {
       }
     }
     frozen.pages = pages.clone();
-    frozen.open = new int[pages.length][];
-    Arrays.fill(open, null);
+    frozen.writable = new int[pages.length][];
+    Arrays.fill(writable, null);
     return frozen;
   }
 

@@ -3,42 +3,41 @@ package org.tallyring.shardserver.engine.counts;
 import org.tallyring.shardserver.engine.key.KeyStore;
 
 /**
- * The keys of a ranking by place, 0 for the best. Readable on any thread.
+ * The keys of a ranking, indexed by rank from 0. Any thread may read them.
  *
- * <p>Most are in the namespace's table already, and every open window ranks many of the same ones:
- * a ranking says where they are and does not copy them.
+ * <p>Most keys are already in the namespace's key table, and the open windows rank many of the same
+ * ones, so a ranking refers to them by slot instead of copying them.
  */
 interface RankedKeys {
 
-  /** The key in a place; not to be written to. */
-  byte[] key(int place);
+  /** The caller must not modify the array. */
+  byte[] key(int rank);
 
-  /** How long the key in a place is. */
-  int length(int place);
+  int length(int rank);
 
-  /** Keys that are nowhere else. */
-  record Own(byte[][] keys) implements RankedKeys {
+  /** Keys that the ranking stores itself. */
+  record Inline(byte[][] keys) implements RankedKeys {
     @Override
-    public byte[] key(int place) {
-      return keys[place];
+    public byte[] key(int rank) {
+      return keys[rank];
     }
 
     @Override
-    public int length(int place) {
-      return keys[place].length;
+    public int length(int rank) {
+      return keys[rank].length;
     }
   }
 
-  /** Keys of a table, by slot. */
+  /** Keys of a key table, by slot. */
   record OfTable(KeyStore store, int[] slots) implements RankedKeys {
     @Override
-    public byte[] key(int place) {
-      return store.get(slots[place]);
+    public byte[] key(int rank) {
+      return store.get(slots[rank]);
     }
 
     @Override
-    public int length(int place) {
-      return store.length(slots[place]);
+    public int length(int rank) {
+      return store.length(slots[rank]);
     }
   }
 }

@@ -6,19 +6,17 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 
 /**
- * The keys with the highest counts of a metric in one window of one range, best first: higher count
- * first, equal counts by the keys' bytes, ascending and unsigned. A count of 0 is not ranked, a
- * negative one is.
+ * The top keys of a metric in one window of one range, ordered by descending count and then by
+ * ascending unsigned key bytes. Counts of 0 are omitted; negative counts are ranked.
  *
- * <p>Immutable by convention: nobody writes to the arrays given.
+ * <p>Immutable, provided that callers do not modify the arrays that they pass in.
  */
 public final class Ranking {
 
-  /** The ranking of a window in which nothing was counted. */
   public static final Ranking EMPTY = new Ranking(new byte[0][], new long[0], 0);
 
-  /** What a count and a key's length take. */
-  private static final int BYTES_BESIDE = 16;
+  /** The size of a count and a key length. */
+  private static final int ENTRY_OVERHEAD_BYTES = 16;
 
   private final RankedKeys keys;
   private final long[] counts;
@@ -26,21 +24,15 @@ public final class Ranking {
   private final CountQuality quality;
 
   /**
-   * A ranking.
+   * The arrays are in rank order, and are not copied.
    *
-   * @param keys the keys, best first; not copied
-   * @param counts their counts; not copied
-   * @param revision how many batches corrected the window after it was final
+   * @param revision the number of batches that corrected the window after it became final
    */
   public Ranking(byte[][] keys, long[] counts, long revision) {
-    this(new RankedKeys.Own(keys), counts, revision, CountQuality.EXACT);
+    this(new RankedKeys.Inline(keys), counts, revision, CountQuality.EXACT);
   }
 
-  /**
-   * A ranking of keys that are in a table.
-   *
-   * @param slots the slots of the keys, best first; not copied
-   */
+  /** A ranking of keys in a key table. The arrays are in rank order, and are not copied. */
   Ranking(KeyTable keys, int[] slots, long[] counts, long revision) {
     this(new RankedKeys.OfTable(keys.frozenKeys(), slots), counts, revision, CountQuality.EXACT);
   }
@@ -52,7 +44,7 @@ public final class Ranking {
     this.quality = quality;
   }
 
-  /** The ranking of frequent keys, which are in its order. */
+  /** A ranking of heavy hitters, which must already be in rank order. */
   public static Ranking of(List<FrequentKeys.Entry> best, long revision) {
     return new Ranking(
         best.stream().map(entry -> entry.key().toByteArray()).toArray(byte[][]::new),
@@ -60,28 +52,27 @@ public final class Ranking {
         revision);
   }
 
-  /** The same with counts of another quality. */
   public Ranking with(CountQuality other) {
     return new Ranking(keys, counts, revision, other);
   }
 
   /**
-   * How many of the first places take at most so much, on their way and where they are read.
+   * The number of leading entries that fit a size limit, on the wire and in the reader's memory.
    *
-   * @param maxBytes of keys, counts and lengths
+   * @param maxBytes covers keys, counts and lengths
    */
   public int placesWithin(long maxBytes) {
     long left = maxBytes;
-    for (int place = 0; place < size(); place++) {
-      left -= keys.length(place) + BYTES_BESIDE;
+    for (int rank = 0; rank < size(); rank++) {
+      left -= keys.length(rank) + ENTRY_OVERHEAD_BYTES;
       if (left < 0) {
-        return place;
+        return rank;
       }
     }
     return size();
   }
 
-  /** The first places, down to a count. */
+  /** The leading entries with a count of at least {@code lowest}. */
   public Ranking downTo(long lowest) {
     int size = size();
     while (size > 0 && counts[size - 1] < lowest) {
@@ -90,29 +81,27 @@ public final class Ranking {
     return new Ranking(keys, Arrays.copyOf(counts, size), revision, quality);
   }
 
-  /** How good the counts are. */
   public CountQuality quality() {
     return quality;
   }
 
-  /** How many keys it has. */
   public int size() {
     return counts.length;
   }
 
-  /** How many batches corrected the window after it was final. */
+  /** The number of batches that corrected the window after it became final. */
   public long revision() {
     return revision;
   }
 
-  /** The key in a place, 0 for the best. */
-  public byte[] key(int place) {
-    return keys.key(place);
+  /** The key at a rank, counted from 0. */
+  public byte[] key(int rank) {
+    return keys.key(rank);
   }
 
-  /** The count in a place, 0 for the best. */
-  public long count(int place) {
-    return counts[place];
+  /** The count at a rank, counted from 0. */
+  public long count(int rank) {
+    return counts[rank];
   }
 
   @Override
@@ -125,8 +114,8 @@ public final class Ranking {
   }
 
   private boolean hasKeysOf(Ranking other) {
-    for (int place = 0; place < size(); place++) {
-      if (!Arrays.equals(key(place), other.key(place))) {
+    for (int rank = 0; rank < size(); rank++) {
+      if (!Arrays.equals(key(rank), other.key(rank))) {
         return false;
       }
     }
@@ -135,11 +124,11 @@ public final class Ranking {
 
   @Override
   public int hashCode() {
-    int ofKeys = 1;
-    for (int place = 0; place < size(); place++) {
-      ofKeys = 31 * ofKeys + Arrays.hashCode(key(place));
+    int keysHash = 1;
+    for (int rank = 0; rank < size(); rank++) {
+      keysHash = 31 * keysHash + Arrays.hashCode(key(rank));
     }
-    return 31 * (31 * ofKeys + Arrays.hashCode(counts))
+    return 31 * (31 * keysHash + Arrays.hashCode(counts))
         + Long.hashCode(revision)
         + quality.hashCode();
   }

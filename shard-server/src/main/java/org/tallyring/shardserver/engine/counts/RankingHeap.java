@@ -4,22 +4,20 @@ import java.util.Arrays;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
 /**
- * Finds the best {@code k} of any number of counts in one pass: a heap of at most {@code k} with
- * the worst at its root, so that nearly every count is turned away by one comparison.
+ * Selects the top {@code k} counts in one pass with a bounded min-heap, which rejects nearly every
+ * count with one comparison.
  *
- * <p>A scan costs 1-2 ms per million counts, and nothing while writing; a heap kept up to date by
- * every increment would cost each about 28 ns per window, and could not follow falling counts.
+ * <p>A scan costs 1-2 ms per million counts, and nothing on the write path. Updating a heap on
+ * every increment would cost about 28 ns per window, and could not handle decreasing counts.
  *
- * <p>Two things keep the heap itself cheap. Whoever knows a count that {@code k} counts are likely
- * to reach gives it as the <em>floor</em>: lower ones do not even come here, which spares the
- * thousands of replacements while a heap fills with counts that will not last. It is a hint and no
- * assumption: if fewer than {@code k} reach it, the scan is repeated without. And equal counts, of
- * which there are many wherever counts are small, are first told apart by eight bytes of their
- * keys.
+ * <p>Two optimizations keep the heap cheap. The caller can pass a <em>floor</em> that {@code k}
+ * counts are likely to reach, which avoids thousands of replacements while the heap fills. It is
+ * only a hint: if fewer reach it, the scan is repeated without it. Ties, which are common among
+ * small counts, are first broken by an 8-byte key prefix.
  */
 public final class RankingHeap implements SlotCounts.Consumer {
 
-  /** The floor that leaves out nothing. */
+  /** A floor that omits nothing. */
   public static final long NO_FLOOR = Long.MIN_VALUE;
 
   private static final int INITIAL_CAPACITY = 16;
@@ -27,13 +25,12 @@ public final class RankingHeap implements SlotCounts.Consumer {
   private final KeyTable keys;
   private final int k;
 
-  // One more than the heap may hold: the last element is the one on its way in.
+  // One element longer than the heap: the last one is scratch space for the element being sifted.
   private long[] counts;
   private long[] prefixes;
   private int[] slots;
   private int size;
 
-  /** An empty heap. */
   public RankingHeap(KeyTable keys, int k) {
     if (k < 1) {
       throw new IllegalArgumentException("k: " + k + " (expected: at least 1)");
@@ -47,11 +44,11 @@ public final class RankingHeap implements SlotCounts.Consumer {
   }
 
   /**
-   * The ranking of counts.
+   * Ranks the top {@code k} counts.
    *
-   * @param revision what the ranking will say of itself
+   * @param revision the revision that the ranking reports
    * @param likelyFloor a count that {@code k} counts are likely to reach
-   * @param floor lower counts are left out
+   * @param floor lower counts are omitted
    */
   public static Ranking rank(
       KeyTable keys, SlotCounts counts, long revision, int k, long likelyFloor, long floor) {
@@ -87,22 +84,20 @@ public final class RankingHeap implements SlotCounts.Consumer {
     }
   }
 
-  /** How many there are, at most {@code k}. */
   int size() {
     return size;
   }
 
-  /** The count of the worst of them; there must be one. */
+  /** The count of the lowest-ranked element. The heap must not be empty. */
   long worstCount() {
     return counts[0];
   }
 
-  /** Its slot. */
   int worstSlot() {
     return slots[0];
   }
 
-  /** What is in the heap, best first; the heap is empty then. */
+  /** Empties the heap into a ranking. */
   public Ranking drain(long revision) {
     int[] rankedSlots = new int[size];
     long[] rankedCounts = new long[size];
@@ -110,7 +105,7 @@ public final class RankingHeap implements SlotCounts.Consumer {
     return new Ranking(keys, rankedSlots, rankedCounts, revision);
   }
 
-  /** Puts what is in the heap, best first, to where there is room; the heap is empty then. */
+  /** Empties the heap in rank order into arrays of at least {@link #size()} elements. */
   void drainTo(int[] rankedSlots, long[] rankedCounts) {
     int outgoing = counts.length - 1;
     while (size > 0) {
@@ -122,7 +117,7 @@ public final class RankingHeap implements SlotCounts.Consumer {
     }
   }
 
-  /** Lets an element outside the heap rise from a free place. */
+  /** Sifts the scratch element up from a vacant index. */
   private void siftUp(int from, int element) {
     int at = from;
     while (at > 0) {
@@ -136,7 +131,7 @@ public final class RankingHeap implements SlotCounts.Consumer {
     copy(element, at);
   }
 
-  /** Lets an element outside the heap sink from the root, which it replaces. */
+  /** Replaces the root with the scratch element, and sifts it down. */
   private void siftDown(int element) {
     int at = 0;
     while (true) {

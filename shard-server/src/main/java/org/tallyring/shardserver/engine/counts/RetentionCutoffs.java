@@ -8,98 +8,94 @@ import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * For each level, where what is kept begins: a bucket is kept as long as its end lies after {@code
- * watermark - retention}, which is to say, as long as it starts at {@code start(watermark -
- * retention)} or later.
+ * The retention cutoff of each level. A bucket is retained while it ends after {@code watermark -
+ * retention}, that is, while it starts at or after {@code start(watermark - retention)}.
  *
- * <p>An edge never moves back, whatever the definition says later: a longer retention cannot bring
- * back what was retired. So everything in the buckets from the edge on was counted completely.
+ * <p>A cutoff never moves back, because a longer retention cannot recover expired buckets. So all
+ * buckets from the cutoff on are complete.
  */
 public final class RetentionCutoffs {
 
-  /** The edge of a level of which nothing was ever retired. */
+  /** The cutoff of a level in which nothing has expired. */
   public static final long NONE = Long.MIN_VALUE;
 
-  /** The levels that are retired; the others are kept for ever. */
+  /** The levels that expire. The others are retained forever. */
   public static final WindowLevel[] LEVELS = {
     WindowLevel.MINUTE, WindowLevel.HOUR, WindowLevel.DAY
   };
 
-  private final long[] edges = new long[WindowLevel.values().length];
+  private final long[] cutoffs = new long[WindowLevel.values().length];
 
   public RetentionCutoffs() {
-    Arrays.fill(edges, NONE);
+    Arrays.fill(cutoffs, NONE);
   }
 
-  /** The start of the first bucket of a level that was never retired, or {@link #NONE}. */
+  /** The start of a level's first retained bucket, or {@link #NONE}. */
   public long of(WindowLevel level) {
-    return edges[level.ordinal()];
+    return cutoffs[level.ordinal()];
   }
 
-  /** What the edge of a level would be once the watermark had this place. */
+  /** The cutoff that a level would have at a given watermark. */
   public long of(
       WindowLevel level, NamespaceDefinition definition, Calendar calendar, long watermarkMillis) {
-    long present = of(level);
+    long current = of(level);
     return switch (level) {
       case MINUTE ->
-          later(
-              present,
+          advanced(
+              current,
               level,
               calendar,
               watermarkMillis,
               Namespaces.minuteRetentionMillis(definition));
       case HOUR ->
-          later(
-              present,
+          advanced(
+              current,
               level,
               calendar,
               watermarkMillis,
               Namespaces.hourRetentionMillis(definition));
       case DAY ->
-          later(
-              present, level, calendar, watermarkMillis, Namespaces.dayRetentionMillis(definition));
-      case MONTH, ALL -> present;
+          advanced(
+              current, level, calendar, watermarkMillis, Namespaces.dayRetentionMillis(definition));
+      case MONTH, ALL -> current;
     };
   }
 
   /**
-   * Moves the edges.
+   * Advances the cutoffs to a watermark, and returns whether any moved.
    *
-   * @param calendar of the definition
-   * @param watermarkMillis the highest event time seen
-   * @return whether any moved
+   * @param calendar the definition's calendar
    */
   public boolean advance(NamespaceDefinition definition, Calendar calendar, long watermarkMillis) {
     boolean moved = false;
     for (WindowLevel level : LEVELS) {
-      long edge = of(level, definition, calendar, watermarkMillis);
-      moved |= edge > of(level);
-      restore(level, edge);
+      long cutoff = of(level, definition, calendar, watermarkMillis);
+      moved |= cutoff > of(level);
+      restore(level, cutoff);
     }
     return moved;
   }
 
-  /** Sets what a snapshot says. */
-  public void restore(WindowLevel level, long edge) {
-    edges[level.ordinal()] = edge;
+  public void restore(WindowLevel level, long cutoff) {
+    cutoffs[level.ordinal()] = cutoff;
   }
 
   RetentionCutoffs copy() {
     RetentionCutoffs copy = new RetentionCutoffs();
-    System.arraycopy(edges, 0, copy.edges, 0, edges.length);
+    System.arraycopy(cutoffs, 0, copy.cutoffs, 0, cutoffs.length);
     return copy;
   }
 
-  private static long later(
-      long present,
+  private static long advanced(
+      long current,
       WindowLevel level,
       Calendar calendar,
       long watermarkMillis,
       long retentionMillis) {
     return watermarkMillis == Long.MIN_VALUE
-        ? present
+        ? current
         : Math.max(
-            present,
+            current,
             BucketWidth.MINUTE.in(calendar).start(level, watermarkMillis - retentionMillis));
   }
 }

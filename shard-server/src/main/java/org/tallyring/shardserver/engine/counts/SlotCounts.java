@@ -12,30 +12,29 @@ public sealed interface SlotCounts
         FrequentCounts,
         NegatedCounts {
 
-  /** The count of a slot. */
   long get(int slot);
 
   /**
-   * Gives every count that is not 0 and at least {@code lowest} to {@code consumer}, in any order.
+   * Visits every non-zero count of at least {@code lowest}, in any order.
    *
-   * @return how many counts that are not 0 are lower
+   * @return the number of non-zero counts below {@code lowest}
    */
   int forEach(long lowest, Consumer consumer);
 
-  /** Gives every count that is not 0 to {@code consumer}, by rising slot. */
+  /** Visits every non-zero count in ascending slot order. */
   default void forEachRising(Consumer consumer) {
     forEach(Long.MIN_VALUE, consumer);
   }
 
-  /** How many counts are not 0. */
+  /** The number of non-zero counts. */
   default int size() {
-    // Those that are lower need not be handed over.
+    // The highest threshold avoids a callback for nearly every count.
     int[] highest = new int[1];
     int lower = forEach(Long.MAX_VALUE, (slot, count) -> highest[0]++);
     return lower + highest[0];
   }
 
-  /** What the structures take, about. */
+  /** The approximate heap size. */
   long bytes();
 
   /**
@@ -47,9 +46,8 @@ public sealed interface SlotCounts
     forEach(Long.MIN_VALUE, (slot, count) -> sum.add(slot, sign * count));
   }
 
-  /** Takes counts. */
+  /** Receives non-zero counts. */
   interface Consumer {
-    /** Takes one count, never 0. */
     void accept(int slot, long count);
   }
 }

@@ -3,15 +3,15 @@ package org.tallyring.shardserver.engine.counts;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What writer and reader of snapshots must agree on besides the messages. */
+/** Encodings that the snapshot writer and reader share, besides the protobuf messages. */
 public final class SnapshotFormat {
 
-  /** The number in the snapshots of storage formats 1 and 2. Later ones have their own. */
+  /** The format number in snapshots of storage formats 1 and 2. Later formats write their own. */
   public static final int NUMBER = 1;
 
   private SnapshotFormat() {}
 
-  /** The number of a level in a snapshot. */
+  /** Encodes a level for a snapshot. */
   public static int numberOf(WindowLevel level) {
     return switch (level) {
       case MINUTE -> Window.WINDOW_MINUTE_VALUE;
@@ -23,9 +23,9 @@ public final class SnapshotFormat {
   }
 
   /**
-   * The level with a number.
+   * Decodes a level.
    *
-   * @throws IllegalArgumentException if there is none
+   * @throws IllegalArgumentException if the number is unknown
    */
   public static WindowLevel levelOf(int number) {
     return switch (number) {

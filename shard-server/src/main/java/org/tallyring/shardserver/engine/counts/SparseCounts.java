@@ -4,16 +4,14 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * Counts of few slots out of many: an open-addressing table of fixed capacity, 12 bytes an entry. A
- * replay of years leaves thousands of hours with a handful of keys each; this is what they cost.
- * And a page of a larger bucket is one while few of its slots have a count.
+ * Sparse counts in a fixed-capacity, open-addressing hash table with 12 bytes per entry. It keeps
+ * quiet buckets small, such as the thousands of hours with a few keys each that an import of
+ * several years creates. It also serves as a sparse page of a larger bucket.
  */
 final class SparseCounts implements ExactCounts, CountPage {
 
-  /** The smallest capacity. */
   static final int MIN_CAPACITY = 8;
 
-  /** What one entry takes, used or free. */
   static final int ENTRY_BYTES = Integer.BYTES + Long.BYTES;
 
   // 2^32 / golden ratio: spreads consecutive slots over the top bits.
@@ -27,18 +25,14 @@ final class SparseCounts implements ExactCounts, CountPage {
   private int size;
   private boolean shared;
 
-  /**
-   * An empty table.
-   *
-   * @param capacity a power of two
-   */
+  /** The capacity must be a power of two. */
   SparseCounts(int capacity) {
     entries = new int[capacity];
     counts = new long[capacity];
     shift = Integer.SIZE - Integer.numberOfTrailingZeros(capacity);
   }
 
-  /** A capacity at which a table of so many counts has room for as many again. */
+  /** A capacity of at least twice {@code counts}. */
   static int capacityFor(int counts) {
     return Math.max(MIN_CAPACITY, Math.multiplyExact(Integer.highestOneBit(counts), 4));
   }
@@ -62,31 +56,31 @@ final class SparseCounts implements ExactCounts, CountPage {
     if (shared) {
       return false;
     }
-    int place = placeOf(slot);
-    if (entries[place] == 0) {
+    int index = indexOf(slot);
+    if (entries[index] == 0) {
       // At most 3/4 full, so that probes stay short and always end.
       if (size >= entries.length / 4 * 3) {
         return false;
       }
-      entries[place] = slot + 1;
+      entries[index] = slot + 1;
       size++;
     }
-    counts[place] += delta;
+    counts[index] += delta;
     return true;
   }
 
   @Override
-  public CountPage added(int place, long delta) {
-    if (add(place, delta)) {
+  public CountPage added(int index, long delta) {
+    if (add(index, delta)) {
       return this;
     }
-    SparseCounts copy = roomier();
-    copy.add(place, delta);
+    SparseCounts copy = writableCopy();
+    copy.add(index, delta);
     return copy;
   }
 
-  /** A copy that can be added to: twice as large, unless it is just that this one is shared. */
-  SparseCounts roomier() {
+  /** An unshared copy, with twice the capacity if this table is full. */
+  SparseCounts writableCopy() {
     boolean full = size >= entries.length / 4 * 3;
     SparseCounts copy =
         new SparseCounts(full ? Math.multiplyExact(entries.length, 2) : entries.length);
@@ -110,17 +104,17 @@ final class SparseCounts implements ExactCounts, CountPage {
     return this;
   }
 
-  /** Sets the count of a slot that has none; there must be room. */
+  /** Inserts a slot that is absent. The table must have room. */
   void put(int slot, long count) {
-    int place = placeOf(slot);
-    entries[place] = slot + 1;
-    counts[place] = count;
+    int index = indexOf(slot);
+    entries[index] = slot + 1;
+    counts[index] = count;
     size++;
   }
 
   @Override
   public long get(int slot) {
-    return counts[placeOf(slot)];
+    return counts[indexOf(slot)];
   }
 
   @Override
@@ -131,13 +125,13 @@ final class SparseCounts implements ExactCounts, CountPage {
   @Override
   public int forEach(int firstSlot, long lowest, Consumer consumer) {
     int lower = 0;
-    for (int place = 0; place < entries.length; place++) {
-      long count = counts[place];
+    for (int index = 0; index < entries.length; index++) {
+      long count = counts[index];
       if (count == 0) {
         continue;
       }
       if (count >= lowest) {
-        consumer.accept(firstSlot + entries[place] - 1, count);
+        consumer.accept(firstSlot + entries[index] - 1, count);
       } else {
         lower++;
       }
@@ -145,7 +139,7 @@ final class SparseCounts implements ExactCounts, CountPage {
     return lower;
   }
 
-  /** By way of a set of bits, which is faster than sorting: 0.5 ms for 75,000 counts. */
+  /** Orders the slots with a bit set, which is faster than sorting: 0.5 ms for 75,000 counts. */
   @Override
   public void forEachRising(Consumer consumer) {
     forEachRising(0, consumer);
@@ -175,13 +169,13 @@ final class SparseCounts implements ExactCounts, CountPage {
     return Arrays.stream(entries).max().orElse(0) - 1;
   }
 
-  /** The place of a slot, or the free one where it would go, whose count is 0. */
-  private int placeOf(int slot) {
+  /** The index of a slot's entry, or of the free entry where it would go, whose count is 0. */
+  private int indexOf(int slot) {
     int mask = entries.length - 1;
-    int place = ((slot + 1) * SPREAD) >>> shift;
-    while (entries[place] != slot + 1 && entries[place] != 0) {
-      place = (place + 1) & mask;
+    int index = ((slot + 1) * SPREAD) >>> shift;
+    while (entries[index] != slot + 1 && entries[index] != 0) {
+      index = (index + 1) & mask;
     }
-    return place;
+    return index;
   }
 }

@@ -1,18 +1,16 @@
 package org.tallyring.shardserver.engine.counts;
 
 /**
- * What a range's state takes in memory, about.
+ * The approximate heap size of a range's state.
  *
  * @param bytes keys, counts, event ids and sessions
- * @param renewedBytes the part that is needed once more as time goes on: the counts of the newest
- *     minute, hour, day and month, whose successors are filled by keys that are here already
+ * @param renewedBytes the part that will be allocated again without any new key: the newest minute,
+ *     hour, day and month, whose successors existing keys will fill
  */
 public record StateSize(long bytes, long renewedBytes) {
 
-  /** Nothing. */
   public static final StateSize NONE = new StateSize(0, 0);
 
-  /** Both together. */
   public StateSize plus(StateSize other) {
     return new StateSize(bytes + other.bytes, renewedBytes + other.renewedBytes);
   }

@@ -10,27 +10,27 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Turns what one strategy has counted into what another goes on with.
+ * Converts a metric's counts when its strategy changes.
  *
- * <p>Between exact buckets and Morris's counters nothing changes at once: each bucket is converted
- * when it is next added to, and finest ones of another length are folded or begin afresh. Otherwise
- * totals are kept where both strategies count increments, hits become the buckets that they lie in,
- * and the rest begins afresh.
+ * <p>Between exact and Morris counts, each bucket is converted lazily on its next addition. If the
+ * base resolution changes, those buckets are merged or dropped. For other swaps, all-time totals
+ * are preserved if both strategies count increments, a sliding window's hits are added to their
+ * buckets, and the rest starts empty.
  */
 public final class StrategySwap {
 
   /**
    * Event times before which counts are missing, or {@link CountQuality#NOTHING_MISSING}.
    *
-   * @param totalMillis for counts of all time
-   * @param windowsMillis for those of every other level
+   * @param totalMillis for all-time counts
+   * @param windowsMillis for all other levels
    */
   public record CountedSince(long totalMillis, long windowsMillis) {
 
-    public static final CountedSince EVER =
+    public static final CountedSince COMPLETE =
         new CountedSince(CountQuality.NOTHING_MISSING, CountQuality.NOTHING_MISSING);
 
-    /** For counts put together with others, of which these times are true. */
+    /** The times that apply after a merge with other counts: the later of each pair. */
     public CountedSince with(long otherTotalMillis, long otherWindowsMillis) {
       return new CountedSince(
           Math.max(totalMillis, otherTotalMillis), Math.max(windowsMillis, otherWindowsMillis));
@@ -42,11 +42,7 @@ public final class StrategySwap {
   private final MetricBuckets buckets;
   private final KeyTable keys;
 
-  /**
-   * A swap of one metric.
-   *
-   * @param buckets the metric's, which are converted in place
-   */
+  /** The buckets are converted in place. */
   public StrategySwap(Strategy from, Strategy to, MetricBuckets buckets, KeyTable keys) {
     this.from = from;
     this.to = to;
@@ -54,7 +50,7 @@ public final class StrategySwap {
     this.keys = keys;
   }
 
-  /** Whether nothing that was counted can be kept, as users are no increments. */
+  /** Whether all counts are lost, because distinct users and increments are not convertible. */
   public boolean beginsAfresh() {
     return from instanceof Strategy.Distinct || to instanceof Strategy.Distinct;
   }
@@ -62,28 +58,28 @@ public final class StrategySwap {
   /**
    * Converts the counts.
    *
-   * @param oldLog the hits so far, if the old strategy keeps hits
-   * @param newLog where they go, if the new one does
-   * @param since from when on the old counts were whole
-   * @param freshMillis whatever comes from this event time on, only the new strategy will count
-   * @return from when on the new counts are whole
+   * @param oldLog the hits so far, if the old strategy is a sliding window
+   * @param newLog receives the hits, if the new strategy is one
+   * @param since the times from which the old counts are complete
+   * @param freshMillis increments from this event time on are counted only by the new strategy
+   * @return the times from which the new counts are complete
    */
   public CountedSince convert(
       @Nullable HitLog oldLog, @Nullable HitLog newLog, CountedSince since, long freshMillis) {
-    if (isSummed(from) && isSummed(to)) {
-      buckets.cut(to.bucketWidth(), freshMillis);
+    if (isAdditive(from) && isAdditive(to)) {
+      buckets.changeWidth(to.bucketWidth(), freshMillis);
       return since;
     }
     if (from instanceof Strategy.HeavyHitters && to instanceof Strategy.HeavyHitters) {
       List<BucketCounts> oldBuckets = buckets.sorted();
       buckets.clear(to.bucketWidth());
-      oldBuckets.forEach(old -> takeOver(old, old.level(), old.startMillis()));
+      oldBuckets.forEach(old -> convertFrom(old, old.level(), old.startMillis()));
       return since;
     }
     BucketCounts oldTotal = buckets.find(WindowLevel.ALL, 0);
     buckets.clear(storedWidth(to));
     if (oldTotal != null && !beginsAfresh()) {
-      takeOver(oldTotal, WindowLevel.ALL, 0);
+      convertFrom(oldTotal, WindowLevel.ALL, 0);
     }
     return new CountedSince(
         beginsAfresh() ? freshMillis : since.totalMillis(),
@@ -92,11 +88,11 @@ public final class StrategySwap {
 
   private long convertHits(
       @Nullable HitLog oldLog, @Nullable HitLog newLog, long sinceMillis, long freshMillis) {
-    if (oldLog == null || (newLog == null && !isSummed(to))) {
+    if (oldLog == null || (newLog == null && !isAdditive(to))) {
       return freshMillis;
     }
     oldLog.forEachHit(newLog == null ? this::addToWindows : newLog::add);
-    // What a longer horizon would have kept is missing, if anything is.
+    // If the old log has pruned anything, hits before its horizon are missing.
     return oldLog.pruned() == 0 ? sinceMillis : Math.max(sinceMillis, oldLog.floorMillis());
   }
 
@@ -112,17 +108,17 @@ public final class StrategySwap {
     }
   }
 
-  private void takeOver(BucketCounts old, WindowLevel level, long startMillis) {
-    Objects.requireNonNull(buckets.forWriting(level, startMillis)).takeOver(old, to, keys);
+  private void convertFrom(BucketCounts old, WindowLevel level, long startMillis) {
+    Objects.requireNonNull(buckets.forWriting(level, startMillis)).convertFrom(old, to, keys);
   }
 
-  /** How long the finest buckets are that a strategy counts in; hits need none. */
+  /** The base resolution of a strategy's buckets. A sliding window's hits do not use it. */
   public static BucketWidth storedWidth(Strategy strategy) {
     return strategy instanceof Strategy.SlidingWindow ? BucketWidth.MINUTE : strategy.bucketWidth();
   }
 
-  /** Whether a strategy's counts in buckets are sums by slot. */
-  private static boolean isSummed(Strategy strategy) {
+  /** Whether a strategy's buckets hold additive counts per slot. */
+  private static boolean isAdditive(Strategy strategy) {
     return strategy instanceof Strategy.FixedWindow || strategy instanceof Strategy.Morris;
   }
 }

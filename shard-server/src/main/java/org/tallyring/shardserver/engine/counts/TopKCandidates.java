@@ -6,63 +6,59 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
 /*
- * Keeping the best without looking at all
- * ---------------------------------------
- * Ranking the open windows four times a second by scanning them costs 1-2 ms per million counts and
- * window, during which the range's writer stands still. So once a bucket is ranked it remembers a
- * floor, the element at place 2k by count and key, and the slots that may lie above it, its members:
+ * Open windows are ranked four times per second, and a full scan stalls the range's writer for 1-2
+ * ms per million counts and window. So a ranked bucket remembers a floor, the element at rank 2k by
+ * count and key, and the slots that may rank above it, its members.
  *
- *     every slot that is not a member is worse than the floor.
+ * Invariant: every non-member ranks below the floor. Only a count that rises to the floor or beyond
+ * can break this. The addition detects that with two register comparisons on the old and new count,
+ * and makes the slot a member. Decreases are not tracked; a ranking rereads the members' counts.
+ * While k members rank at or above the floor, they include the top k. Otherwise more than half of
+ * them were corrected downwards, and all counts are rescanned.
  *
- * A count can break that only by rising to the floor or beyond, and the addition that does it sees both
- * the count before and the one after: two comparisons with a number in a register, which nearly always
- * say no. Then the slot becomes a member. Whether a member has fallen is not followed; its count is
- * looked at when the ranking is made. As long as k members are not worse than the floor they hold the
- * best k, since nobody else is better. If fewer are left, more than half of the leaders were corrected
- * downwards, and all counts are scanned again.
- *
- * For a ranking the members are sorted. They stay in that order, and in the quarter of a second until
- * the next ranking few overtake others, and not many of them: an insertion sort of what is nearly sorted
- * is little more than one pass. It gives up once it has moved more than sorting anew would cost. A ranking
- * names keys by slot and copies none. So a ranking of a thousand of a million keys is a matter of reading
+ * Members stay sorted between rankings. Their order changes little in 250 ms, so an insertion sort
+ * takes about one pass. It falls back to a heap sort once it has cost more than that would. A
+ * ranking refers to keys by slot, so the top 1,000 of a million keys cost little more than reading
  * the members' counts.
  *
- * Members grow in number as counts rise. When a ranking finds 3k of them, or 8k have come in between,
- * the floor is raised to the member at place 2k and the others are dropped. Elements are ordered
- * strictly, so that exactly 2k stay, however many counts are equal.
+ * Members accumulate as counts rise. When a ranking finds 3k, or there are 8k between rankings, the
+ * floor is raised to rank 2k and the rest are dropped. The order is total, so exactly 2k remain
+ * despite ties.
  *
- * Often a few of the best k are enough: whoever merges 64 ranges needs only what reaches the K-th best
- * of all of them. A quarter of such a count, where it is above the floor, becomes the floor, and since it
- * rises with every merge, some dozens of members are left. A quarter, because when another range does not
- * answer for a moment, as when it is handed off, a count a little lower is needed and then half of that;
- * without the slack all ranges would scan all their counts then. A reader who needs more still makes them.
+ * An aggregator that merges 64 ranges needs only the counts that reach the global K-th count. 25%
+ * of that count becomes the floor if it is higher, which leaves a few dozen members. The slack is
+ * for when another range is briefly unavailable, as in a hand-off: the needed count then drops a
+ * little and is halved, and without slack every range would rescan. A still lower needed count does
+ * force a rescan.
  */
 
-/** The slots that may be among the best of one bucket. */
+/** Tracks the slots that may be in a bucket's top k, so that a ranking need not scan all counts. */
 final class TopKCandidates {
 
-  private static final int KEPT = 2;
-  private static final int TRIMMED_FROM = 3;
-  private static final int MOST = 8;
-  private static final int FIRST_CAPACITY = 64;
+  private static final int KEEP_FACTOR = 2;
+  private static final int TRIM_FACTOR = 3;
+  private static final int MAX_FACTOR = 8;
+  private static final int INITIAL_CAPACITY = 64;
 
-  /** The floor is this part of what is needed. */
+  /** The floor is the needed count divided by this. */
   private static final int SLACK = 4;
 
-  /** Moves for each member, beyond which a heap sorts faster. */
-  private static final int MOVES = 16;
+  /** Insertion sort moves per member, beyond which a heap sort is faster. */
+  private static final int MAX_MOVES_PER_MEMBER = 16;
 
-  /** In place of the slot at the floor: whatever has that count is a member. */
+  /** A {@code floorSlot} that makes every slot with the floor's count a member. */
   private static final int EVERY_SLOT = -1;
 
   private final KeyTable keys;
   private final int k;
 
-  /** Members, the bit of each is set; as the last ranking had them, then those that came since. */
-  private int[] members = new int[FIRST_CAPACITY];
+  /**
+   * In the order of the last ranking, followed by later additions. Mirrored by {@link #isMember}.
+   */
+  private int[] members = new int[INITIAL_CAPACITY];
 
-  /** Their counts when they were sorted. */
-  private long[] countOf = new long[FIRST_CAPACITY];
+  /** The members' counts at the last sort. */
+  private long[] countOf = new long[INITIAL_CAPACITY];
 
   private final BitSet isMember = new BitSet();
   private int size;
@@ -75,55 +71,55 @@ final class TopKCandidates {
   }
 
   /**
-   * The leaders by a scan of all counts; null if there are too few to be worth it.
+   * Selects the candidates with a full scan; null if there are too few counts to be worth tracking.
    *
-   * @param needed lower counts will not be asked for
+   * @param needed the lowest count that rankings will need
    */
   static @Nullable TopKCandidates of(KeyTable keys, PagedCounts counts, int k, long needed) {
-    RankingHeap heap = new RankingHeap(keys, KEPT * k);
+    RankingHeap heap = new RankingHeap(keys, KEEP_FACTOR * k);
     counts.forEach(withSlack(needed), heap);
-    TopKCandidates leaders = new TopKCandidates(keys, k);
-    if (heap.size() == KEPT * k && heap.worstCount() > 0) {
-      leaders.floor = heap.worstCount();
-      leaders.floorSlot = heap.worstSlot();
+    TopKCandidates candidates = new TopKCandidates(keys, k);
+    if (heap.size() == KEEP_FACTOR * k && heap.worstCount() > 0) {
+      candidates.floor = heap.worstCount();
+      candidates.floorSlot = heap.worstSlot();
     } else if (needed > 0) {
-      leaders.floor = withSlack(needed);
-      leaders.floorSlot = EVERY_SLOT;
+      candidates.floor = withSlack(needed);
+      candidates.floorSlot = EVERY_SLOT;
     } else {
       return null;
     }
-    leaders.makeRoom(heap.size());
-    leaders.size = heap.size();
-    heap.drainTo(leaders.members, leaders.countOf);
-    for (int i = 0; i < leaders.size; i++) {
-      leaders.isMember.set(leaders.members[i]);
+    candidates.ensureCapacity(heap.size());
+    candidates.size = heap.size();
+    heap.drainTo(candidates.members, candidates.countOf);
+    for (int i = 0; i < candidates.size; i++) {
+      candidates.isMember.set(candidates.members[i]);
     }
-    return leaders;
+    return candidates;
   }
 
-  /** Whoever has a lower count, and stays below, need not be told. Always positive. */
+  /** Changes that stay below this count need not be reported. Always positive. */
   long floor() {
     return floor;
   }
 
-  /** A slot's count has risen to the floor, or from it. */
-  void rise(int slot, PagedCounts counts) {
+  /** Adds a slot whose count has risen to or from the floor. */
+  void promote(int slot, PagedCounts counts) {
     if (isMember.get(slot)) {
       return;
     }
     isMember.set(slot);
-    makeRoom(size + 1);
+    ensureCapacity(size + 1);
     members[size++] = slot;
-    if (size == MOST * k) {
+    if (size == MAX_FACTOR * k) {
       sort(counts);
-      // With fewer above it the floor stays, which others may lie just below of.
-      trimTo(Math.min(aboveFloor(), KEPT * k));
+      // With fewer than 2k above it the floor cannot move: non-members may rank just below it.
+      trimTo(Math.min(aboveFloor(), KEEP_FACTOR * k));
     }
   }
 
   /**
-   * The best {@code wanted} whose counts are at least {@code needed}, or null if all counts must be
-   * scanned for them.
+   * The top {@code wanted} among counts of at least {@code needed}, or null if that takes a full
+   * scan.
    */
   @Nullable Ranking best(PagedCounts counts, int wanted, long needed, long revision) {
     if (wanted > k) {
@@ -131,30 +127,29 @@ final class TopKCandidates {
     }
     sort(counts);
     if (withSlack(needed) > floor) {
-      // Nobody needs those with lower counts any more.
+      // Lower counts are no longer needed.
       floor = withSlack(needed);
       floorSlot = EVERY_SLOT;
       dropAllBut(atLeast(floor, size));
     }
     int above = aboveFloor();
     int found = needed > floor ? atLeast(needed, above) : above;
-    boolean areAll = needed > floor || (needed == floor && floorSlot == EVERY_SLOT);
-    if (found < wanted && !areAll) {
+    boolean isComplete = needed > floor || (needed == floor && floorSlot == EVERY_SLOT);
+    if (found < wanted && !isComplete) {
       return null;
     }
     Ranking ranking = first(Math.min(found, wanted), revision);
-    if (above >= TRIMMED_FROM * k) {
-      trimTo(KEPT * k);
+    if (above >= TRIM_FACTOR * k) {
+      trimTo(KEEP_FACTOR * k);
     }
     return ranking;
   }
 
-  /** A floor for what is needed. */
   private static long withSlack(long needed) {
     return needed > 0 ? Math.max(1, needed / SLACK) : needed;
   }
 
-  /** Brings the members into their present order. */
+  /** Sorts the members by their current counts. */
   private void sort(PagedCounts counts) {
     for (int i = 0; i < size; i++) {
       countOf[i] = counts.get(members[i]);
@@ -175,20 +170,20 @@ final class TopKCandidates {
       members[at] = slot;
       countOf[at] = count;
       moves += i - at;
-      if (moves > (long) MOVES * size) {
-        sortAnew();
+      if (moves > (long) MAX_MOVES_PER_MEMBER * size) {
+        heapSort();
         return;
       }
     }
   }
 
-  private boolean precedes(int slot, long count, int place) {
-    return count != countOf[place]
-        ? count > countOf[place]
-        : keys.compareKeys(slot, members[place]) < 0;
+  private boolean precedes(int slot, long count, int index) {
+    return count != countOf[index]
+        ? count > countOf[index]
+        : keys.compareKeys(slot, members[index]) < 0;
   }
 
-  private void sortAnew() {
+  private void heapSort() {
     RankingHeap heap = new RankingHeap(keys, size);
     for (int i = 0; i < size; i++) {
       heap.accept(members[i], countOf[i]);
@@ -196,7 +191,7 @@ final class TopKCandidates {
     heap.drainTo(members, countOf);
   }
 
-  /** How many of the first members have at least that count; they are sorted. */
+  /** The number of the first {@code among} sorted members with at least this count. */
   private int atLeast(long count, int among) {
     int end = among;
     while (end > 0 && countOf[end - 1] < count) {
@@ -205,7 +200,7 @@ final class TopKCandidates {
     return end;
   }
 
-  /** How many of the members are not worse than the floor; they are sorted. */
+  /** The number of sorted members that rank at or above the floor. */
   private int aboveFloor() {
     int end = atLeast(floor, size);
     while (floorSlot != EVERY_SLOT
@@ -223,10 +218,10 @@ final class TopKCandidates {
         keys, Arrays.copyOf(members, length), Arrays.copyOf(countOf, length), revision);
   }
 
-  /** Keeps so many of the sorted members, the worst of which is the floor if they are enough. */
+  /** Keeps the first {@code kept} sorted members. If that is 2k, the last one becomes the floor. */
   private void trimTo(int kept) {
     dropAllBut(kept);
-    if (kept == KEPT * k) {
+    if (kept == KEEP_FACTOR * k) {
       floor = countOf[kept - 1];
       floorSlot = members[kept - 1];
     }
@@ -239,9 +234,9 @@ final class TopKCandidates {
     size = kept;
   }
 
-  private void makeRoom(int needed) {
+  private void ensureCapacity(int needed) {
     if (needed > members.length) {
-      int length = Math.max(needed, Math.min(2 * members.length, MOST * k));
+      int length = Math.max(needed, Math.min(2 * members.length, MAX_FACTOR * k));
       members = Arrays.copyOf(members, length);
       countOf = Arrays.copyOf(countOf, length);
     }

@@ -2,12 +2,12 @@ package org.tallyring.shardserver.engine.counts;
 
 import java.util.OptionalLong;
 
-/** Adds up counts: each fits in 64 bits, their sum need not. */
+/** Sums 64-bit counts, and detects overflow of the result. */
 public final class TotalCount implements SlotCounts.Consumer {
 
   private static final long LOWER_HALF = 0xFFFF_FFFFL;
 
-  /** The halves of all counts are added up apart; neither sum can overflow below 2^31 counts. */
+  /** The 32-bit halves are summed separately; neither sum can overflow below 2^31 counts. */
   private long upper;
 
   private long lower;

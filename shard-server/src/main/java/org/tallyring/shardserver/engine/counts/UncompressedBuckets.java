@@ -7,96 +7,90 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The buckets of a namespace that are not sealed, the one that is to be sealed first at the head.
+ * The queue of a namespace's buckets that await compression, earliest due first.
  *
- * <p>A bucket is due when the watermark has left its end well behind, since few events are that
- * late. One that comes all the same unseals its bucket, for as long again: a trickle of late events
- * must not decode and encode a bucket with every batch.
+ * <p>A bucket is due when the watermark is well past its end, since few events are that late. A
+ * later event decompresses the bucket and restarts the delay, so that a trickle of late events does
+ * not decode and encode it for every batch.
  *
- * <p>What one batch seals is bounded, at half a millisecond or so; a large bucket takes several
- * batches. So neither that nor a watermark that leaps, or a replay that jumps about in time, stops
- * anybody: buckets stay unsealed for a while.
+ * <p>One batch compresses for about 0.5 ms at most, and a large bucket takes several batches. So a
+ * large bucket, a watermark jump or an out-of-order import delays compression, not the writer.
  */
 public final class UncompressedBuckets {
 
-  /** How far the watermark must have gone since the end of a bucket, or since it was unsealed. */
+  /** How far the watermark must advance past a bucket's end, or since its decompression. */
   public static final long SEAL_AFTER_MILLIS = 600_000;
 
-  /** About how many counts a batch seals at most. */
-  private static final int COUNTS_AT_ONCE = 1 << 15;
+  /** The approximate limit of counts compressed per batch. */
+  private static final int MAX_COUNTS_PER_BATCH = 1 << 15;
 
-  private record Unsealed(BucketCounts bucket, long restsSinceMillis) {}
+  private record Queued(BucketCounts bucket, long idleSinceMillis) {}
 
-  private final PriorityQueue<Unsealed> buckets =
-      new PriorityQueue<>(Comparator.comparingLong(Unsealed::restsSinceMillis));
+  private final PriorityQueue<Queued> buckets =
+      new PriorityQueue<>(Comparator.comparingLong(Queued::idleSinceMillis));
 
   private long watermarkMillis = Long.MIN_VALUE;
 
-  /** The bucket that the last call left half sealed. */
-  private @Nullable BucketCounts halfSealed;
+  /** The bucket that the last call left partly compressed. */
+  private @Nullable BucketCounts partlyCompressed;
 
-  /** Takes a bucket that was made. */
   void addNew(BucketCounts bucket) {
-    // All time never rests.
+    // The all-time bucket never becomes idle.
     if (bucket.level() != WindowLevel.ALL) {
-      buckets.add(new Unsealed(bucket, bucket.endMillis()));
+      buckets.add(new Queued(bucket, bucket.endMillis()));
     }
   }
 
-  /** Takes a bucket that is about to be unsealed. */
-  void addAgain(BucketCounts bucket) {
-    // A flush also leaves open buckets sealed. They rest from their end on, as new ones do.
+  /** Queues a bucket that is about to be decompressed. */
+  void requeue(BucketCounts bucket) {
+    // A flush also leaves open buckets compressed. Like new ones, they are idle only after their
+    // end.
     if (bucket.level() != WindowLevel.ALL) {
-      buckets.add(new Unsealed(bucket, Math.max(watermarkMillis, bucket.endMillis())));
+      buckets.add(new Queued(bucket, Math.max(watermarkMillis, bucket.endMillis())));
     }
   }
 
-  /**
-   * Seals some of the buckets that are due.
-   *
-   * @return whether there were any
-   */
-  public boolean seal(long newWatermarkMillis) {
+  /** Compresses some of the buckets that are due, and returns whether any was due. */
+  public boolean compress(long newWatermarkMillis) {
     watermarkMillis = newWatermarkMillis;
-    int left = COUNTS_AT_ONCE;
-    Unsealed first = buckets.peek();
+    int left = MAX_COUNTS_PER_BATCH;
+    Queued first = buckets.peek();
     boolean any = false;
     while (first != null
         && left > 0
-        && watermarkMillis - SEAL_AFTER_MILLIS >= first.restsSinceMillis) {
+        && watermarkMillis - SEAL_AFTER_MILLIS >= first.idleSinceMillis) {
       any = true;
-      if (first.bucket == halfSealed && !first.bucket.isBeingSealed()) {
-        // It was added to: it waits again, or a trickle would keep those behind it unsealed too.
-        halfSealed = null;
+      if (first.bucket == partlyCompressed && !first.bucket.isCompressing()) {
+        // An addition restarted it. Requeue it, or a trickle of writes would block the queue.
+        partlyCompressed = null;
         buckets.remove();
-        addAgain(first.bucket);
+        requeue(first.bucket);
         first = buckets.peek();
         continue;
       }
-      left -= first.bucket.seal(left);
-      if (first.bucket.isBeingSealed()) {
-        halfSealed = first.bucket;
+      left -= first.bucket.compress(left);
+      if (first.bucket.isCompressing()) {
+        partlyCompressed = first.bucket;
         break;
       }
-      halfSealed = null;
+      partlyCompressed = null;
       buckets.remove();
       first = buckets.peek();
     }
     return any;
   }
 
-  /** Forgets the buckets before the edges. */
-  public void retire(RetentionCutoffs edges) {
-    buckets.removeIf(unsealed -> unsealed.bucket.endMillis() <= edges.of(unsealed.bucket.level()));
+  /** Removes the buckets before the retention cutoffs. */
+  public void retire(RetentionCutoffs cutoffs) {
+    buckets.removeIf(queued -> queued.bucket.endMillis() <= cutoffs.of(queued.bucket.level()));
   }
 
-  /** Forgets the buckets that a flush has sealed. */
-  public void removeSealed() {
-    buckets.removeIf(unsealed -> unsealed.bucket.isSealed());
+  /** Removes the buckets that a flush has left compressed. */
+  public void removeCompressed() {
+    buckets.removeIf(queued -> queued.bucket.isCompressed());
   }
 
-  /** Forgets some buckets. */
   void remove(Set<BucketCounts> discarded) {
-    buckets.removeIf(unsealed -> discarded.contains(unsealed.bucket));
+    buckets.removeIf(queued -> discarded.contains(queued.bucket));
   }
 }

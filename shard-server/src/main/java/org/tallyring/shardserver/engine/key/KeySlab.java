@@ -5,9 +5,9 @@ import java.util.Arrays;
 /**
  * Append-only storage of long keys, addressed by an {@code int}.
  *
- * <p>A key is stored as two bytes of length and its bytes, at an even place of a chunk that it
- * never leaves. So an address counts units of two bytes: 15 bits say where in a chunk of 64 KiB, 17
- * bits say in which, which makes 8 GiB.
+ * <p>A key is stored as a 2-byte length and its bytes, at an even offset within one chunk. An
+ * address counts 2-byte units: 15 bits for the offset in a 64 KiB chunk and 17 bits for the chunk,
+ * so the capacity is 8 GiB.
  */
 final class KeySlab {
 
@@ -24,7 +24,6 @@ final class KeySlab {
   private int last;
   private int used;
 
-  /** No keys. */
   KeySlab() {
     this(new byte[][] {new byte[FIRST_CHUNK_BYTES]});
   }
@@ -33,10 +32,7 @@ final class KeySlab {
     this.chunks = chunks;
   }
 
-  /**
-   * A view of the keys that are here now, which stays right while others are added, also on another
-   * thread.
-   */
+  /** A view of the current keys, which any thread may read while more are appended. */
   KeySlab frozen() {
     return new KeySlab(chunks.clone());
   }
@@ -48,7 +44,7 @@ final class KeySlab {
       throw new IllegalArgumentException(
           "key length: " + length + " (expected: at most " + (CHUNK_BYTES - LENGTH_BYTES) + ")");
     }
-    makeRoom(needed);
+    ensureCapacity(needed);
     byte[] chunk = chunks[last];
     chunk[used] = (byte) (length >>> 8);
     chunk[used + 1] = (byte) length;
@@ -67,7 +63,7 @@ final class KeySlab {
         && Arrays.equals(chunk, start, start + length, bytes, offset, offset + length);
   }
 
-  /** Compares two keys byte by byte as unsigned numbers, without copying them. */
+  /** Compares two keys as unsigned bytes, without copying them. */
   int compare(int address, int other) {
     byte[] chunk = chunks[address >>> UNIT_BITS];
     int at = (address & UNIT_MASK) << 1;
@@ -84,7 +80,6 @@ final class KeySlab {
         otherStart + lengthAt(otherChunk, otherAt));
   }
 
-  /** How long the key at an address is. */
   int length(int address) {
     return lengthAt(chunks[address >>> UNIT_BITS], (address & UNIT_MASK) << 1);
   }
@@ -97,12 +92,12 @@ final class KeySlab {
     return Arrays.copyOfRange(chunk, start, start + lengthAt(chunk, at));
   }
 
-  /** What the chunks take, about. */
+  /** The approximate heap size. */
   long bytes() {
     return (long) last * CHUNK_BYTES + chunks[last].length;
   }
 
-  private void makeRoom(int needed) {
+  private void ensureCapacity(int needed) {
     while (used + needed > chunks[last].length) {
       if (chunks[last].length < CHUNK_BYTES) {
         chunks[last] = Arrays.copyOf(chunks[last], chunks[last].length * 2);

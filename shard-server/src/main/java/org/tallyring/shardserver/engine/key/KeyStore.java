@@ -7,18 +7,17 @@ import java.util.Arrays;
 import java.util.BitSet;
 
 /**
- * The bytes of keys by slot.
+ * Stores key bytes by slot, in primitive arrays, because object headers would outweigh the keys.
  *
- * <p>A key of up to {@value #MAX_SHORT} bytes, as most are, is three {@code long}s in a page of
- * {@value #PAGE_SLOTS} slots: its bytes from the most significant on, zeros, and its length in the
- * last byte. So the slot alone says where it is, one cache line or two have it whole, and unsigned
- * numbers compare as the bytes do. Of a longer key there are the first 8 bytes and its address in a
- * {@link KeySlab}. Keys live in arrays, not in objects, because at millions of keys the object
- * headers would outweigh the keys.
+ * <p>Most keys have at most {@value #MAX_SHORT} bytes. They are stored inline as three big-endian
+ * {@code long}s in a page of {@value #PAGE_SLOTS} slots: the bytes, zero padding, and the length in
+ * the last byte. Reading one needs no indirection and at most two cache lines, and the words
+ * compare as the bytes do. A longer key has its first 8 bytes inline, and its address in a {@link
+ * KeySlab}.
  */
 public final class KeyStore {
 
-  /** The longest key that is kept in words. */
+  /** The maximum length of an inline key. */
   static final int MAX_SHORT = 3 * Long.BYTES - 1;
 
   private static final int WORDS = 3;
@@ -29,7 +28,7 @@ public final class KeyStore {
   // The first page grows to its full size by doubling, so that a small namespace costs little.
   private static final int FIRST_PAGE_SLOTS = 16;
 
-  /** In place of the length: the key is in the slab. */
+  /** The length byte of a key that is in the slab. */
   private static final int LONG_KEY = 0xFF;
 
   private static final VarHandle WORD =
@@ -41,14 +40,13 @@ public final class KeyStore {
   /** The pages that no view shares, so that their keys may be replaced in place. */
   private final BitSet owned = new BitSet();
 
-  /** The bytes of long keys that were replaced, and still take room in the slab. */
+  /** The bytes of replaced long keys that still occupy the slab. */
   private long replacedBytes;
 
-  /** Keeps the compiler from leaving out reads whose values nobody needs. */
+  /** Keeps the JIT compiler from eliminating the prefetching reads. */
   @SuppressWarnings("UnusedVariable")
-  private long touched;
+  private long prefetchSink;
 
-  /** An empty store. */
   KeyStore() {
     this(new KeySlab(), new long[][] {new long[FIRST_PAGE_SLOTS * WORDS]});
   }
@@ -58,20 +56,17 @@ public final class KeyStore {
     this.pages = pages;
   }
 
-  /**
-   * A view of the keys that are here now, which stays right while others are added, also on another
-   * thread.
-   */
+  /** A view of the current keys, which any thread may read while more are added. */
   KeyStore frozen() {
     owned.clear();
     return new KeyStore(longKeys.frozen(), pages.clone());
   }
 
   /**
-   * Reads keys, and does nothing with them. The processor has only so many instructions under way;
-   * since comparing takes many and this few, this has more waits for memory overlap.
+   * Prefetches keys. This loop has far fewer instructions than a comparison, so more cache misses
+   * overlap in the CPU's out-of-order window.
    *
-   * @param slots may be {@link KeyTable#NO_SLOT}
+   * @param slots may contain {@link KeyTable#NO_SLOT}
    */
   void touch(int[] slots, int count) {
     long sum = 0;
@@ -81,14 +76,14 @@ public final class KeyStore {
       long[] page = pages[slot >>> PAGE_BITS];
       sum += page[at] + page[at + WORDS - 1];
     }
-    touched = sum;
+    prefetchSink = sum;
   }
 
-  /** Stores the key of a slot, which is the next. */
+  /** Writes the key of the next unused slot, or of one whose page no view shares. */
   void append(int slot, byte[] bytes, int offset, int length) {
     int index = slot >>> PAGE_BITS;
     int at = (slot & PAGE_MASK) * WORDS;
-    makeRoom(index, at);
+    ensureCapacity(index, at);
     long[] page = pages[index];
     page[at] = word(bytes, offset, length, 0);
     if (length <= MAX_SHORT) {
@@ -100,7 +95,7 @@ public final class KeyStore {
     }
   }
 
-  /** Gives a slot another key. Views keep the old one. */
+  /** Replaces a slot's key. Frozen views keep the old one. */
   void replace(int slot, byte[] bytes, int offset, int length) {
     int index = slot >>> PAGE_BITS;
     if (!owned.get(index)) {
@@ -112,7 +107,7 @@ public final class KeyStore {
     append(slot, bytes, offset, length);
   }
 
-  /** This store, or a copy without the replaced keys if those take a quarter of the slab. */
+  /** This store, or a copy without the replaced keys if those take 25% of the slab. */
   KeyStore compacted(int size) {
     if (replacedBytes * 4 < longKeys.bytes()) {
       return this;
@@ -125,7 +120,6 @@ public final class KeyStore {
     return copy;
   }
 
-  /** Whether the key of a slot starts with some bytes. */
   boolean startsWith(int slot, byte[] prefix) {
     int inWord = Math.min(prefix.length, Long.BYTES);
     long differing =
@@ -135,7 +129,7 @@ public final class KeyStore {
         && Arrays.equals(get(slot), 0, prefix.length, prefix, 0, prefix.length);
   }
 
-  private void makeRoom(int index, int at) {
+  private void ensureCapacity(int index, int at) {
     if (index == pages.length) {
       pages = Arrays.copyOf(pages, pages.length * 2);
     }
@@ -147,9 +141,9 @@ public final class KeyStore {
   }
 
   /**
-   * What the keys take, about.
+   * The approximate heap size.
    *
-   * @param size how many there are
+   * @param size the number of slots
    */
   long bytes(int size) {
     long full = (long) (size + PAGE_SLOTS - 1) >>> PAGE_BITS;
@@ -170,7 +164,7 @@ public final class KeyStore {
         : page[at + 2] == LONG_KEY && longKeys.matches((int) page[at + 1], bytes, offset, length);
   }
 
-  /** Compares two keys byte by byte as unsigned numbers; a prefix comes before what it begins. */
+  /** Compares two keys lexicographically as unsigned bytes. */
   public int compare(int slot, int other) {
     long[] page = pages[slot >>> PAGE_BITS];
     int at = (slot & PAGE_MASK) * WORDS;
@@ -187,21 +181,19 @@ public final class KeyStore {
     if (isLong || isOtherLong) {
       return Arrays.compareUnsigned(get(slot), get(other));
     }
-    // No key has a zero byte, so the zeros at the end of the shorter one sort it first.
+    // No key contains a zero byte, so the padding sorts the shorter key first.
     int byWord = Long.compareUnsigned(page[at + 1], otherPage[otherAt + 1]);
     return byWord != 0 ? byWord : Long.compareUnsigned(page[at + 2], otherPage[otherAt + 2]);
   }
 
   /**
-   * The first eight bytes of a key, filled up with zero bytes, as a number whose signed order is
-   * the unsigned order of the bytes. Keys of different prefixes compare like their prefixes; of
-   * equal ones nothing follows.
+   * The first 8 bytes of a key, zero-padded, as a number whose signed order is the unsigned order
+   * of the bytes. Different prefixes decide the order of their keys; equal ones do not.
    */
   long prefix(int slot) {
     return pages[slot >>> PAGE_BITS][(slot & PAGE_MASK) * WORDS] ^ Long.MIN_VALUE;
   }
 
-  /** How long the key of a slot is. */
   public int length(int slot) {
     long[] page = pages[slot >>> PAGE_BITS];
     int at = (slot & PAGE_MASK) * WORDS;
@@ -223,10 +215,9 @@ public final class KeyStore {
   }
 
   /**
-   * Copies the key of a slot to a place in an array.
+   * Copies a key into an array, and returns its length.
    *
-   * @param to has room for any key there
-   * @return the key's length
+   * @param to must have room for the longest key at {@code offset}
    */
   public int copy(int slot, byte[] to, int offset) {
     long[] page = pages[slot >>> PAGE_BITS];
@@ -252,7 +243,7 @@ public final class KeyStore {
     }
   }
 
-  /** The {@code index}-th eight bytes of a key, filled up with zero bytes. */
+  /** The {@code index}-th 8 bytes of a key, zero-padded. */
   private static long word(byte[] bytes, int offset, int length, int index) {
     int left = length - index * Long.BYTES;
     int start = offset + index * Long.BYTES;

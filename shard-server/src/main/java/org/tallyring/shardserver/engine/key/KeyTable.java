@@ -7,25 +7,25 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.hash.KeyHash;
 
 /**
- * The keys of one namespace in one range, each with a slot: the lowest one that is free. Counts are
- * kept by slot, so a key's bytes are looked at once per increment, whatever the number of windows.
+ * Maps the keys of one namespace in one range to slots. A new key gets the lowest free slot. Counts
+ * are stored by slot, so an increment reads its key once, however many windows it updates.
  *
  * <p>Event ids are stored by slot, and outlive the deletion of their key. Its slot is then
  * <em>reserved</em>: it holds a {@link Tombstone}, and the key gets it back if it is added again.
  *
- * <p>A {@link SlotIndex} finds the slots by the low 32 bits of the keys' hashes; the hash's own top
- * bits are the same for all keys of a range. The bytes are always compared: the table is exact.
+ * <p>A {@link SlotIndex} finds slots by the low 32 bits of the key hash, since the top bits are the
+ * same throughout a range. The bytes are always compared, so collisions cannot merge keys.
  *
- * <p>A lookup waits for memory twice (entry, key), 150-280 ns each when it misses the caches, while
- * misses that do not depend on each other overlap at about 20 ns. Hence {@link #resolve} takes a
- * block of rows through these steps in separate loops, whose iterations are independent.
+ * <p>A lookup has two dependent cache misses (index entry, key) of 150-280 ns each, while
+ * independent misses overlap at about 20 ns. So {@link #resolve} runs each step for a whole block
+ * of rows in a separate loop.
  */
 public final class KeyTable {
 
-  /** The slot of a key that is not here. */
+  /** The slot of an absent key. */
   public static final int NO_SLOT = -1;
 
-  /** What a slot takes at least in the store and the index. */
+  /** The minimum size of a slot in the store and the index. */
   private static final int SLOT_BYTES = 4 * Long.BYTES;
 
   private static final byte[] FREE = {};
@@ -45,12 +45,11 @@ public final class KeyTable {
   private long version;
   private IntConsumer onAdded = slot -> {};
 
-  /** The last {@link #frozenKeys()}, and its version: all open windows are ranked by it. */
+  /** The cached result of {@link #frozenKeys()}, which the rankings of all open windows share. */
   private @Nullable KeyStore frozen;
 
   private long frozenVersion;
 
-  /** An empty table of keys of a namespace. */
   public KeyTable(String namespace) {
     hash = new KeyHash(namespace);
   }
@@ -65,12 +64,12 @@ public final class KeyTable {
     return size - freeCount - reservedCount;
   }
 
-  /** Sets what receives the slot of each key that is added. */
+  /** Sets the listener that receives the slot of each added key. */
   public void onAdded(IntConsumer listener) {
     onAdded = listener;
   }
 
-  /** Rises whenever a slot gets or loses a key. */
+  /** Increases whenever a slot gets or loses a key. */
   public long version() {
     return version;
   }
@@ -85,12 +84,11 @@ public final class KeyTable {
     return reserved.stream().toArray();
   }
 
-  /** The heap that keys and entries take, approximately. Free slots are room for new keys. */
+  /** The approximate heap size. Free slots are excluded, because new keys reuse them. */
   public long bytes() {
     return store.bytes(size) + index.bytes() - (long) freeCount * SLOT_BYTES;
   }
 
-  /** Whether a key is here, given where its bytes are. */
   public boolean contains(byte[] bytes, int offset, int length) {
     return find((int) hash.hash(bytes, offset, length), bytes, offset, length) != NO_SLOT;
   }
@@ -129,7 +127,7 @@ public final class KeyTable {
     }
   }
 
-  /** Sets the slot of each key to the first one with its tag, and prefetches those keys. */
+  /** Guesses each key's slot as the first one with its tag, and prefetches those keys. */
   private void guess(long[] hashes, int count, int[] slots) {
     index.touch(hashes, count);
     for (int i = 0; i < count; i++) {
@@ -138,15 +136,15 @@ public final class KeyTable {
     store.touch(slots, count);
   }
 
-  /** The keys that are here now, to be read while others are added, also on another thread. */
+  /** A view of the current keys, which any thread may read while more are added. */
   public KeyStore frozenKeys() {
-    KeyStore known = frozen;
-    if (known == null || frozenVersion != version) {
-      known = store.frozen();
-      frozen = known;
+    KeyStore view = frozen;
+    if (view == null || frozenVersion != version) {
+      view = store.frozen();
+      frozen = view;
       frozenVersion = version;
     }
-    return known;
+    return view;
   }
 
   /** A copy of the key in a slot. */
@@ -159,7 +157,7 @@ public final class KeyTable {
     return store.prefix(slot);
   }
 
-  /** Compares the keys of two slots byte by byte, as unsigned numbers. */
+  /** Compares the keys of two slots lexicographically as unsigned bytes. */
   public int compareKeys(int slot, int other) {
     return store.compare(slot, other);
   }
@@ -167,8 +165,8 @@ public final class KeyTable {
   private int find(int tag, byte[] bytes, int offset, int length) {
     long[] entries = index.entries(tag);
     int mask = entries.length - 1;
-    for (int place = tag & mask; ; place = (place + 1) & mask) {
-      long entry = entries[place];
+    for (int position = tag & mask; ; position = (position + 1) & mask) {
+      long entry = entries[position];
       if (entry == 0) {
         return NO_SLOT;
       }
@@ -215,7 +213,7 @@ public final class KeyTable {
     return slot == NO_SLOT ? reservedSlotOf(bytes, offset, length) : slot;
   }
 
-  /** The slots of the keys that start with some bytes, which must not be empty. */
+  /** The slots of the keys with a prefix, which must not be empty. */
   public IntStream slotsStartingWith(byte[] prefix) {
     return IntStream.range(0, size).filter(slot -> store.startsWith(slot, prefix) && isLive(slot));
   }
@@ -258,7 +256,7 @@ public final class KeyTable {
   }
 
   /**
-   * Appends a slot as a snapshot has it: with a key, with a tombstone, or empty if it is free.
+   * Appends a slot from a snapshot. Its content is a key, a tombstone, or empty for a free slot.
    *
    * @return false if another slot has the same content
    */

@@ -3,42 +3,44 @@ package org.tallyring.shardserver.engine.key;
 import java.util.Arrays;
 
 /**
- * Finds slots by 32 bits of a hash of what is in them, their <em>tag</em>. Different things can
- * have the same tag, so whoever looks one up goes through {@link #entries} and compares.
+ * A hash index from a <em>tag</em>, 32 bits of a hash of a slot's content, to the slot. Tags can
+ * collide, so the caller probes {@link #entries} and compares the contents.
  *
- * <p>Open addressing with linear probing, in segments. An entry is one {@code long}: the tag, then
- * the slot plus one; 0 is a free entry. The tag's highest bits say in which segment, its low bits
- * where in it. The bits between tell nearly all different things apart before they are compared.
+ * <p>Each segment uses open addressing with linear probing. An entry is one {@code long}: the tag,
+ * then the slot plus one; 0 is a free entry. The tag's high bits select the segment, and its low
+ * bits the position. The bits in between rule out nearly all mismatches without a comparison.
  *
- * <p>A segment that is full is split in two by one more bit of the tags, which are in the entries:
- * growing reads nothing else, and never stops the writer for longer than {@value #SEGMENT} entries
- * take (extendible hashing: Fagin, Nievergelt, Pippenger and Strong, 1979).
+ * <p>A full segment splits on one more bit of the tags. Growing reads only the entries, and stalls
+ * the writer for at most {@value #MAX_SEGMENT_CAPACITY} of them (extendible hashing: Fagin,
+ * Nievergelt, Pippenger and Strong, 1979).
  */
 public final class SlotIndex {
 
   private static final int INITIAL_CAPACITY = 64;
 
-  /** How many entries a segment has before it is split. */
-  static final int SEGMENT = 1 << 13;
+  /** The capacity at which a full segment splits instead of growing. */
+  static final int MAX_SEGMENT_CAPACITY = 1 << 13;
 
-  /** So many bits of the tag at most choose a segment; the place takes those below. */
+  /** The maximum number of tag bits that select a segment. */
   private static final int MAX_DEPTH = 16;
 
-  /** By the highest {@link #depth} bits of the tag; neighbours may be one and the same. */
+  /**
+   * The directory, indexed by the tag's top {@link #depth} bits. Neighbours may share a segment.
+   */
   private long[][] segments = {new long[INITIAL_CAPACITY]};
 
-  /** For each segment, how many of these bits its entries have in common, and how many it has. */
+  /** Per directory entry: the segment's local depth, and its number of entries. */
   private int[] depths = {0};
 
   private int[] sizes = {0};
 
   private int depth;
 
-  /** Keeps the compiler from leaving out reads whose values nobody needs. */
+  /** Keeps the JIT compiler from eliminating the prefetching reads. */
   @SuppressWarnings("UnusedVariable")
-  private long touched;
+  private long prefetchSink;
 
-  /** What the entries take, about. */
+  /** The approximate heap size. */
   public long bytes() {
     long bytes = 0;
     for (int segment = 0; segment < segments.length; segment += aliases(segment)) {
@@ -47,10 +49,7 @@ public final class SlotIndex {
     return bytes;
   }
 
-  /**
-   * The entries among which those of a tag are: from the place that its low bits say, up to the
-   * first free one.
-   */
+  /** The segment of a tag. Probe it from the tag's low bits up to the first free entry. */
   public long[] entries(int tag) {
     return segments[segmentOf(tag)];
   }
@@ -59,8 +58,8 @@ public final class SlotIndex {
   public int firstWith(int tag) {
     long[] entries = segments[segmentOf(tag)];
     int mask = entries.length - 1;
-    for (int place = tag & mask; ; place = (place + 1) & mask) {
-      long entry = entries[place];
+    for (int position = tag & mask; ; position = (position + 1) & mask) {
+      long entry = entries[position];
       if (entry == 0) {
         return KeyTable.NO_SLOT;
       }
@@ -71,36 +70,36 @@ public final class SlotIndex {
   }
 
   /**
-   * Adds a slot unless there is one with its tag.
+   * Adds a slot unless one with its tag exists.
    *
-   * @return that, or {@link KeyTable#NO_SLOT} if the slot was added
+   * @return the existing slot, or {@link KeyTable#NO_SLOT} if the slot was added
    */
   public int putIfAbsent(int tag, int slot) {
-    makeRoom(tag);
+    ensureCapacity(tag);
     int segment = segmentOf(tag);
     long[] entries = segments[segment];
     int mask = entries.length - 1;
-    int place = tag & mask;
-    while (entries[place] != 0) {
-      if ((int) (entries[place] >>> 32) == tag) {
-        return (int) entries[place] - 1;
+    int position = tag & mask;
+    while (entries[position] != 0) {
+      if ((int) (entries[position] >>> 32) == tag) {
+        return (int) entries[position] - 1;
       }
-      place = (place + 1) & mask;
+      position = (position + 1) & mask;
     }
-    entries[place] = ((long) tag << 32) | (slot + 1);
+    entries[position] = ((long) tag << 32) | (slot + 1);
     setSize(segment, sizes[segment] + 1);
     return KeyTable.NO_SLOT;
   }
 
   /** Adds a slot, whether or not there is another one with its tag. */
   public void add(int tag, int slot) {
-    makeRoom(tag);
+    ensureCapacity(tag);
     int segment = segmentOf(tag);
     insert(segments[segment], ((long) tag << 32) | (slot + 1));
     setSize(segment, sizes[segment] + 1);
   }
 
-  /** Removes a slot, which must be here under this tag. */
+  /** Removes a slot, which must be present under this tag. */
   void remove(int tag, int slot) {
     int segment = segmentOf(tag);
     long[] entries = segments[segment];
@@ -109,7 +108,7 @@ public final class SlotIndex {
     while ((int) entries[hole] != slot + 1) {
       hole = (hole + 1) & mask;
     }
-    // A probe ends at a free entry, so the entries that probed past this one move up.
+    // Backward-shift deletion: a probe stops at a free entry, so later entries must fill the hole.
     for (int next = (hole + 1) & mask; entries[next] != 0; next = (next + 1) & mask) {
       int home = (int) (entries[next] >>> 32) & mask;
       if (((next - home) & mask) >= ((next - hole) & mask)) {
@@ -122,9 +121,9 @@ public final class SlotIndex {
   }
 
   /**
-   * As {@link KeyStore#touch}.
+   * Prefetches entries; see {@link KeyStore#touch}.
    *
-   * @param hashes whose low 32 bits are the tags
+   * @param hashes their low 32 bits are the tags
    */
   public void touch(long[] hashes, int count) {
     long sum = 0;
@@ -133,7 +132,7 @@ public final class SlotIndex {
       long[] entries = segments[segmentOf(tag)];
       sum += entries[tag & (entries.length - 1)];
     }
-    touched = sum;
+    prefetchSink = sum;
   }
 
   private int segmentOf(int tag) {
@@ -142,12 +141,12 @@ public final class SlotIndex {
   }
 
   /**
-   * Grows or splits the segment of a tag until it is at most 3/4 full: probes stay short and end.
+   * Grows or splits a tag's segment until it is under 3/4 full, so that probes are short and end.
    */
-  private void makeRoom(int tag) {
+  private void ensureCapacity(int tag) {
     int segment = segmentOf(tag);
     while (sizes[segment] >= segments[segment].length / 4 * 3) {
-      if (segments[segment].length < SEGMENT || depths[segment] == MAX_DEPTH) {
+      if (segments[segment].length < MAX_SEGMENT_CAPACITY || depths[segment] == MAX_DEPTH) {
         grow(segment);
       } else {
         split(segment);
@@ -174,8 +173,8 @@ public final class SlotIndex {
       segment *= 2;
     }
     int bit = Integer.SIZE - 1 - depths[segment];
-    long[] lower = new long[SEGMENT];
-    long[] upper = new long[SEGMENT];
+    long[] lower = new long[MAX_SEGMENT_CAPACITY];
+    long[] upper = new long[MAX_SEGMENT_CAPACITY];
     int inUpper = 0;
     for (long entry : segments[segment]) {
       if (entry != 0) {
@@ -209,12 +208,12 @@ public final class SlotIndex {
     depth++;
   }
 
-  /** How many neighbours in the directory are one segment. */
+  /** The number of adjacent directory entries that share a segment. */
   private int aliases(int segment) {
     return 1 << (depth - depths[segment]);
   }
 
-  /** The first of them. */
+  /** The first directory entry of a segment. */
   private int firstOf(int segment) {
     return segment & -aliases(segment);
   }
@@ -226,10 +225,10 @@ public final class SlotIndex {
 
   private static void insert(long[] entries, long entry) {
     int mask = entries.length - 1;
-    int place = (int) (entry >>> 32) & mask;
-    while (entries[place] != 0) {
-      place = (place + 1) & mask;
+    int position = (int) (entry >>> 32) & mask;
+    while (entries[position] != 0) {
+      position = (position + 1) & mask;
     }
-    entries[place] = entry;
+    entries[position] = entry;
   }
 }

@@ -19,7 +19,6 @@ public final class SlotInts {
   /** The pages that no view shares. */
   private final BitSet owned = new BitSet();
 
-  /** All values are 0. */
   public SlotInts() {
     this(new int[0][]);
   }
@@ -28,14 +27,12 @@ public final class SlotInts {
     this.pages = pages;
   }
 
-  /** The value of a slot. */
   public int get(int slot) {
     int index = slot >>> PAGE_BITS;
     int[] page = index < pages.length ? pages[index] : null;
     return page == null ? 0 : page[slot % PAGE_SLOTS];
   }
 
-  /** Sets the value of a slot. */
   public void set(int slot, int value) {
     int index = slot >>> PAGE_BITS;
     if (index >= pages.length) {
@@ -50,7 +47,7 @@ public final class SlotInts {
     page[slot % PAGE_SLOTS] = value;
   }
 
-  /** All slots from here on have the value 0. */
+  /** An exclusive upper bound of the slots with a non-zero value. */
   public int limit() {
     return pages.length << PAGE_BITS;
   }

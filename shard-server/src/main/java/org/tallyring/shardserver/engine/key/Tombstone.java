@@ -6,8 +6,8 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import java.nio.ByteBuffer;
 
 /**
- * What stands for a deleted key while its event ids are still known: a zero byte, which no key has,
- * and a 128-bit hash of the key.
+ * The placeholder for a deleted key whose event ids have not expired: a zero byte, which no key
+ * contains, and a 128-bit hash of the key.
  */
 public final class Tombstone {
 
@@ -16,7 +16,6 @@ public final class Tombstone {
 
   private Tombstone() {}
 
-  /** The tombstone of the key in a part of an array. */
   public static byte[] of(byte[] bytes, int offset, int length) {
     HashValue128 hash = HASH.hashBytesTo128Bits(bytes, offset, length);
     return ByteBuffer.allocate(LENGTH)
@@ -26,7 +25,6 @@ public final class Tombstone {
         .array();
   }
 
-  /** Whether a part of an array is a tombstone. */
   public static boolean is(byte[] bytes, int offset, int length) {
     return length == LENGTH && bytes[offset] == 0;
   }

@@ -7,9 +7,8 @@ import java.util.TreeMap;
 import java.util.stream.IntStream;
 
 /**
- * Limits the values of each label to {@value LabelValues#MAX_VALUES} per day of event time, so that
- * values last seen long ago do not push out today's. Longer periods are sums of days and have no
- * limit of their own.
+ * Limits each label to {@value LabelValues#MAX_VALUES} values per day of event time, so that old
+ * values do not crowd out today's. Longer periods are sums of days and have no limit of their own.
  */
 public final class DailyLabelLimits {
 
@@ -17,13 +16,13 @@ public final class DailyLabelLimits {
 
   private int labels;
 
-  /** By the start of a day and by label, the sorted numbers of its values. Copied on write. */
+  /** The sorted value numbers, by day start and label. The sorted arrays are copy-on-write. */
   private final NavigableMap<Long, int[][]> days = new TreeMap<>();
 
   /** Receives the values of one label on one day. */
   public interface Visitor {
 
-    /** Receives sorted numbers of values, which it must not change. */
+    /** Receives sorted value numbers, which it must not modify. */
     void visit(long dayStartMillis, int label, int[] values);
   }
 

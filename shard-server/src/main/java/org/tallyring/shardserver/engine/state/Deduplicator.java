@@ -14,7 +14,7 @@ import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.history.StorageFormat;
 
-/** Drops the rows of one batch that were counted before, and finds the slots of the others. */
+/** Drops the duplicate rows of one batch, and resolves the slots of the others. */
 final class Deduplicator {
 
   private final NamespaceCounts namespace;
@@ -36,7 +36,8 @@ final class Deduplicator {
   /**
    * Starts before the first row.
    *
-   * @param slotless which of the batch's metrics give no slots to keys; empty if none does
+   * @param slotless for each metric of the batch, whether its keys take no slots; empty if all take
+   *     slots
    */
   Deduplicator(
       NamespaceCounts namespace,
@@ -74,7 +75,7 @@ final class Deduplicator {
   /**
    * Processes the next block.
    *
-   * @param duplicates receives the indexes in the batch of the rows that are dropped
+   * @param duplicates receives the batch indexes of the dropped rows
    */
   void resolve(RowBlock rows, int firstRow, BitSet duplicates) {
     if (!oneByOne) {
@@ -82,7 +83,7 @@ final class Deduplicator {
     }
     int kept = 0;
     for (int i = 0; i < rows.size; i++) {
-      if (counts(rows, i)) {
+      if (shouldCount(rows, i)) {
         rows.move(i, kept++);
       } else {
         duplicates.set(firstRow + i);
@@ -91,7 +92,7 @@ final class Deduplicator {
     rows.size = kept;
   }
 
-  private boolean counts(RowBlock rows, int i) {
+  private boolean shouldCount(RowBlock rows, int i) {
     EventId id = ids == null ? null : ids.next();
     if (positions != null
         && positions.nextIsCounted(rows.keys.bytes, rows.keys.start(i), rows.keys.length(i))) {
@@ -100,7 +101,7 @@ final class Deduplicator {
     OptionalInt undone =
         positions == null ? OptionalInt.empty() : positions.deletionsBeforeUndone();
     if (undone.isPresent()) {
-      return takesBack(rows, i, id, undone.getAsInt());
+      return resolveUndo(rows, i, id, undone.getAsInt());
     }
     long payload = ids == null || id == null ? 0 : ids.payload();
     if (oneByOne && !findSlot(rows, i, id, payload)) {
@@ -153,9 +154,10 @@ final class Deduplicator {
   }
 
   /**
-   * Whether the row that this one takes back still counts. A deletion of its key has ended that.
+   * Processes an undo row, and returns whether the original row still counts. It does not if its
+   * key has been deleted since.
    */
-  private boolean takesBack(RowBlock rows, int i, @Nullable EventId id, int deletionsBefore) {
+  private boolean resolveUndo(RowBlock rows, int i, @Nullable EventId id, int deletionsBefore) {
     int slot = slotOfEventIds(rows, i);
     if (slot == KeyTable.NO_SLOT) {
       return false;

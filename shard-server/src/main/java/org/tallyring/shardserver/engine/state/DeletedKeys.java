@@ -7,9 +7,9 @@ import org.tallyring.shardserver.engine.key.SlotInts;
 import org.tallyring.shardserver.engine.layer.Deletions;
 
 /**
- * What a namespace remembers of deleted keys, by slot: the number of the deletion, which layers
- * need, and its time, until which the key's event ids reserve the slot. Undoing an import also
- * needs to know which deletions came before the slot's present key.
+ * Tracks a namespace's key deletions by slot. Layers need the deletion's number to hide cells, and
+ * its time determines how long event ids reserve the slot. Undoing an import also needs to know
+ * which deletions preceded the slot's current key.
  */
 public final class DeletedKeys {
 
@@ -31,24 +31,23 @@ public final class DeletedKeys {
     keys.onAdded(slot -> noteAdded(slot, count));
   }
 
-  /** Notes the number of deletions before a slot got its key. */
+  /** Records the number of deletions that preceded a slot's current key. */
   public void noteAdded(int slot, int deletions) {
     if (deletions > 0) {
       addedAfter.set(slot, deletions);
     }
   }
 
-  /** The number of deletions before a slot got its key. */
+  /** The number of deletions that preceded a slot's current key. */
   int addedAfter(int slot) {
     return addedAfter.get(slot);
   }
 
-  /** The same of all slots as they are now, to be read on any thread. */
+  /** A frozen view of {@link #addedAfter(int)}, which any thread may read. */
   public IntUnaryOperator frozenAddedAfter() {
     return addedAfter.frozen()::get;
   }
 
-  /** The number of deletions so far. */
   public int count() {
     return count;
   }
@@ -59,10 +58,10 @@ public final class DeletedKeys {
   }
 
   /**
-   * Takes keys out of the key table.
+   * Removes keys from the key table.
    *
    * @param reserve whether they may have event ids
-   * @param tick no event id of these keys has a later one
+   * @param tick an upper bound of the ticks of their event ids
    */
   Deletions delete(BitSet slots, boolean reserve, int tick) {
     count++;
@@ -76,13 +75,13 @@ public final class DeletedKeys {
   }
 
   /** Frees the reserved slots whose event ids have all expired. */
-  void release(int forgottenBefore) {
-    if (oldestTick >= forgottenBefore) {
+  void release(int expiredBefore) {
+    if (oldestTick >= expiredBefore) {
       return;
     }
     oldestTick = Integer.MAX_VALUE;
     for (int slot : keys.reservedSlots()) {
-      if (ticks.get(slot) < forgottenBefore) {
+      if (ticks.get(slot) < expiredBefore) {
         keys.free(slot);
       } else {
         oldestTick = Math.min(oldestTick, ticks.get(slot));
@@ -90,13 +89,13 @@ public final class DeletedKeys {
     }
   }
 
-  /** Sets the number of a slot's last deletion, as a snapshot has it. */
+  /** Restores the number of a slot's last deletion from a snapshot. */
   public void restore(int slot, int number) {
     numbers.set(slot, number);
     count = Math.max(count, number);
   }
 
-  /** Sets the time of that deletion, for a reserved slot. */
+  /** Restores the deletion time of a reserved slot from a snapshot. */
   public void restoreTick(int slot, int tick) {
     ticks.set(slot, tick);
     oldestTick = Math.min(oldestTick, tick);

@@ -18,7 +18,7 @@ import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 
-/** Everything that a snapshot of a range holds. */
+/** The state of a range: everything that its snapshot holds. */
 public final class EngineState {
 
   public final int rangeId;
@@ -32,22 +32,24 @@ public final class EngineState {
   /** By uid, in the order of their first entries. */
   public final Map<Long, NamespaceCounts> namespaces = new LinkedHashMap<>();
 
-  /** Namespaces that are not served yet. */
+  /** Namespaces that are being restored and are not served yet. */
   public final NamespaceRestores restores = new NamespaceRestores();
 
-  /** The uids of deleted namespaces: a batch accepted before the deletion may come after it. */
+  /**
+   * The uids of deleted namespaces. A batch accepted before a deletion may follow it in the
+   * journal.
+   */
   public final Set<Long> deletedNamespaceUids = new LinkedHashSet<>();
 
   /** The newest acceptance time in the journal. */
   public long journalTimeMillis;
 
-  /** Increments applied, ever. */
+  /** The total number of increments applied. */
   public long increments;
 
-  /** The sum of the absolute values of all deltas, or the largest number. */
+  /** The sum of the absolute values of all deltas, saturating at {@link Long#MAX_VALUE}. */
   public long absoluteSum;
 
-  /** The state before the first entry. */
   public EngineState(int rangeId, HistoryFiles files) {
     this.history = new History(files);
     this.rangeId = rangeId;
@@ -84,7 +86,7 @@ public final class EngineState {
     return buckets;
   }
 
-  /** The history files that the state needs. */
+  /** The history files that the state refers to. */
   public Set<Long> historyFiles() {
     Set<Long> files = new TreeSet<>();
     buckets().forEach(each -> each.storedLayers().forEach(layer -> files.add(layer.getFile())));
@@ -118,13 +120,13 @@ public final class EngineState {
     return namespace;
   }
 
-  /** A metric, or null when nothing was ever counted with it. */
+  /** A metric, or null if it has never been counted. */
   public @Nullable MetricCounts metric(long namespaceUid, String metric) {
     NamespaceCounts namespace = held(namespaceUid);
     return namespace == null ? null : namespace.metric(metric);
   }
 
-  /** A namespace that has a metric. */
+  /** As {@link #held}, for a namespace that is known to exist. */
   public NamespaceCounts namespace(long uid) {
     return Objects.requireNonNull(held(uid));
   }

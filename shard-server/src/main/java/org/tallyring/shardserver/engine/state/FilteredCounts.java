@@ -17,7 +17,7 @@ import org.tallyring.topology.window.Interval;
 
 /**
  * Sums the counts by label that pass the filters of one threshold rule. It holds no counts itself,
- * so a flush or a restore cannot change a sum. Belongs to the range's writer.
+ * so a flush or a restore cannot change a sum. Confined to the range's writer.
  */
 final class FilteredCounts {
 
@@ -46,7 +46,7 @@ final class FilteredCounts {
     return Objects.requireNonNull(namespace.labelled(rule.getMetric()));
   }
 
-  /** Whether the labels of a batch with some number pass. */
+  /** Whether the batch's label entry {@code number} passes the filters. */
   boolean passes(BatchColumns columns, int number) {
     if (!isLabelled()) {
       return false;
@@ -98,7 +98,7 @@ final class FilteredCounts {
     return sum[0];
   }
 
-  /** The counts of all keys. Blocks. */
+  /** The counts of all keys. May block on history files. */
   SlotCounts byKey(Interval interval) {
     CountSum sum = new CountSum();
     if (!isLabelled()) {

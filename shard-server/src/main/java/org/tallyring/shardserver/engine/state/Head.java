@@ -23,7 +23,7 @@ public final class Head {
     this.state = state;
   }
 
-  /** The heap that the head takes, approximately. It visits every bucket. */
+  /** The approximate heap size of the head. Visits every bucket. */
   public long bytes() {
     if (!state.history.isEnabled()) {
       return 0;
@@ -59,7 +59,7 @@ public final class Head {
           labelled.freeze();
         }
       }
-      namespace.frozen();
+      namespace.afterFreeze();
     }
   }
 
@@ -82,12 +82,12 @@ public final class Head {
         labelled.freeze();
       }
     }
-    namespace.frozen();
+    namespace.afterFreeze();
   }
 
   private @Nullable LabelledCounts freezableLabels(NamespaceCounts namespace, MetricCounts metric) {
     LabelledCounts labelled = namespace.labelled(metric.name());
-    // Sketches stay on the heap, and so do the sets whose slots they go by.
+    // Sketches stay on the heap, and so do the label sets that index them.
     return labelled == null
             || metric.countsUsers()
             || (isRestoring(namespace) && labelled.sets().isPositional())
@@ -104,7 +104,7 @@ public final class Head {
     if (namespace.watermarkMillis() == Long.MIN_VALUE) {
       return level -> Long.MIN_VALUE;
     }
-    // An event dated ahead must not close the windows whose rankings are being published.
+    // A future-dated event must not close the windows whose rankings are being published.
     long now =
         isRestoring(namespace)
             ? namespace.watermarkMillis()

@@ -14,11 +14,11 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Lists the state that is in history files, and discards the parts that an operator has given up.
+ * Lists the state that is in history files, and discards the parts that an operator has abandoned.
  *
  * <p>A discard empties whole buckets, and expires all event ids up to a time. Dropping only the
  * unreadable layers would lose less, but the result would depend on when the range was flushed, and
- * a replay would reach another state.
+ * a replay would reach a different state.
  */
 public final class HistoryDiscards {
 
@@ -101,9 +101,9 @@ public final class HistoryDiscards {
   }
 
   /**
-   * Applies a discard. It reads no file, and skips what has expired or was deleted.
+   * Applies a discard. It reads no file, and skips state that has expired or was deleted.
    *
-   * @param batch a new number among those of the batches
+   * @param batch an unused batch number
    */
   public static void apply(EngineState state, HistoryDiscarded entry, long batch) {
     for (NamespaceCounts namespace : state.all()) {
@@ -116,7 +116,7 @@ public final class HistoryDiscards {
           discard(state, namespace, bucket, batch);
         }
       }
-      namespace.frozen();
+      namespace.afterFreeze();
     }
   }
 
@@ -131,7 +131,7 @@ public final class HistoryDiscards {
     }
     LabelledCounts labelled = namespace.labelled(metric.name());
     if (labelled != null) {
-      // Also if only the metric's own counts are lost: those by label must never exceed them.
+      // Even if only the metric's own counts are lost: counts by label must never exceed them.
       labelled.counts().discard(level, lost.getStartMillis());
     }
     if (!lost.getLabelled()) {

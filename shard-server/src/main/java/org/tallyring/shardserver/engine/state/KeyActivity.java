@@ -22,7 +22,7 @@ public final class KeyActivity {
     return timeMillis == Long.MIN_VALUE ? NEVER : (int) Math.floorDiv(timeMillis, DAY_MILLIS);
   }
 
-  /** Notes that a key was active on a day. */
+  /** Records that a key was active on a day. */
   public void note(int slot, int day) {
     if (slot >= days.length) {
       int known = days.length;
@@ -46,9 +46,9 @@ public final class KeyActivity {
   }
 
   /**
-   * Notes the rows of a block. Those of heavy hitters keep a key alive, too.
+   * Records the activity of a block's rows. Heavy hitter rows also keep a key alive.
    *
-   * @param firstDay the earliest day for keys that have none yet
+   * @param firstDay the earliest day to record for an untracked key
    */
   void note(RowBlock rows, KeyTable keys, int firstDay) {
     for (int row = 0; row < rows.size; row++) {
@@ -62,7 +62,7 @@ public final class KeyActivity {
     }
   }
 
-  /** The keys whose last day is before some day. */
+  /** The live keys whose last activity is before {@code day}. */
   BitSet idleBefore(int day, KeyTable keys) {
     BitSet idle = new BitSet();
     for (int slot = 0; slot < keys.size(); slot++) {
@@ -77,7 +77,7 @@ public final class KeyActivity {
     slots.stream().filter(slot -> slot < days.length).forEach(slot -> days[slot] = NEVER);
   }
 
-  /** The day of each slot as it is now, to be read on any thread. */
+  /** A copy of each slot's day, which any thread may read. */
   public IntUnaryOperator frozen() {
     int[] copy = days.clone();
     return slot -> slot < copy.length ? copy[slot] : NEVER;

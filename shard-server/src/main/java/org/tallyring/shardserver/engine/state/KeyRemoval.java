@@ -9,8 +9,8 @@ import org.tallyring.shardserver.engine.layer.Deletions;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /**
- * Deletes keys from everything that a namespace has counted, on request or when their TTL ends. It
- * reads no history file. Event ids and source positions stay.
+ * Deletes keys from all counts of a namespace, on request or when their TTL expires. It reads no
+ * history file. Event ids and source positions are retained.
  */
 public final class KeyRemoval {
 
@@ -18,24 +18,20 @@ public final class KeyRemoval {
   private final LongSupplier nextBatch;
   private long deletions;
 
-  /**
-   * Deletes from a state.
-   *
-   * @param nextBatch returns a new number among those of the batches
-   */
+  /** The supplier must return an unused batch number on each call. */
   public KeyRemoval(EngineState state, LongSupplier nextBatch) {
     this.state = state;
     this.nextBatch = nextBatch;
   }
 
-  /** The number of deletions in this process that took any key. */
+  /** The number of deletions in this process that removed at least one key. */
   public long deletions() {
     return deletions;
   }
 
   /**
-   * The day before which keys have expired, by the watermark and the TTL. Keys expire when it
-   * rises, which is once a day of event time.
+   * The day before which idle keys have expired, derived from the watermark and the TTL. It
+   * advances once per day of event time, which triggers expiry.
    */
   public static int expiryDay(NamespaceCounts namespace) {
     return namespace.activity() == null || namespace.watermarkMillis() == Long.MIN_VALUE
@@ -44,8 +40,8 @@ public final class KeyRemoval {
   }
 
   /**
-   * Deletes the idle keys, if the expiry day has risen. It runs after a batch and not before it,
-   * because the batch that moves the watermark may also hold what keeps a key alive.
+   * Deletes the idle keys if the expiry day has advanced. Runs after a batch, because the batch
+   * that moves the watermark may also keep a key alive.
    */
   public void expire(NamespaceCounts namespace, int expiryDayBefore) {
     KeyActivity activity = namespace.activity();
@@ -55,7 +51,6 @@ public final class KeyRemoval {
     }
   }
 
-  /** Deletes keys. */
   public void delete(NamespaceCounts namespace, KeySelection keys) {
     if (keys.size() == 0) {
       return;

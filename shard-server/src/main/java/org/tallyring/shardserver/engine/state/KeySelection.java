@@ -13,11 +13,11 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 
 /**
- * The keys of a namespace that a deletion takes.
+ * The keys of a namespace that a deletion removes.
  *
- * @param slots those in the key table
- * @param frequent those that only metrics of heavy hitters hold
- * @param matches whether a key is selected. It must be called before the key table changes
+ * @param slots the selected keys in the key table
+ * @param frequent the selected keys that only heavy hitter sketches hold
+ * @param matches whether a key is selected; valid only until the key table changes
  * @param beforeMillis no selected key has counts from this time on
  */
 public record KeySelection(
@@ -62,12 +62,11 @@ public record KeySelection(
     return new KeySelection(slots, Set.of(), matches, day * KeyActivity.DAY_MILLIS);
   }
 
-  /** The number of keys. */
   public int size() {
     return slots.cardinality() + frequent.size();
   }
 
-  /** Some of the keys. */
+  /** Up to {@code limit} of the keys. */
   public List<ByteString> examples(KeyTable keys, int limit) {
     return Stream.concat(
             slots.stream().mapToObj(slot -> ByteString.copyFrom(keys.key(slot))), frequent.stream())

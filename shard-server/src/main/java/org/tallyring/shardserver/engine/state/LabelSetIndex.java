@@ -5,31 +5,25 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.key.SlotIndex;
 
 /**
- * Finds {@link LabelSets sets} by the slot of their key and their combination of values.
+ * Finds {@linkplain LabelSets label sets} by key slot and combination.
  *
- * <p>Both numbers together mostly fit into the 32 bits of a tag of a {@link SlotIndex}. While all
- * do, no two sets have the same tag, and nothing has to be compared: that is one wait for memory
- * less.
+ * <p>The two numbers usually fit in a 32-bit {@link SlotIndex} tag. While all do, tags are unique,
+ * so a lookup skips the comparison and saves a cache miss.
  */
 final class LabelSetIndex {
 
-  /** Four million keys in a thousand combinations fit. */
+  /** Fits 4 million keys and 1,024 combinations. */
   private static final int COMBINATION_BITS = 10;
 
   private final SlotIndex index = new SlotIndex();
   private final LabelSetStore store;
   private boolean allFit = true;
 
-  /**
-   * No sets.
-   *
-   * @param store where they are kept
-   */
   LabelSetIndex(LabelSetStore store) {
     this.store = store;
   }
 
-  /** What the entries take, about. */
+  /** The approximate heap size. */
   long bytes() {
     return index.bytes();
   }
@@ -37,14 +31,13 @@ final class LabelSetIndex {
   /** A hash whose low half is the tag. */
   static long hash(int keySlot, int combination) {
     if (fits(keySlot, combination)) {
-      // MurmurHash3's finalizer for 32 bits, of which no two numbers have the same: slots follow
-      // each other, tags must not.
+      // MurmurHash3's 32-bit finalizer: a bijection that scatters consecutive slots.
       int z = keySlot << COMBINATION_BITS | combination;
       z = (z ^ (z >>> 16)) * 0x85ebca6b;
       z = (z ^ (z >>> 13)) * 0xc2b2ae35;
       return z ^ (z >>> 16);
     }
-    // Stafford's variant 13 of the one for 64 bits.
+    // Stafford's variant 13 of the 64-bit finalizer.
     long z = (long) keySlot << Integer.SIZE | combination;
     z = (z ^ (z >>> 30)) * 0xbf58476d1ce4e5b9L;
     z = (z ^ (z >>> 27)) * 0x94d049bb133111ebL;
@@ -56,8 +49,8 @@ final class LabelSetIndex {
   }
 
   /**
-   * Finds for each hash a set that is likely the right one, or {@link KeyTable#NO_SLOT}: all waits
-   * for memory overlap, as in {@link KeyTable#resolve}.
+   * Finds the likely set for each hash, or {@link KeyTable#NO_SLOT}, overlapping the cache misses
+   * as {@link KeyTable#resolve} does.
    */
   void guess(long[] hashes, int[] guesses, int count) {
     index.touch(hashes, count);
@@ -69,8 +62,8 @@ final class LabelSetIndex {
     }
   }
 
-  /** Whether the guess for a key and a combination is right. */
-  boolean isRight(int guess, int keySlot, int combination) {
+  /** Whether a guess is the set of a key and a combination. */
+  boolean isMatch(int guess, int keySlot, int combination) {
     return guess != KeyTable.NO_SLOT
         && ((allFit && fits(keySlot, combination)) || store.matches(guess, keySlot, combination));
   }
@@ -90,9 +83,10 @@ final class LabelSetIndex {
   }
 
   /**
-   * Adds a set unless there is one with its key and its combination.
+   * Adds a set unless one with its key and combination exists.
    *
-   * @return that, or {@link KeyTable#NO_SLOT} if the set was added, which the store must have next
+   * @return the existing set, or {@link KeyTable#NO_SLOT} if the set was added, in which case the
+   *     caller must append it to the store
    */
   int putIfAbsent(int keySlot, int combination, int set) {
     int tag = (int) hash(keySlot, combination);
@@ -100,11 +94,11 @@ final class LabelSetIndex {
     if (allFit && fits) {
       return index.putIfAbsent(tag, set);
     }
-    int known = find(keySlot, combination);
-    if (known == KeyTable.NO_SLOT) {
+    int existing = find(keySlot, combination);
+    if (existing == KeyTable.NO_SLOT) {
       allFit &= fits;
       index.add(tag, set);
     }
-    return known;
+    return existing;
   }
 }

@@ -17,32 +17,33 @@ import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
 
 /**
- * The sets of labels' values that the keys of one metric were counted with. Each has a slot, as
- * keys have, and counts by slot.
+ * The label sets of one metric. A <em>set</em> is a key slot plus the number of a
+ * <em>combination</em> of label values, so matching a row compares two ints. Each set has its own
+ * slot, by which the counts by label are stored.
  *
  * <p>A flush clears the sets. The combinations stay, because layers refer to their numbers.
  *
- * <p>A set is the slot of a key and the number of a combination of values, of which there are few:
- * that of a row is found by comparing two numbers. In a snapshot, and wherever else it leaves the
- * range, it is the key, then for each label {@link #SEPARATOR} and the value, nothing for none.
+ * <p>In a snapshot, and anywhere else outside the range, a set is encoded as the key followed by
+ * the <em>encoded values</em>: for each label, {@link #SEPARATOR} and the value, which is empty if
+ * absent.
  */
 public final class LabelSets {
 
-  /** What no key and no value has: they are free of control characters. */
+  /** A control character, which no key or label value can contain. */
   static final byte SEPARATOR = 0x1F;
 
-  /** The longest set. */
+  /** The maximum length of an encoded set. */
   public static final int MAX_LENGTH =
       KeyRules.MAX_LENGTH + LabelRules.MAX_LABELS * (1 + LabelRules.MAX_LENGTH);
 
-  /** How many sets a key has at most before storage format 3. */
-  static final int MAX_OF_KEY = 1_000;
+  /** The maximum number of sets per key before storage format 3. */
+  static final int MAX_SETS_PER_KEY = 1_000;
 
   private static final int SPARSE_RATIO = 32;
 
   private final KeyTable keys;
 
-  /** What comes behind the key in a set; only such combinations as some set has. */
+  /** Numbers the encoded values of each combination that a set has used. */
   private KeyTable combinations = new KeyTable("");
 
   private final List<LabelValues> labels;
@@ -50,136 +51,123 @@ public final class LabelSets {
   private LabelSetIndex index = new LabelSetIndex(store);
   private int size;
 
-  /** Whether sets came from pieces of a snapshot that refer to them by slot. */
+  /** Whether sets were restored from snapshot pieces that refer to them by slot. */
   private boolean positional;
 
-  /** For each slot of a key the set that it got last, plus one, and how many it has. */
-  private int[] ofKeys = new int[16];
+  /** Two ints per key slot: the key's newest set plus one, and its number of sets. */
+  private int[] perKey = new int[16];
 
-  /** Keeps the compiler from leaving out reads whose values nobody needs. */
+  /** Keeps the JIT compiler from eliminating the prefetching reads. */
   @SuppressWarnings("UnusedVariable")
-  private int touched;
+  private int prefetchSink;
 
-  /**
-   * No sets.
-   *
-   * @param keys of the namespace
-   * @param labels how many the metric has
-   */
   LabelSets(KeyTable keys, int labels) {
     this.keys = keys;
     this.labels = new ArrayList<>(Stream.generate(LabelValues::new).limit(labels).toList());
   }
 
-  /** How many sets there are; their slots are below. */
+  /** The number of sets, whose slots are dense from 0. */
   public int size() {
     return size;
   }
 
-  /** How many combinations of values there are; their numbers are below. */
+  /** The number of combinations, which are numbered from 0. */
   int combinations() {
     return combinations.size();
   }
 
-  /** The slot of the key that a set is of. */
   int keySlot(int set) {
     return store.keySlot(set);
   }
 
-  /** The number of the combination of values that a set has. */
   int combination(int set) {
     return store.combination(set);
   }
 
-  /** The set that a key got last, or {@link KeyTable#NO_SLOT}. */
+  /** A key's newest set, or {@link KeyTable#NO_SLOT}. */
   int latestOf(int keySlot) {
-    return latestOf(ofKeys, keySlot);
+    return latestOf(perKey, keySlot);
   }
 
-  private static int latestOf(int[] ofKeys, int keySlot) {
-    return 2 * keySlot < ofKeys.length ? ofKeys[2 * keySlot] - 1 : KeyTable.NO_SLOT;
+  private static int latestOf(int[] perKey, int keySlot) {
+    return 2 * keySlot < perKey.length ? perKey[2 * keySlot] - 1 : KeyTable.NO_SLOT;
   }
 
-  /** The sets of a key. */
+  /** The sets of a key, newest first. */
   public IntStream setsOf(int keySlot) {
     return IntStream.iterate(latestOf(keySlot), set -> set != KeyTable.NO_SLOT, store::before);
   }
 
   private int sizeOf(int keySlot) {
-    return 2 * keySlot < ofKeys.length ? ofKeys[2 * keySlot + 1] : 0;
+    return 2 * keySlot < perKey.length ? perKey[2 * keySlot + 1] : 0;
   }
 
-  /** What all of it takes, about. */
+  /** The approximate heap size. */
   long bytes() {
     return combinations.bytes()
         + store.bytes(size)
         + index.bytes()
-        + (long) ofKeys.length * Integer.BYTES
+        + (long) perKey.length * Integer.BYTES
         + labels.stream().mapToLong(LabelValues::bytes).sum();
   }
 
-  /**
-   * The number of a combination of values, or {@link KeyTable#NO_SLOT} if no set has it.
-   *
-   * @param values what comes behind the key in a set
-   */
+  /** The combination of some encoded values, or {@link KeyTable#NO_SLOT} if it is unknown. */
   int combinationOf(byte[] values) {
     return combinations.slotOf(values);
   }
 
   /**
-   * As {@link LabelSetIndex#guess}, and reads what {@link #slotOfAdded} will look at.
+   * As {@link LabelSetIndex#guess}, and prefetches the data that {@link #slotOfAdded} reads.
    *
-   * @param keySlots from {@code from} on, those of which the hashes are
+   * @param keySlots the key slots of the hashes, starting at {@code from}
    */
   void guess(int[] keySlots, int from, long[] hashes, int[] guesses, int count) {
     index.guess(hashes, guesses, count);
     int sum = 0;
     for (int i = 0; i < count; i++) {
-      // Only who adds a set looks at what its key has.
+      // Only a row that adds a set reads its key's entry.
       sum += latestOf(guesses[i] == KeyTable.NO_SLOT ? keySlots[from + i] : 0);
     }
-    touched = sum;
+    prefetchSink = sum;
   }
 
-  /** Whether the guess for a key and a combination is right. */
-  boolean isRight(int guess, int keySlot, int combination) {
-    return index.isRight(guess, keySlot, combination);
+  /** Whether a guess is the set of a key and a combination. */
+  boolean isMatch(int guess, int keySlot, int combination) {
+    return index.isMatch(guess, keySlot, combination);
   }
 
   /**
-   * The number of a combination of values, which is added if it is new and there is room for a set
-   * of a key with it.
+   * The combination of some encoded values, which is added if it is new and within the limits.
    *
-   * @return {@link KeyTable#NO_SLOT} if there is none: the key has too many sets, or a label too
-   *     many values
+   * @return {@link KeyTable#NO_SLOT} if it is new and the key has too many sets or a label too many
+   *     values
    */
   int combinationOfAdded(int keySlot, byte[] values) {
-    int known = combinationOf(values);
-    return known != KeyTable.NO_SLOT || !hasRoomFor(keySlot, values)
-        ? known
+    int existing = combinationOf(values);
+    return existing != KeyTable.NO_SLOT || !hasRoomFor(keySlot, values)
+        ? existing
         : addCombination(values);
   }
 
   /**
-   * The slot of a set, which is added if it is new and there is room.
+   * The slot of a set, which is added if it is new.
    *
-   * @return {@link KeyTable#NO_SLOT} if the key has too many
+   * @return {@link KeyTable#NO_SLOT} if it is new and the key has too many sets
    */
   int slotOfAdded(int keySlot, int combination) {
-    return sizeOf(keySlot) < MAX_OF_KEY
+    return sizeOf(keySlot) < MAX_SETS_PER_KEY
         ? add(keySlot, combination)
         : index.find(keySlot, combination);
   }
 
-  /** Whether a key can have another set, and the labels these values. */
+  /** Whether the limits allow another set for the key, and these values for the labels. */
   private boolean hasRoomFor(int keySlot, byte[] values) {
-    if (sizeOf(keySlot) >= MAX_OF_KEY) {
+    if (sizeOf(keySlot) >= MAX_SETS_PER_KEY) {
       return false;
     }
-    String[] texts = texts(values);
-    for (int label = 0; label < texts.length; label++) {
-      if (!labels.get(label).takes(texts[label])) {
+    String[] decoded = decode(values);
+    for (int label = 0; label < decoded.length; label++) {
+      if (!labels.get(label).accepts(decoded[label])) {
         return false;
       }
     }
@@ -187,22 +175,22 @@ public final class LabelSets {
   }
 
   private int addCombination(byte[] values) {
-    String[] texts = texts(values);
+    String[] decoded = decode(values);
     int combination = combinations.slotOfAdded(values, 0, values.length);
-    for (int label = 0; label < texts.length; label++) {
-      labels.get(label).put(combination, texts[label]);
+    for (int label = 0; label < decoded.length; label++) {
+      labels.get(label).put(combination, decoded[label]);
     }
     return combination;
   }
 
   /**
-   * The number of a combination of values, which is added if it is new, whatever the limits.
+   * The combination of some encoded values, which is added if it is new, ignoring the limits.
    *
-   * @throws IllegalArgumentException if it does not have one value for each label
+   * @throws IllegalArgumentException unless there is one value per label
    */
   public int restoreCombination(byte[] values) {
-    int known = combinationOf(values);
-    return known == KeyTable.NO_SLOT ? addCombination(values) : known;
+    int existing = combinationOf(values);
+    return existing == KeyTable.NO_SLOT ? addCombination(values) : existing;
   }
 
   /** Appends a label, for which no combination has a value. Combinations keep their numbers. */
@@ -215,7 +203,7 @@ public final class LabelSets {
     }
   }
 
-  /** Whether a day has had all values of a combination. */
+  /** Whether all values of a combination already count against a day's limits. */
   boolean isAdmitted(int[][] day, int combination) {
     for (int label = 0; label < day.length; label++) {
       if (!DailyLabelLimits.has(day, label, labels.get(label).of(combination))) {
@@ -225,18 +213,21 @@ public final class LabelSets {
     return true;
   }
 
-  /** Counts values against the limits of a day; their combination, or NO_SLOT without room. */
+  /**
+   * Counts values against a day's limits, and returns their combination, or NO_SLOT if over a
+   * limit.
+   */
   int admit(int[][] day, byte[] values) {
-    String[] texts = texts(values);
-    for (int label = 0; label < texts.length; label++) {
-      Integer number = labels.get(label).numberOf(texts[label]);
-      boolean known = number != null && DailyLabelLimits.has(day, label, number);
-      if (!known && !DailyLabelLimits.hasRoom(day, label)) {
+    String[] decoded = decode(values);
+    for (int label = 0; label < decoded.length; label++) {
+      Integer number = labels.get(label).numberOf(decoded[label]);
+      boolean existing = number != null && DailyLabelLimits.has(day, label, number);
+      if (!existing && !DailyLabelLimits.hasRoom(day, label)) {
         return KeyTable.NO_SLOT;
       }
     }
     int combination = restoreCombination(values);
-    for (int label = 0; label < texts.length; label++) {
+    for (int label = 0; label < decoded.length; label++) {
       DailyLabelLimits.add(day, label, labels.get(label).of(combination));
     }
     return combination;
@@ -247,7 +238,7 @@ public final class LabelSets {
     return index.find(keySlot, combination);
   }
 
-  /** Whether later pieces of a restore may refer to sets by slot, so that they must stay. */
+  /** Whether later pieces of a restore may refer to sets by slot, which forbids clearing them. */
   public boolean isPositional() {
     return positional;
   }
@@ -258,15 +249,15 @@ public final class LabelSets {
         ? 0
         : store.bytes(size)
             + index.bytes()
-            + Integer.BYTES * (isSparse() ? 2L * size : ofKeys.length);
+            + Integer.BYTES * (isSparse() ? 2L * size : perKey.length);
   }
 
   /** Whether so few keys have sets that a cleared store must not retain the array of all keys. */
   private boolean isSparse() {
-    return size < ofKeys.length / SPARSE_RATIO;
+    return size < perKey.length / SPARSE_RATIO;
   }
 
-  /** Removes all sets, and returns what their slots stood for. */
+  /** Removes all sets, and returns the store that resolves their slots. */
   LabelSetStore clear() {
     LabelSetStore cleared = store.closed(isSparse() ? takeSparseLatest() : takeLatest());
     store = new LabelSetStore();
@@ -276,8 +267,8 @@ public final class LabelSets {
   }
 
   private IntUnaryOperator takeLatest() {
-    int[] byKey = ofKeys;
-    ofKeys = new int[byKey.length];
+    int[] byKey = perKey;
+    perKey = new int[byKey.length];
     return keySlot -> latestOf(byKey, keySlot);
   }
 
@@ -290,7 +281,7 @@ public final class LabelSets {
             .toArray();
     int[] latest = Arrays.stream(keySlots).map(this::latestOf).toArray();
     for (int keySlot : keySlots) {
-      Arrays.fill(ofKeys, 2 * keySlot, 2 * keySlot + 2, 0);
+      Arrays.fill(perKey, 2 * keySlot, 2 * keySlot + 2, 0);
     }
     return keySlot -> {
       int found = Arrays.binarySearch(keySlots, keySlot);
@@ -298,28 +289,28 @@ public final class LabelSets {
     };
   }
 
-  /** The slot of a set, which is added if it is new, whatever the limits. */
+  /** The slot of a set, which is added if it is new, ignoring the limits. */
   public int add(int keySlot, int combination) {
     int set = size;
-    int known = index.putIfAbsent(keySlot, combination, set);
-    if (known != KeyTable.NO_SLOT) {
-      return known;
+    int existing = index.putIfAbsent(keySlot, combination, set);
+    if (existing != KeyTable.NO_SLOT) {
+      return existing;
     }
     store.append(set, keySlot, combination, latestOf(keySlot));
-    if (2 * keySlot >= ofKeys.length) {
-      ofKeys = Arrays.copyOf(ofKeys, 2 * (keySlot + keySlot / 2 + 1));
+    if (2 * keySlot >= perKey.length) {
+      perKey = Arrays.copyOf(perKey, 2 * (keySlot + keySlot / 2 + 1));
     }
-    ofKeys[2 * keySlot] = set + 1;
-    ofKeys[2 * keySlot + 1]++;
+    perKey[2 * keySlot] = set + 1;
+    perKey[2 * keySlot + 1]++;
     size++;
     return set;
   }
 
   /**
-   * Whether a set is new and would be added.
+   * Whether a set is new and within the limits.
    *
-   * @param keySlot of a key that is here
-   * @param values what comes behind the key in the set
+   * @param keySlot the slot of an existing key
+   * @param values the encoded values
    */
   boolean wouldAdd(int keySlot, byte[] values) {
     int combination = combinationOf(values);
@@ -328,9 +319,9 @@ public final class LabelSets {
   }
 
   /**
-   * Adds a set that a snapshot has, whatever room there is.
+   * Adds an encoded set from a snapshot, ignoring the limits.
    *
-   * @throws IllegalArgumentException if it is here, or is of an unknown key
+   * @throws IllegalArgumentException if it is a duplicate, or its key is unknown
    */
   public void restore(byte[] bytes, int offset, int length) {
     positional = true;
@@ -346,21 +337,21 @@ public final class LabelSets {
     add(keySlot, combination);
   }
 
-  /** The values of the labels in what comes behind the key in a set. */
-  private String[] texts(byte[] values) {
-    String[] texts = new String[labels.size()];
+  /** Decodes encoded values into one string per label. */
+  private String[] decode(byte[] values) {
+    String[] decoded = new String[labels.size()];
     int at = 0;
-    for (int label = 0; label < texts.length; label++) {
+    for (int label = 0; label < decoded.length; label++) {
       require(at < values.length, "the snapshot has a set with too few labels");
       int end = partEnd(values, at + 1, values.length);
-      texts[label] = new String(values, at + 1, end - at - 1, StandardCharsets.UTF_8);
+      decoded[label] = new String(values, at + 1, end - at - 1, StandardCharsets.UTF_8);
       at = end;
     }
     require(at == values.length, "the snapshot has a set with too many labels");
-    return texts;
+    return decoded;
   }
 
-  /** Where the key or value ends that begins at an offset. */
+  /** The end of the key or value that starts at an offset. */
   public static int partEnd(byte[] bytes, int offset, int end) {
     int at = offset;
     while (at < end && bytes[at] != SEPARATOR) {
@@ -369,25 +360,20 @@ public final class LabelSets {
     return at;
   }
 
-  /** The sets that are here now, to be read while others are added, also on another thread. */
+  /** A view of the current sets, which any thread may read while more are added. */
   public Frozen frozen() {
     return new Frozen(
         keys.frozenKeys(), combinations.frozenKeys(), combinations.size(), store.frozen(), size);
   }
 
-  /**
-   * Sets that stay as they are.
-   *
-   * @param size how many there are
-   */
+  /** An immutable view of {@code size} sets. */
   public record Frozen(
       KeyStore keys, KeyStore combinations, int combinationCount, LabelSetStore store, int size) {
 
     /**
-     * Copies a set to the start of an array.
+     * Encodes a set at the start of an array, and returns its length.
      *
-     * @param to at least as long as any set
-     * @return the set's length
+     * @param to must have room for {@link LabelSets#MAX_LENGTH} bytes
      */
     public int copy(int set, byte[] to) {
       int length = keys.copy(store.keySlot(set), to, 0);
@@ -400,12 +386,12 @@ public final class LabelSets {
     }
   }
 
-  /** What comes behind the key in the sets of a combination. */
+  /** The encoded values of a combination. */
   byte[] values(int combination) {
     return combinations.key(combination);
   }
 
-  /** The value of a label, by its index, in what comes behind the key in a set. */
+  /** The value of a label, by its index, in some encoded values. */
   static String value(byte[] values, int label) {
     int start = 1;
     for (int skipped = 0; skipped < label; skipped++) {

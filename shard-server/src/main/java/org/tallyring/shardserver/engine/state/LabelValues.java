@@ -8,72 +8,68 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.name.LabelRules;
 
-/**
- * The values of one label of a metric, numbered, and for each combination of values of all labels
- * which of them it has.
- */
+/** Numbers the values of one label of a metric, and maps each combination to its value. */
 final class LabelValues {
 
   /**
-   * How many values a range tells apart per day, or for ever before storage format 3. A client that
-   * sends what is no label, such as a number of a request, must not fill the memory.
+   * The maximum number of values in a range per day, or in total before storage format 3. It keeps
+   * a high-cardinality label, such as a request id, from filling the heap.
    */
   static final int MAX_VALUES = 1_000;
 
-  /** The number of no value. */
+  /** The number of the absent value. */
   static final int NONE = 0;
 
   /** The heap that a value takes in the map and the list, besides its characters. */
   private static final int ENTRY_BYTES = 96;
 
   private final Map<String, Integer> numbers = new HashMap<>();
-  private final List<String> texts = new ArrayList<>();
+  private final List<String> values = new ArrayList<>();
   private long valueBytes;
-  private int[] ofCombinations = new int[16];
+  private int[] byCombination = new int[16];
 
-  /** No value but none. */
   LabelValues() {
     numbers.put("", NONE);
-    texts.add(LabelRules.NONE);
+    values.add(LabelRules.NONE);
   }
 
-  /** How many there are; their numbers are below. */
+  /** The number of values, including the absent one. They are numbered from 0. */
   int size() {
-    return texts.size();
+    return values.size();
   }
 
-  /** The number of a value; null if nothing was counted with it. */
+  /** The number of a value, or null if it is unknown. */
   @Nullable Integer numberOf(String value) {
     return numbers.get(LabelRules.isNone(value) ? "" : value);
   }
 
-  /** Whether a value is known, or another one can be. */
-  boolean takes(String value) {
-    return texts.size() < MAX_VALUES || numbers.containsKey(value);
+  /** Whether a value is known, or there is room for another. */
+  boolean accepts(String value) {
+    return values.size() < MAX_VALUES || numbers.containsKey(value);
   }
 
-  /** Says which value a combination has, which is empty for none. */
+  /** Sets a combination's value, which is empty if absent. */
   void put(int combination, String value) {
     Integer number = numbers.get(value);
     if (number == null) {
-      number = texts.size();
+      number = values.size();
       numbers.put(value, number);
-      texts.add(value);
+      values.add(value);
       valueBytes += ENTRY_BYTES + value.length();
     }
-    if (combination >= ofCombinations.length) {
-      ofCombinations = Arrays.copyOf(ofCombinations, combination + combination / 2 + 1);
+    if (combination >= byCombination.length) {
+      byCombination = Arrays.copyOf(byCombination, combination + combination / 2 + 1);
     }
-    ofCombinations[combination] = number;
+    byCombination[combination] = number;
   }
 
   /** The number of a combination's value. */
   int of(int combination) {
-    return ofCombinations[combination];
+    return byCombination[combination];
   }
 
-  /** What the numbers take, about. */
+  /** The approximate heap size. */
   long bytes() {
-    return (long) ofCombinations.length * Integer.BYTES + valueBytes;
+    return (long) byCombination.length * Integer.BYTES + valueBytes;
   }
 }

@@ -26,16 +26,18 @@ import org.tallyring.topology.name.LabelRules;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The counts of one metric by the values of its labels: a key counts here once more, in the same
- * buckets, for each set of values. So all that is said of buckets holds for these too: retention,
- * spans, late increments.
+ * The counts of one metric by label values. Each increment is counted a second time here, under its
+ * {@linkplain LabelSets label set}, in buckets with the same retention, spans and handling of late
+ * increments.
  *
- * <p>What there is no room for counts in the metric itself and not here. Questions say how much
- * that is, and so it always adds up.
+ * <p>An increment over the label limits counts only in the metric itself. Queries report that
+ * remainder, so a breakdown always adds up to the total.
  */
 public final class LabelledCounts {
 
-  /** Corrections of final windows are told of once, by the metric itself. */
+  /**
+   * A lateness that keeps windows from becoming final here: only the metric reports corrections.
+   */
   private static final long NEVER_FINAL_MILLIS = Long.MAX_VALUE / 2;
 
   private record ByCombination(LayerSum layers, int keySlot) {}
@@ -47,26 +49,19 @@ public final class LabelledCounts {
   private final History history;
   private final DailyLabelLimits limits;
 
-  /** Whose numbers {@link #combinations} and {@link #values} go by. */
+  /** The received labels whose numbers index {@link #combinations} and {@link #values}. */
   private @Nullable ReceivedLabels received;
 
-  /** By the number of received labels their combination, or NO_SLOT if no set has had it so far. */
+  /** Caches the combination of each received label entry; NO_SLOT if it is not known yet. */
   private int[] combinations = {};
 
-  /** Scratch: for each row what {@link #combinations} said before any was added. */
+  /** Scratch: each row's combination before any row of the run was added. */
   private final int[] combinationOf = new int[RowBlock.CAPACITY];
 
-  /** By the same number what comes behind the key in a set, while it is needed. */
+  /** Caches the encoded values of each received label entry until its combination is known. */
   private byte[] @Nullable [] values = {};
 
-  /**
-   * Nothing counted.
-   *
-   * @param labels the names
-   * @param keys of the namespace
-   * @param metric whose counts these are
-   * @param buckets for them
-   */
+  /** The buckets are for the counts by label, separate from those of {@code metric}. */
   LabelledCounts(
       List<String> labels,
       KeyTable keys,
@@ -78,12 +73,11 @@ public final class LabelledCounts {
     this.labels = List.copyOf(labels);
     this.sets = new LabelSets(keys, labels.size());
 
-    // Nobody asks for these by key: the slots are those of the sets.
+    // The key table is unused, because these slots are those of label sets.
     this.counts = new MetricCounts("", metric.name(), new KeyTable(""), buckets, metric.strategy());
-    counts.belongTo(metric);
+    counts.setPrimary(metric);
   }
 
-  /** The names of the labels. */
   public List<String> labels() {
     return labels;
   }
@@ -92,7 +86,7 @@ public final class LabelledCounts {
     return sets;
   }
 
-  /** The counts by the slots of the sets. */
+  /** The counts, indexed by set slot. */
   public MetricCounts counts() {
     return counts;
   }
@@ -123,12 +117,15 @@ public final class LabelledCounts {
 
   /** Removes the counts of some keys. */
   void remove(BitSet keySlots, Deletions deletions) {
-    BitSet ofKeys = new BitSet();
-    keySlots.stream().flatMap(sets::setsOf).forEach(ofKeys::set);
-    counts.remove(ofKeys, deletions);
+    BitSet setSlots = new BitSet();
+    keySlots.stream().flatMap(sets::setsOf).forEach(setSlots::set);
+    counts.remove(setSlots, deletions);
   }
 
-  /** Takes a list of labels that continues the present one. Old counts have no new value. */
+  /**
+   * Appends the new labels of a list that starts with the current ones. Old counts lack their
+   * values.
+   */
   void extend(List<String> longer) {
     for (int label = labels.size(); label < longer.size(); label++) {
       sets.addLabel();
@@ -140,11 +137,11 @@ public final class LabelledCounts {
     values = new byte[0][];
   }
 
-  /** Starts with the counts of a metric that had no labels, all without values. */
+  /** Takes over the counts of a metric that had no labels, with all values absent. */
   void adopt(MetricCounts plain) {
     byte[] noValues = new byte[labels.size()];
     Arrays.fill(noValues, LabelSets.SEPARATOR);
-    // The first combination gets the number 0, which the cells of a metric's own layers have.
+    // The first combination has the number 0, as do the cells in the metric's own layers.
     int combination = sets.restoreCombination(noValues);
     counts.buckets().restoreFinestFrom(plain.buckets().finestFromMillis());
     for (BucketCounts from : plain.buckets().sorted()) {
@@ -160,7 +157,7 @@ public final class LabelledCounts {
     }
   }
 
-  /** The count of a set, as {@link #setOf} returns it, in a bucket. Blocks. */
+  /** The count in a bucket of a set encoded by {@link #setOf}. May block on history files. */
   public long count(BucketCounts bucket, KeyTable keys, byte[] set) {
     int keyEnd = LabelSets.partEnd(set, 0, set.length);
     int keySlot = keys.slotOf(set, 0, keyEnd);
@@ -174,7 +171,7 @@ public final class LabelledCounts {
     return stored[combination] + (slot == KeyTable.NO_SLOT ? 0 : layered.heads().get(0).get(slot));
   }
 
-  /** What sets and counts take in memory, about. */
+  /** The approximate heap size of sets and counts. */
   public StateSize size() {
     return counts.size().plus(new StateSize(sets.bytes() + limits.bytes(), 0));
   }
@@ -182,9 +179,8 @@ public final class LabelledCounts {
   /**
    * Adds rows as {@link MetricCounts#add} does.
    *
-   * @param columns of the batch
-   * @param scratch for the same rows with sets in place of keys
-   * @param events where nothing is told
+   * @param scratch receives the same rows with set slots instead of key slots
+   * @param events a log that is never read
    */
   void add(
       long batch,
@@ -195,7 +191,7 @@ public final class LabelledCounts {
       int to,
       RowBlock scratch,
       EventLog events) {
-    receive(columns);
+    prepareCaches(columns);
     int count = to - from;
     for (int i = 0; i < count; i++) {
       int row = from + i;
@@ -212,17 +208,17 @@ public final class LabelledCounts {
     for (int i = 0; i < count; i++) {
       int row = from + i;
       if (counts.countsUsers() && !rows.addsUser(row)) {
-        // A set without a sketch would be in no snapshot.
+        // Snapshots cannot hold a set without a sketch.
         continue;
       }
       int set = scratch.slots[i];
       if (day != null) {
-        set = setWithin(day, columns, rows.slots[row], rows.labels(row), set);
-      } else if (!sets.isRight(set, rows.slots[row], combinationOf[i])) {
+        set = setWithinDailyLimits(day, columns, rows.slots[row], rows.labels(row), set);
+      } else if (!sets.isMatch(set, rows.slots[row], combinationOf[i])) {
         set = setOfAdded(columns, rows.slots[row], rows.labels(row));
       }
       if (set != KeyTable.NO_SLOT) {
-        // Never ahead of the guesses.
+        // Writes at an index of at most i, so it overwrites no unread guess.
         scratch.append(rows, row, set);
       }
     }
@@ -232,16 +228,16 @@ public final class LabelledCounts {
     }
   }
 
-  /** Makes room for what is found out about the labels of a batch. */
-  private void receive(BatchColumns columns) {
-    ReceivedLabels labelsOfBatch = columns.receivedLabels();
-    if (received != labelsOfBatch) {
-      received = labelsOfBatch;
+  /** Sizes the caches for a batch's labels, and resets them if the numbering has changed. */
+  private void prepareCaches(BatchColumns columns) {
+    ReceivedLabels batchLabels = columns.receivedLabels();
+    if (received != batchLabels) {
+      received = batchLabels;
       combinations = new int[0];
       values = new byte[0][];
     }
     int known = combinations.length;
-    int needed = labelsOfBatch == null ? 1 : labelsOfBatch.size();
+    int needed = batchLabels == null ? 1 : batchLabels.size();
     if (needed > known) {
       combinations = Arrays.copyOf(combinations, needed + needed / 2);
       Arrays.fill(combinations, known, combinations.length, KeyTable.NO_SLOT);
@@ -249,7 +245,7 @@ public final class LabelledCounts {
     }
   }
 
-  /** The combination of values of received labels, or NO_SLOT if no set has it yet. */
+  /** The combination of a received label entry, or NO_SLOT if it is unknown. */
   private int combination(BatchColumns columns, int number) {
     if (combinations[number] == KeyTable.NO_SLOT) {
       combinations[number] = sets.combinationOf(values(columns, number));
@@ -260,7 +256,9 @@ public final class LabelledCounts {
     return combinations[number];
   }
 
-  /** The slot of the set of a key and received labels, or NO_SLOT if there is no room for it. */
+  /**
+   * The set of a key and a received label entry, added if new; NO_SLOT if it is over the limits.
+   */
   private int setOfAdded(BatchColumns columns, int keySlot, int number) {
     int combination = combination(columns, number);
     if (combination == KeyTable.NO_SLOT) {
@@ -271,8 +269,9 @@ public final class LabelledCounts {
         : sets.slotOfAdded(keySlot, combination);
   }
 
-  /** As {@link #setOfAdded}, under the limits of a day. */
-  private int setWithin(int[][] day, BatchColumns columns, int keySlot, int number, int guess) {
+  /** As {@link #setOfAdded}, under the daily limits. */
+  private int setWithinDailyLimits(
+      int[][] day, BatchColumns columns, int keySlot, int number, int guess) {
     int combination = combination(columns, number);
     if (combination == KeyTable.NO_SLOT || !sets.isAdmitted(day, combination)) {
       combination = sets.admit(day, values(columns, number));
@@ -280,10 +279,10 @@ public final class LabelledCounts {
     if (combination == KeyTable.NO_SLOT) {
       return KeyTable.NO_SLOT;
     }
-    return sets.isRight(guess, keySlot, combination) ? guess : sets.add(keySlot, combination);
+    return sets.isMatch(guess, keySlot, combination) ? guess : sets.add(keySlot, combination);
   }
 
-  /** What comes behind the key in the set of a row with some received labels. */
+  /** The encoded values of a received label entry, cached. */
   private byte[] values(BatchColumns columns, int number) {
     byte[] known = values[number];
     if (known == null) {
@@ -294,11 +293,11 @@ public final class LabelledCounts {
   }
 
   byte[] valuesOf(BatchColumns columns, int number) {
-    ReceivedLabels labelsOfBatch = columns.receivedLabels();
+    ReceivedLabels batchLabels = columns.receivedLabels();
     Map<String, String> given =
-        number == ReceivedLabels.NONE || labelsOfBatch == null
+        number == ReceivedLabels.NONE || batchLabels == null
             ? Map.of()
-            : labelsOfBatch.values(number);
+            : batchLabels.values(number);
     ByteArrayOutputStream values = new ByteArrayOutputStream();
     for (String label : labels) {
       String value = given.getOrDefault(label, "");
@@ -310,28 +309,28 @@ public final class LabelledCounts {
     return values.toByteArray();
   }
 
-  /** The combination of a batch's labels, by their number; NO_SLOT if no set has it yet. */
+  /** The combination of a received label entry, or NO_SLOT if it is unknown. */
   int knownCombination(BatchColumns columns, int number) {
-    receive(columns);
+    prepareCaches(columns);
     return combination(columns, number);
   }
 
-  /** The set of a row, as a snapshot has it. */
+  /** The set of a row, encoded as in a snapshot. */
   public byte[] setOf(byte[] key, BatchColumns columns, int row) {
-    byte[] ofRow = valuesOf(columns, columns.labels(row));
-    byte[] set = Arrays.copyOf(key, key.length + ofRow.length);
-    System.arraycopy(ofRow, 0, set, key.length, ofRow.length);
+    byte[] rowValues = valuesOf(columns, columns.labels(row));
+    byte[] set = Arrays.copyOf(key, key.length + rowValues.length);
+    System.arraycopy(rowValues, 0, set, key.length, rowValues.length);
     return set;
   }
 
-  /** Whether a row of a key that is here would need memory for a set. */
+  /** Whether a row of an existing key would allocate memory that a flush does not free. */
   public boolean wouldAddSet(int keySlot, BatchColumns columns, int row) {
-    byte[] ofRow = valuesOf(columns, columns.labels(row));
+    byte[] rowValues = valuesOf(columns, columns.labels(row));
     if (!history.isEnabled()) {
-      return sets.wouldAdd(keySlot, ofRow);
+      return sets.wouldAdd(keySlot, rowValues);
     }
     // A flush frees the sets of exact counts, but neither combinations nor sketches.
-    int combination = sets.combinationOf(ofRow);
+    int combination = sets.combinationOf(rowValues);
     return combination == KeyTable.NO_SLOT
         || (counts.countsUsers() && sets.find(keySlot, combination) == KeyTable.NO_SLOT);
   }

@@ -14,26 +14,26 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
-/** The metrics of a namespace that have labels, each with its counts by their values. */
+/** The counts by label of all labelled metrics in a namespace. */
 final class LabelledMetrics {
 
   private final Map<String, LabelledCounts> byName = new LinkedHashMap<>();
   private final RowBlock scratch = new RowBlock();
 
-  /** Nobody reads it: whatever happens is told of by the metrics themselves. */
-  private final EventLog unread = new EventLog(0);
+  /** Never read: the metrics themselves emit all events. */
+  private final EventLog discardedEvents = new EventLog(0);
 
   /** The counts of a metric; null if it has no labels. */
   @Nullable LabelledCounts of(String metric) {
     return byName.get(metric);
   }
 
-  /** All of them, in the order in which they were first counted. */
+  /** In the order in which they were added. */
   Collection<LabelledCounts> all() {
     return byName.values();
   }
 
-  /** Counts a metric by labels from here on. */
+  /** Starts counting a metric by labels. */
   LabelledCounts add(
       List<String> labels,
       KeyTable keys,
@@ -56,7 +56,7 @@ final class LabelledMetrics {
       int to) {
     LabelledCounts counts = byName.get(metric.name());
     if (counts != null) {
-      counts.add(batch, acceptedAtMillis, columns, rows, from, to, scratch, unread);
+      counts.add(batch, acceptedAtMillis, columns, rows, from, to, scratch, discardedEvents);
     }
   }
 
@@ -64,11 +64,10 @@ final class LabelledMetrics {
   void swap(String metric, Strategy to, long watermarkMillis) {
     LabelledCounts counts = byName.get(metric);
     if (counts != null) {
-      counts.counts().swap(to, watermarkMillis, unread);
+      counts.counts().swap(to, watermarkMillis, discardedEvents);
     }
   }
 
-  /** Drops the counts of a metric. */
   void remove(String metric) {
     LabelledCounts counts = byName.remove(metric);
     if (counts != null) {
@@ -76,17 +75,17 @@ final class LabelledMetrics {
     }
   }
 
-  /** Lets go of the buckets that are added to: some were retired or sealed. */
+  /** Required after buckets have expired or been compressed. */
   void dropCursors() {
     byName.values().forEach(each -> each.counts().dropCursor());
   }
 
-  /** Drops the buckets before the edges. */
+  /** Drops the buckets before the retention cutoffs. */
   void retire() {
     byName.values().forEach(LabelledCounts::retire);
   }
 
-  /** What all of it takes in memory, about. */
+  /** The approximate heap size. */
   StateSize size() {
     StateSize size = StateSize.NONE;
     for (LabelledCounts each : byName.values()) {

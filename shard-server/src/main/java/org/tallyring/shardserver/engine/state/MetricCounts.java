@@ -44,11 +44,11 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * All counts of one metric, as its strategy has it.
+ * All counts of one metric in one range, stored according to its strategy.
  *
- * <p>All strategies but the sliding window count in buckets of every level and differ in what a
- * bucket holds. The sliding window has a {@link HitLog} and the bucket of all time, and keeps every
- * other level from the horizon on: a bucket's count is then the sum of its hits.
+ * <p>All strategies except the sliding window count in buckets of every level, and differ in what a
+ * bucket holds. A sliding window has only the all-time bucket and a {@link HitLog}. It serves the
+ * other levels by summing hits, back to its horizon.
  */
 public final class MetricCounts {
 
@@ -60,17 +60,17 @@ public final class MetricCounts {
   private final MetricBuckets buckets;
   private Strategy strategy;
 
-  /** Only of a sliding window. */
+  /** Null unless the strategy is a sliding window. */
   private @Nullable HitLog log;
 
-  private CountedSince since = CountedSince.EVER;
+  private CountedSince since = CountedSince.COMPLETE;
 
-  /** Tells counts from before a swap or a deletion from the present ones; not part of the state. */
+  /** Changes the {@link CountsVersion} on a swap or a deletion. Not stored in snapshots. */
   private int swaps;
 
   private long hits;
 
-  /** Entries dropped, but for those of the present log. */
+  /** The number of pruned entries, excluding those of the current log. */
   private long pruned;
 
   private long lateCorrections;
@@ -84,10 +84,9 @@ public final class MetricCounts {
   /** Whether buckets were discarded, here or in the counts by label. */
   private boolean hasGaps;
 
-  /** The metric whose counts by label these are; otherwise this one. */
+  /** The metric whose counts by label this object holds; otherwise {@code this}. */
   private MetricCounts primary = this;
 
-  /** A metric without counts in a namespace. */
   MetricCounts(
       String namespace, String name, KeyTable keys, MetricBuckets buckets, Strategy strategy) {
     this.namespace = namespace;
@@ -113,83 +112,83 @@ public final class MetricCounts {
     return buckets;
   }
 
-  /** The hits of a sliding window; null of another strategy. */
+  /** The hits of a sliding window; null for other strategies. */
   public @Nullable HitLog log() {
     return log;
   }
 
-  /** From when on its counts are whole. */
+  /** The times from which the counts are complete. */
   public CountedSince since() {
     return since;
   }
 
-  /** What it counts by now. */
   public Strategy strategy() {
     return strategy;
   }
 
-  /** Increments applied, ever. */
+  /** The total number of increments applied. */
   public long hits() {
     return hits;
   }
 
-  /** Entries dropped, but for those of the present log. */
+  /** The number of pruned entries, excluding those of the current log. */
   public long prunedBesideLog() {
     return pruned;
   }
 
-  /** Sets what a snapshot says. */
   public void restoreStrategy(CountedSince restoredSince, long restoredHits, long restoredPruned) {
     since = restoredSince;
     hits = restoredHits;
     pruned = restoredPruned;
   }
 
-  /** Notes that hits before the horizon may be missing, which a later swap must report. */
+  /** Records that hits before the horizon may be missing, which a later swap must report. */
   public void noteOlderHitsMissing() {
     since = since.with(NOTHING_MISSING, Objects.requireNonNull(log).floorMillis());
   }
 
-  /** How many batches corrected final windows. */
+  /** The number of corrections of final windows. */
   public long lateCorrections() {
     return lateCorrections;
   }
 
-  /** How many increments came after their hour, the finest window, was final. */
+  /** The number of increments that arrived after their hour, the finest window, became final. */
   public long lateIncrements() {
     return lateIncrements;
   }
 
-  /** How many increments were too old for some bucket, and counted only in the coarser ones. */
+  /**
+   * The number of increments that were past the retention of a level, and counted only in coarser
+   * ones.
+   */
   public long beyondRetention() {
     return beyondRetention;
   }
 
-  /** Sets what a snapshot says. */
   public void restore(long restoredCorrections, long restoredLate, long restoredBeyond) {
     lateCorrections = restoredCorrections;
     lateIncrements = restoredLate;
     beyondRetention = restoredBeyond;
   }
 
-  /** Makes the buckets that contain a time the ones that are added to. */
+  /** Moves the cursor to the buckets that contain a time. */
   void moveTo(long timeMillis) {
     cursor.moveTo(timeMillis, finestInBuckets());
   }
 
-  /** A sliding window has its hits for everything but the total. */
+  /** A sliding window serves every level but all-time from its hits. */
   private WindowLevel finestInBuckets() {
     return log == null ? WindowLevel.MINUTE : WindowLevel.ALL;
   }
 
-  /** The bucket of a level that is added to; null if it is not kept. */
+  /** The cursor's bucket at a level; null if it is not retained. */
   @Nullable BucketCounts current(WindowLevel level) {
     return cursor.current[level.ordinal()];
   }
 
   /**
-   * The window of a level that is added to; null if it is not kept. Only windows, which have the
-   * same borders for all metrics.
+   * The cursor's window at a level; null if it is not retained. Only for window levels, whose
+   * boundaries are the same for all metrics.
    */
   @Nullable Interval currentWindow(WindowLevel level) {
     BucketCounts bucket = current(level);
@@ -200,12 +199,12 @@ public final class MetricCounts {
     return keeps(window) ? window : null;
   }
 
-  /** How long the finest buckets are that it can be asked for. */
+  /** The finest resolution that queries can use. */
   BucketWidth bucketWidth() {
     return strategy.bucketWidth().in(buckets.width().calendar());
   }
 
-  /** Lets go of the buckets that are added to: some were retired or sealed. */
+  /** Required after buckets have expired or been compressed. */
   void dropCursor() {
     cursor.drop();
   }
@@ -215,7 +214,7 @@ public final class MetricCounts {
     buckets.freeze(cutoffs, history, sets);
     cursor.drop();
     if (sets != null) {
-      // It would keep the pages of the frozen heads alive.
+      // The old instance would pin the pages of the frozen heads.
       openWindows = new OpenWindows();
     }
   }
@@ -230,10 +229,10 @@ public final class MetricCounts {
   }
 
   /**
-   * Marks the buckets that start before a time as changed, as a late batch does. Which of them had
-   * a deleted key is not known without reading files.
+   * Marks the buckets that start before a time as changed, as a late batch does. Finding those that
+   * held a deleted key would require reading files.
    *
-   * @param batch a new number among those of the batches
+   * @param batch an unused batch number
    */
   void revise(long batch, long beforeMillis, long nowMillis, long latenessMillis, EventLog events) {
     for (BucketCounts bucket : buckets.sorted()) {
@@ -251,8 +250,8 @@ public final class MetricCounts {
     }
   }
 
-  /** Makes these the counts by label of a metric. */
-  void belongTo(MetricCounts metric) {
+  /** Marks this object as the counts by label of a metric. */
+  void setPrimary(MetricCounts metric) {
     primary = metric;
   }
 
@@ -261,7 +260,7 @@ public final class MetricCounts {
     return primary.hasGaps;
   }
 
-  /** Notes that buckets were discarded. */
+  /** Records that buckets were discarded. */
   public void noteGaps() {
     hasGaps = true;
   }
@@ -277,10 +276,10 @@ public final class MetricCounts {
   }
 
   /**
-   * Reports an error bound for a bucket from now on, because its counts or its counts by label were
+   * Gives a bucket a permanent error bound, because its counts or its counts by label were
    * discarded.
    *
-   * @param batch a new number among those of the batches
+   * @param batch an unused batch number
    */
   void markInexact(
       BucketCounts bucket,
@@ -307,22 +306,20 @@ public final class MetricCounts {
     return buckets.storedLayers().mapToLong(LayerReference::getLength).sum();
   }
 
-  /** The start of the finest bucket that is added to. */
+  /** The start of the cursor's base-resolution bucket. */
   long finestStartMillis() {
     return cursor.startMillis(WindowLevel.MINUTE);
   }
 
-  /** Its end. */
   long finestEndMillis() {
     return cursor.endMillis(WindowLevel.MINUTE);
   }
 
   /**
-   * Adds rows to the buckets that {@link #moveTo} chose.
+   * Adds rows to the buckets that {@link #moveTo} selected.
    *
-   * @param batch the number of the batch in this process, rising from 1
-   * @param rows rows of this metric whose times lie in the finest of them
-   * @param events where to tell what happens
+   * @param batch the batch's number in this process, increasing from 1
+   * @param rows rows of this metric whose times lie in the cursor's base-resolution bucket
    */
   void add(
       long batch,
@@ -337,8 +334,9 @@ public final class MetricCounts {
     boolean complete = true;
     long increments = rows.increments(from, to);
     hits += increments;
-    boolean together = strategy instanceof Strategy.FixedWindow && openWindows.bind(cursor.current);
-    long sum = together ? RunningTotal.of(rows.deltas, from, to) : 0;
+    boolean interleaved =
+        strategy instanceof Strategy.FixedWindow && openWindows.bind(cursor.current);
+    long sum = interleaved ? RunningTotal.of(rows.deltas, from, to) : 0;
     for (WindowLevel level : LEVELS) {
       BucketCounts bucket = current(level);
       if (bucket == null) {
@@ -350,19 +348,19 @@ public final class MetricCounts {
             events.windowCorrected(namespace, name, bucket.interval(), bucket.revision());
           }
         }
-        if (together) {
+        if (interleaved) {
           bucket.noteAdded(sum);
         } else {
           addTo(bucket, rows, from, to);
         }
       }
     }
-    if (together) {
+    if (interleaved) {
       rows.addTo(openWindows, from, to);
     }
-    HitLog open = log;
-    for (int i = from; open != null && i < to; i++) {
-      open.add(rows.slots[i], rows.timesMillis[i], rows.deltas[i]);
+    HitLog slidingLog = log;
+    for (int i = from; slidingLog != null && i < to; i++) {
+      slidingLog.add(rows.slots[i], rows.timesMillis[i], rows.deltas[i]);
     }
     if (prunedEver() > prunedBefore) {
       events.pruned(namespace, name, prunedEver() - prunedBefore);
@@ -380,7 +378,8 @@ public final class MetricCounts {
   }
 
   /**
-   * Counts a correction if hits fall into final spans. A sliding window has no bucket that would.
+   * Counts a correction if hits fall into final spans. A sliding window has no buckets to detect
+   * it.
    */
   void noteLateHits(long batch, long finalBeforeMillis, RowBlock rows, int from, int to) {
     for (int i = from; i < to; i++) {
@@ -397,7 +396,7 @@ public final class MetricCounts {
     }
   }
 
-  /** How many entries were dropped, ever. */
+  /** The total number of pruned entries. */
   public long prunedEver() {
     return pruned + (log == null ? 0 : log.pruned());
   }
@@ -410,7 +409,6 @@ public final class MetricCounts {
     }
   }
 
-  /** The count of a key in an interval. */
   public long count(Interval interval, byte[] key) {
     if (strategy instanceof Strategy.HeavyHitters hitters) {
       return frequent(hitters, buckets.covering(interval)).count(ByteString.copyFrom(key));
@@ -419,7 +417,6 @@ public final class MetricCounts {
     return slot == KeyTable.NO_SLOT ? 0 : count(interval, slot);
   }
 
-  /** The count of a slot in an interval. */
   long count(Interval interval, int slot) {
     long count = 0;
     for (SlotCounts part : parts(interval)) {
@@ -429,9 +426,8 @@ public final class MetricCounts {
   }
 
   /**
-   * The sum of the counts of all keys in an interval. Empty if it does not fit in 64 bits, and
-   * where there is none: users of several keys are not told apart, and not every heavy hitter is
-   * held.
+   * The sum over all keys in an interval. Empty if it overflows 64 bits, and for two strategies:
+   * distinct counts are not additive across keys, and heavy hitters omit keys.
    */
   public OptionalLong total(Interval interval) {
     if (countsUsers() || strategy instanceof Strategy.HeavyHitters) {
@@ -443,28 +439,25 @@ public final class MetricCounts {
       return total.sum();
     }
     for (BucketCounts bucket : buckets.covering(interval)) {
-      OptionalLong ofBucket = bucket.total();
-      if (ofBucket.isEmpty()) {
-        return ofBucket;
+      OptionalLong bucketTotal = bucket.total();
+      if (bucketTotal.isEmpty()) {
+        return bucketTotal;
       }
-      total.add(ofBucket.getAsLong());
+      total.add(bucketTotal.getAsLong());
     }
     return total.sum();
   }
 
   /**
-   * The start of the latest window before an interval, of its level, in which anything was counted;
-   * empty if there is none, and for a sliding window, which counts in none.
+   * The start of the latest non-empty window before an interval, at its level. Empty if there is
+   * none, and for a sliding window, which has no such buckets.
    */
   public OptionalLong previousWindow(Interval interval) {
     Long start = buckets.startBefore(interval.level(), interval.startMillis());
     return start == null || log != null ? OptionalLong.empty() : OptionalLong.of(start);
   }
 
-  /**
-   * The counts of an interval, part by part: a count is the sum of the parts'. For one question,
-   * since they change with the next batch.
-   */
+  /** The parts that add up to an interval's counts. Valid only until the next batch. */
   public List<SlotCounts> parts(Interval interval) {
     if (log != null && interval.level() != WindowLevel.ALL) {
       return List.of(new HitCounts(log, interval.startMillis(), interval.endMillis()));
@@ -481,21 +474,21 @@ public final class MetricCounts {
               covering.stream().map(bucket -> bucket.distinct(log2Registers)).toList()));
     }
     if (strategy instanceof Strategy.FixedWindow && covering.size() > 1 && !hasGaps()) {
-      List<SlotCounts> fewer = BucketSum.of(buckets, interval);
-      if (fewer != null) {
-        return LayeredCounts.combine(fewer);
+      List<SlotCounts> compactParts = BucketSum.of(buckets, interval);
+      if (compactParts != null) {
+        return LayeredCounts.combine(compactParts);
       }
     }
     return LayeredCounts.combine(covering.stream().map(BucketCounts::counts).toList());
   }
 
-  /** Whether its counts are numbers of users, who are one however often they come. */
+  /** Whether the counts are distinct users. */
   public boolean countsUsers() {
     return strategy instanceof Strategy.Distinct;
   }
 
   /**
-   * Identifies the state of an interval's counts. Batch numbers only rise, so the highest one
+   * Identifies the state of an interval's counts. Batch numbers only increase, so the highest one
    * changes with every addition, and dropping buckets changes their number.
    */
   public CountsVersion version(Interval interval) {
@@ -521,7 +514,7 @@ public final class MetricCounts {
     return copy;
   }
 
-  /** The keys with the highest counts of an interval, if the metric counts heavy hitters. */
+  /** The heavy hitters of an interval. The metric must use that strategy. */
   public FrequentKeys frequent(Interval interval) {
     return frequent((Strategy.HeavyHitters) strategy, buckets.covering(interval));
   }
@@ -535,7 +528,7 @@ public final class MetricCounts {
     return merged;
   }
 
-  /** The counts of a key in the buckets of an interval, one by one. */
+  /** A key's count in each bucket of an interval. */
   public long[] series(Interval interval, byte[] key) {
     long[] series = new long[interval.size()];
     long start = interval.startMillis();
@@ -546,7 +539,7 @@ public final class MetricCounts {
     return series;
   }
 
-  /** How many batches corrected the buckets of an interval after they were final. */
+  /** The sum of the revisions of an interval's buckets. */
   public long revision(Interval interval) {
     long revision = 0;
     for (BucketCounts bucket : buckets.within(interval)) {
@@ -555,31 +548,30 @@ public final class MetricCounts {
     return revision;
   }
 
-  /** How good the counts of an interval are. */
   public CountQuality quality(Interval interval) {
     CountQuality quality = CountQuality.EXACT;
     for (BucketCounts bucket : buckets.covering(interval)) {
       quality = quality.plus(bucket.quality());
     }
-    // Also where nothing was counted yet, so that all ranges say the same.
+    // Applies to empty intervals too, so that all ranges report the same error.
     quality = quality.or(new CountQuality(0, strategy.standardError(), NOTHING_MISSING));
-    boolean ofAllTime = interval.level() == WindowLevel.ALL;
-    long sinceMillis = ofAllTime ? since.totalMillis() : since.windowsMillis();
-    return sinceMillis == NOTHING_MISSING || (!ofAllTime && interval.startMillis() >= sinceMillis)
+    boolean isAllTime = interval.level() == WindowLevel.ALL;
+    long sinceMillis = isAllTime ? since.totalMillis() : since.windowsMillis();
+    return sinceMillis == NOTHING_MISSING || (!isAllTime && interval.startMillis() >= sinceMillis)
         ? quality
         : quality.or(new CountQuality(0, 0, sinceMillis));
   }
 
   /**
-   * The best {@code k} of an interval.
+   * The top {@code k} of an interval.
    *
-   * @param sum scratch: all 0, before and after
+   * @param sum scratch; all zeros before and after the call
    */
   public Ranking ranking(Interval interval, int k, CountSum sum) {
-    return unlabelled(interval, k, sum).with(quality(interval));
+    return rankWithoutQuality(interval, k, sum).with(quality(interval));
   }
 
-  private Ranking unlabelled(Interval interval, int k, CountSum sum) {
+  private Ranking rankWithoutQuality(Interval interval, int k, CountSum sum) {
     long revision = revision(interval);
     if (strategy instanceof Strategy.HeavyHitters hitters) {
       return Ranking.of(frequent(hitters, buckets.covering(interval)).best(k), revision);
@@ -598,11 +590,10 @@ public final class MetricCounts {
   }
 
   /**
-   * From when on everything is here that belongs in buckets of a level; the least number if nothing
-   * was ever given up.
+   * The time from which a level is complete; {@link Long#MIN_VALUE} if nothing has been dropped.
    *
-   * @param width how long the finest buckets are that are asked for
-   * @param nextMillis no event time so far lies here or later
+   * @param width the requested base resolution
+   * @param nextMillis a time after every event time so far
    */
   long keptFrom(WindowLevel level, BucketWidth width, long nextMillis) {
     HitLog hitLog = log;
@@ -610,31 +601,30 @@ public final class MetricCounts {
       return hitLog.floorMillis();
     }
     if (level == WindowLevel.MINUTE && !strategy.bucketWidth().divides(width)) {
-      // Nothing so far is in such buckets; after a swap to them everything that comes will be.
+      // Existing counts cannot serve this width. After a swap to it, later ones can.
       return nextMillis;
     }
     return buckets.edge(level);
   }
 
-  /** From when on the finest buckets hold everything; the least number if always. */
+  /** The time from which the base resolution is complete; {@link Long#MIN_VALUE} if always. */
   long finestKeptFrom() {
     return keptFrom(WindowLevel.MINUTE, bucketWidth(), Long.MAX_VALUE);
   }
 
-  /** Whether everything that belongs in an interval is here. */
+  /** Whether all counts of an interval are retained. */
   boolean keeps(Interval interval) {
-    // Of buckets that cannot be put together none is here: their end lies after any start.
+    // For a width that cannot be served this compares the start with the end, and is false.
     return interval.startMillis()
         >= keptFrom(interval.level(), interval.width(), interval.endMillis());
   }
 
-  /** What its counts and hits take in memory, about. */
+  /** The approximate heap size of counts and hits. */
   StateSize size() {
     HitLog hitLog = log;
     return buckets.size().plus(new StateSize(hitLog == null ? 0 : hitLog.bytes(), 0));
   }
 
-  /** What it has counted and holds. */
   public MetricStats stats() {
     HitLog hitLog = log;
     long entries = hitLog == null ? 0 : hitLog.entries();
@@ -649,11 +639,9 @@ public final class MetricCounts {
   }
 
   /**
-   * Counts by another strategy from here on; what becomes of the counts so far, {@link
-   * StrategySwap} says.
+   * Switches to another strategy, converting the counts with {@link StrategySwap}.
    *
-   * @param watermarkMillis the highest event time seen: whatever is later will be counted
-   * @param events where to tell what happens
+   * @param watermarkMillis the highest event time seen; the new strategy counts everything later
    */
   void swap(Strategy to, long watermarkMillis, EventLog events) {
     Strategy from = strategy;

@@ -37,7 +37,9 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What one range knows of one namespace: its keys and, metric by metric, their counts. */
+/**
+ * The state of one namespace in one range: its definition, keys, event ids, and counts per metric.
+ */
 public final class NamespaceCounts {
 
   /** The revision of a namespace that has no definition. */
@@ -50,14 +52,14 @@ public final class NamespaceCounts {
   private final KeyTable keys;
   private final History history;
   private final RetentionCutoffs edges = new RetentionCutoffs();
-  private final UncompressedBuckets unsealed = new UncompressedBuckets();
+  private final UncompressedBuckets uncompressed = new UncompressedBuckets();
   private final Thresholds thresholds = new Thresholds();
   private final WindowSealing sealing = new WindowSealing();
   private final List<MetricCounts> metrics = new ArrayList<>();
   private final Map<String, MetricCounts> metricsByName = new HashMap<>();
   private @Nullable NamespaceDefinition definition;
 
-  /** That of the definition, which never changes it. */
+  /** The definition's calendar, which no later revision changes. */
   private Calendar calendar = Calendar.UTC;
 
   private long watermarkMillis = Long.MIN_VALUE;
@@ -75,7 +77,6 @@ public final class NamespaceCounts {
   /** Null without a key TTL. */
   private @Nullable KeyActivity activity;
 
-  /** A namespace without keys. */
   public NamespaceCounts(long uid, String name, History history) {
     this.history = history;
     this.uid = uid;
@@ -96,7 +97,6 @@ public final class NamespaceCounts {
     return keys;
   }
 
-  /** What is remembered of deleted keys. */
   public DeletedKeys deletedKeys() {
     return deletedKeys;
   }
@@ -111,12 +111,11 @@ public final class NamespaceCounts {
     return watermarkMillis;
   }
 
-  /** From where on what is kept. */
   public RetentionCutoffs edges() {
     return edges;
   }
 
-  /** The newest definition in the journal; without one, that which leaves everything unsaid. */
+  /** The newest definition in the journal, or the default instance if there is none. */
   public NamespaceDefinition definition() {
     return definition == null ? NamespaceDefinition.getDefaultInstance() : definition;
   }
@@ -126,27 +125,24 @@ public final class NamespaceCounts {
     return definition == null ? UNDEFINED : definition.getRevision();
   }
 
-  /** Where its hours, days and months begin. */
   Calendar calendar() {
     return calendar;
   }
 
-  /** The rules of the definition. */
   public Thresholds thresholds() {
     return thresholds;
   }
 
-  /** Up to where windows were told as sealed. */
   public WindowSealing sealing() {
     return sealing;
   }
 
   /**
-   * Takes a definition, unless the one held is as new, retires what it no longer keeps, and swaps
-   * the strategies that it changes.
+   * Applies a definition if its revision is newer: expires the buckets that it no longer retains,
+   * and swaps the strategies that it changes.
    *
    * @param ttlStartMillis see {@link EngineState#ttlStartMillis}
-   * @return whether it was taken
+   * @return whether it was applied
    */
   public boolean define(NamespaceDefinition candidate, long ttlStartMillis, EventLog events) {
     if (candidate.getRevision() <= definitionRevision()) {
@@ -226,7 +222,7 @@ public final class NamespaceCounts {
     }
   }
 
-  /** When a TTL is set, the keys that exist count as active on a day. */
+  /** When a TTL is first set, existing keys count as active on {@code today}. */
   private void trackActivity(int today) {
     if (!definition().hasKeyTtlMillis()) {
       activity = null;
@@ -250,14 +246,14 @@ public final class NamespaceCounts {
   /**
    * Logs an event for each window that became final.
    *
-   * @return before which journal time no other one does
+   * @return the journal time at which the next window becomes final
    */
   public long logSealed(long journalTimeMillis, EventLog events) {
     return sealing.advance(
         this, journalTimeMillis, Namespaces.latenessMillis(definition()), events);
   }
 
-  /** The strategy of a metric by the definition held. */
+  /** The strategy of a metric in the current definition. */
   private Strategy strategyOf(String metric) {
     for (MetricDefinition each : definition().getMetricsList()) {
       if (each.getName().equals(metric)) {
@@ -267,7 +263,7 @@ public final class NamespaceCounts {
     return new Strategy.FixedWindow();
   }
 
-  /** Sets what a snapshot says. */
+  /** Restores the definition and the watermark from a snapshot. */
   public void restore(@Nullable NamespaceDefinition restoredDefinition, long restoredWatermark) {
     definition = restoredDefinition;
     calendar = Namespaces.calendar(definition());
@@ -277,10 +273,10 @@ public final class NamespaceCounts {
   }
 
   /**
-   * Takes in how far another range's part of the namespace reaches: from then on this one keeps no
-   * more than both do.
+   * Merges another range's watermark and retention cutoffs, so that only the period that both
+   * retain stays.
    *
-   * @param keptFromMillis one for each of {@link RetentionCutoffs#LEVELS}
+   * @param keptFromMillis a cutoff for each of {@link RetentionCutoffs#LEVELS}
    */
   public void keepLess(long otherWatermarkMillis, List<Long> keptFromMillis) {
     watermarkMillis = Math.max(watermarkMillis, otherWatermarkMillis);
@@ -292,12 +288,11 @@ public final class NamespaceCounts {
     dropRetired();
   }
 
-  /** Up to where sources have been counted. */
   public SourcePositions sources() {
     return sources;
   }
 
-  /** Up to where the parts of a source have been counted for all keys. */
+  /** The position up to which each part of a source has been counted for all keys. */
   public List<SourcePosition.Builder> sourcePositions(String source) {
     return sources.positions(source, metricNames(definition()));
   }
@@ -311,12 +306,12 @@ public final class NamespaceCounts {
     return of.getMetricsList().stream().map(MetricDefinition::getName).toList();
   }
 
-  /** The event ids, or null when there was never one. */
+  /** The event ids, or null if no increment has had one. */
   public @Nullable EventIds eventIds() {
     return eventIds;
   }
 
-  /** The event ids, made if there was never one. */
+  /** The event ids, created if absent. */
   public EventIds eventIdsForWriting() {
     EventIds table = eventIds;
     if (table == null) {
@@ -327,10 +322,9 @@ public final class NamespaceCounts {
   }
 
   /**
-   * What is known of the event id of an increment accepted at a time, in this state.
+   * Checks an increment's event id against the current state, as of its acceptance time.
    *
-   * @param key the increment's key
-   * @param lookup saves reading history files, if it covers the increment
+   * @param lookup avoids reading history files, if it covers the increment
    */
   public EventIdTable.Verdict verdict(
       byte[] key, EventId id, long payload, long acceptedAtMillis, @Nullable EventIdLookup lookup) {
@@ -338,10 +332,10 @@ public final class NamespaceCounts {
     if (ids == null) {
       return EventIdTable.Verdict.NEW;
     }
-    int forgottenThen =
+    int expiredBefore =
         ids.forgottenBefore(acceptedAtMillis, Namespaces.eventIdHorizonMillis(definition()));
     return ids.verdict(
-        id, keys.slotOfEventIds(key, 0, key.length), key, payload, forgottenThen, lookup);
+        id, keys.slotOfEventIds(key, 0, key.length), key, payload, expiredBefore, lookup);
   }
 
   /** Prepares the lookup of a batch's event ids in history files; null if there are none. */
@@ -362,17 +356,16 @@ public final class NamespaceCounts {
     return lookup;
   }
 
-  /** The range's history. */
   public History history() {
     return history;
   }
 
-  /** Removes the buckets that a flush has emptied from the queue of those to compress. */
-  void frozen() {
-    unsealed.removeSealed();
+  /** Removes the buckets that a flush has emptied from the compression queue. */
+  void afterFreeze() {
+    uncompressed.removeCompressed();
   }
 
-  /** What keys, counts and event ids take in memory, about. */
+  /** The approximate heap size of keys, counts and event ids. */
   public StateSize size() {
     long idBytes = eventIds == null ? 0 : eventIds.bytes();
     long keyBytes = keys.bytes() + deletedKeys.bytes() + (activity == null ? 0 : activity.bytes());
@@ -383,17 +376,17 @@ public final class NamespaceCounts {
     return labelled == null ? size : size.plus(labelled.size());
   }
 
-  /** The metrics that were ever counted, in the order of their first increments. */
+  /** The metrics that have been counted, in the order of their first increments. */
   public List<MetricCounts> metrics() {
     return metrics;
   }
 
-  /** A metric, or null when nothing was ever counted with it. */
+  /** A metric, or null if it has never been counted. */
   public @Nullable MetricCounts metric(String metric) {
     return metricsByName.get(metric);
   }
 
-  /** A metric, made if there is none. */
+  /** A metric, created if absent. */
   public MetricCounts metricForWriting(String metric) {
     MetricCounts counts = metricsByName.get(metric);
     if (counts == null) {
@@ -417,10 +410,10 @@ public final class NamespaceCounts {
   }
 
   private MetricBuckets newBuckets(Strategy strategy) {
-    return new MetricBuckets(edges, unsealed, StrategySwap.storedWidth(strategy).in(calendar));
+    return new MetricBuckets(edges, uncompressed, StrategySwap.storedWidth(strategy).in(calendar));
   }
 
-  /** The labels of a metric by the definition held. */
+  /** The labels of a metric in the current definition. */
   private List<String> labelsOf(String metric) {
     for (MetricDefinition each : definition().getMetricsList()) {
       if (each.getName().equals(metric)) {
@@ -448,21 +441,18 @@ public final class NamespaceCounts {
   }
 
   /**
-   * Adds the rows of a batch, except those whose event ids or positions have counted already.
+   * Adds the rows of a batch, except duplicates by event id or source position.
    *
-   * <p>First the watermark takes in the whole batch, then every row is judged by it. So what a
-   * batch does to the counts does not depend on the order of its rows, and no bucket is made only
-   * to be retired at the end.
+   * <p>The watermark advances over the whole batch before any row is added. So the result does not
+   * depend on row order, and no bucket is created only to expire within the batch.
    *
-   * @param columns of the batch
-   * @param number the number of the batch in this process, rising from 1
-   * @param increments how many increments the range applied before
+   * @param number the batch's number in this process, increasing from 1
+   * @param increments the number of increments that the range has applied before
    * @param journalTimeMillis the newest acceptance time in the journal
    * @param rows scratch
-   * @param duplicates takes the rows that do not count
-   * @param events where to tell what happens
-   * @param lookup what admission found out about the event ids, if it looked
-   * @return the sum of the absolute values of the deltas of those that do, or the largest number
+   * @param duplicates receives the indexes of the dropped rows
+   * @param lookup the event id lookup from admission, or null if there was none
+   * @return the sum of the absolute deltas of the added rows, saturating at {@link Long#MAX_VALUE}
    */
   public long add(
       AcceptedBatch accepted,
@@ -491,7 +481,7 @@ public final class NamespaceCounts {
       }
       deletedKeys.release(eventIds.forgottenBefore());
     }
-    // Only metrics that rows refer to come to be, hence the look-up at the row.
+    // Filled lazily, so that only metrics that a row refers to are created.
     @Nullable MetricCounts[] batchMetrics = new MetricCounts[columns.metricCount()];
     long absoluteSum = 0;
     boolean[] slotless = slotless(columns);
@@ -523,7 +513,7 @@ public final class NamespaceCounts {
     return absoluteSum;
   }
 
-  /** Which of the batch's metrics give no slots to keys; empty if none does. */
+  /** For each metric of the batch, whether its keys take no slots; empty if all take slots. */
   private boolean[] slotless(BatchColumns columns) {
     boolean[] slotless = NONE;
     for (int i = 0; i < columns.metricCount(); i++) {
@@ -535,7 +525,7 @@ public final class NamespaceCounts {
     return slotless;
   }
 
-  /** Finds the slots of all rows but those that must not take one, in their order. */
+  /** Resolves the rows' slots in order. Rows of slotless metrics get {@link KeyTable#NO_SLOT}. */
   void resolve(RowBlock rows, boolean[] slotless) {
     if (slotless.length == 0) {
       rows.resolve(keys);
@@ -550,10 +540,9 @@ public final class NamespaceCounts {
   }
 
   /**
-   * Adds one block run by run. A run is consecutive rows of one metric within a finest bucket: its
-   * buckets are looked up once, and each bucket takes the run in one tight loop in which cache
-   * misses overlap. Where a rule watches the metric a run is one row, since rules are about the
-   * count after each.
+   * Adds a block in runs of consecutive rows with the same metric and base-resolution bucket. A run
+   * looks up its buckets once, and is added in a tight loop in which cache misses overlap. If the
+   * metric has a threshold rule, a run is one row, because rules check the count after each.
    */
   private void addBlock(
       AcceptedBatch accepted,
@@ -572,13 +561,13 @@ public final class NamespaceCounts {
         batchMetrics[index] = metric;
       }
       metric.moveTo(rows.timesMillis[from]);
-      // Heavy hitters have no count for each key that a rule could be about.
-      boolean watched = rows.slots[from] != KeyTable.NO_SLOT && thresholds.watch(metric.name());
+      // Heavy hitters have no per-key count for a rule to check.
+      boolean hasRules = rows.slots[from] != KeyTable.NO_SLOT && thresholds.hasRules(metric.name());
       int to =
-          watched
+          hasRules
               ? from + 1
               : rows.endOfRun(from, metric.finestStartMillis(), metric.finestEndMillis());
-      if (watched) {
+      if (hasRules) {
         thresholds.readBefore(metric, columns, rows, from, keys);
       }
       metric.add(number, accepted.getAcceptedAtMillis(), latenessMillis, rows, from, to, events);
@@ -589,29 +578,34 @@ public final class NamespaceCounts {
       if (labelled != null) {
         labelled.add(metric, number, accepted.getAcceptedAtMillis(), columns, rows, from, to);
       }
-      if (watched) {
+      if (hasRules) {
         thresholds.check(metric, rows, from, this, events);
       }
       from = to;
     }
   }
 
-  /** The edge of a level of a metric once a batch with a highest event time was added. */
+  /**
+   * The retention cutoff that a metric's level would have after a batch with this highest event
+   * time.
+   */
   public long edgeAfter(long highestTimeMillis, String metric, WindowLevel level) {
     long after = Math.max(watermarkMillis, highestTimeMillis);
-    long ofNamespace = edges.of(level, definition(), calendar, after);
+    long namespaceCutoff = edges.of(level, definition(), calendar, after);
     MetricCounts counts = metric(metric);
     MetricBuckets buckets =
-        counts == null ? new MetricBuckets(edges, unsealed, bucketWidth(metric)) : counts.buckets();
-    return buckets.edge(level, ofNamespace);
+        counts == null
+            ? new MetricBuckets(edges, uncompressed, bucketWidth(metric))
+            : counts.buckets();
+    return buckets.edge(level, namespaceCutoff);
   }
 
-  /** How long the finest buckets of a metric are, or will be when it is first counted. */
+  /** The base resolution of a metric, even if it has not been counted yet. */
   public BucketWidth bucketWidth(String metric) {
     return StrategySwap.storedWidth(strategyOf(metric)).in(calendar);
   }
 
-  /** What is kept of a metric at the level of an interval and the coarser ones. */
+  /** The retained periods of a metric at an interval's level and the coarser ones. */
   public KeptBuckets kept(String metric, Interval interval) {
     MetricCounts counts = metric(metric);
     long next = watermarkMillis == Long.MIN_VALUE ? Long.MIN_VALUE : watermarkMillis + 1;
@@ -628,7 +622,9 @@ public final class NamespaceCounts {
     return kept;
   }
 
-  /** Drops what the watermark has left behind; there is something about once a minute of it. */
+  /**
+   * Advances the retention cutoffs and drops expired buckets, about once per minute of event time.
+   */
   private void retire() {
     if (edges.advance(definition(), calendar, watermarkMillis)) {
       dropRetired();
@@ -636,7 +632,7 @@ public final class NamespaceCounts {
   }
 
   private void dropRetired() {
-    unsealed.retire(edges);
+    uncompressed.retire(edges);
     for (MetricCounts metric : metrics) {
       metric.dropCursor();
       metric.buckets().retire();
@@ -648,9 +644,9 @@ public final class NamespaceCounts {
     }
   }
 
-  /** Compresses some of the buckets behind the watermark; false if none was left. */
+  /** Compresses some of the buckets behind the watermark; false if none was due. */
   public boolean seal() {
-    boolean any = unsealed.seal(watermarkMillis);
+    boolean any = uncompressed.compress(watermarkMillis);
     if (any) {
       metrics.forEach(MetricCounts::dropCursor);
       if (labelled != null) {

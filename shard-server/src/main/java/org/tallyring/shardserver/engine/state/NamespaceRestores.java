@@ -13,24 +13,22 @@ import org.tallyring.shardserver.engine.layer.History;
 import org.tallyring.shardserver.history.HistoryException;
 
 /**
- * The namespaces of a range that are being restored. They are kept apart from those that are
- * served, so that no question can find one in part; a definition of theirs in the journal moves
- * them there.
+ * The namespaces of a range that are being restored. They are separate from the served ones, so
+ * that no query sees a partial restore. Journaling a namespace's definition starts serving it.
  *
- * <p>What is wrong with a piece shows only when it is applied, and then it is in the journal for
- * good: so nothing here fails. A restore whose piece cannot be applied, or whose pieces do not
- * follow each other, is dropped, by every replay alike, and whoever sent the piece finds that it is
- * not here.
+ * <p>A bad piece is detected only when it is applied, after it has been journaled, so it must not
+ * fail the replay. Instead, every replay drops a restore whose piece is invalid or out of sequence,
+ * and the sender finds the restore missing.
  */
 public final class NamespaceRestores {
 
-  /** No piece was applied. */
-  static final long NOTHING = 0;
+  /** The sequence number before the first piece. */
+  static final long NO_SEQUENCE = 0;
 
   /**
-   * One restore.
+   * A restore in progress.
    *
-   * @param basedOnRevision the stored definition's revision when it began, 0 for none
+   * @param basedOnRevision the stored definition's revision when the restore began, or 0 for none
    */
   public record Restore(
       NamespaceCounts counts, String snapshot, long basedOnRevision, long[] lastSequence) {
@@ -54,33 +52,33 @@ public final class NamespaceRestores {
 
   private final Map<Long, Restore> byUid = new LinkedHashMap<>();
 
-  /** All that are under way, in the order of their first pieces. */
+  /** The restores in progress, in the order of their first pieces. */
   public Collection<Restore> all() {
     return byUid.values();
   }
 
-  /** Adds one that a range's snapshot holds. */
+  /** Adds a restore that was in progress in the range's snapshot. */
   public void restore(Restore restore) {
     byUid.put(restore.counts.uid(), restore);
   }
 
-  /** What was applied of a namespace so far; null if nothing was. */
+  /** The partly restored namespace, or null if no piece has been applied. */
   @Nullable NamespaceCounts counts(long uid) {
     Restore restore = byUid.get(uid);
     return restore == null ? null : restore.counts;
   }
 
-  /** The last piece applied of a namespace, or {@link #NOTHING}. */
+  /** The sequence number of a namespace's last applied piece, or {@link #NO_SEQUENCE}. */
   public long lastSequence(long uid) {
     Restore restore = byUid.get(uid);
-    return restore == null ? NOTHING : restore.lastSequence[0];
+    return restore == null ? NO_SEQUENCE : restore.lastSequence[0];
   }
 
   /**
-   * Applies a piece; one that was applied before changes nothing.
+   * Applies a piece, ignoring duplicates.
    *
    * @param merge adds snapshot pieces to a namespace and returns the sum of their absolute counts
-   * @return what the piece adds to the sum of all absolute deltas, at most
+   * @return an upper bound of what the piece adds to the sum of all absolute deltas
    */
   public long apply(
       NamespaceRestored piece,
@@ -88,7 +86,7 @@ public final class NamespaceRestores {
       ToLongBiFunction<NamespaceCounts, ByteString> merge) {
     long uid = piece.getNamespaceUid();
     Restore restore = byUid.get(uid);
-    if (restore == null && piece.getSequence() == NOTHING + 1) {
+    if (restore == null && piece.getSequence() == NO_SEQUENCE + 1) {
       restore = begin(piece, history);
       byUid.put(uid, restore);
     }
@@ -104,7 +102,8 @@ public final class NamespaceRestores {
       restore.lastSequence[0] = piece.getSequence();
       return absoluteSum;
     } catch (HistoryException unavailable) {
-      // No property of the piece: a replay may read the file, and must reach the same state.
+      // Not the piece's fault: a replay may be able to read the file, and must reach the same
+      // state.
       throw unavailable;
     } catch (RuntimeException damaged) {
       byUid.remove(uid);
@@ -116,15 +115,15 @@ public final class NamespaceRestores {
     NamespaceDefinition definition = piece.getDefinition();
     NamespaceCounts counts =
         new NamespaceCounts(piece.getNamespaceUid(), definition.getName(), history);
-    // Of no revision: the one that it will be served under is newer in any case.
+    // Revision 0, so that the definition under which it will be served is always newer.
     counts.restore(definition.toBuilder().setRevision(0).build(), Long.MIN_VALUE);
     return new Restore(
-        counts, piece.getSnapshot(), piece.getBasedOnRevision(), new long[] {NOTHING});
+        counts, piece.getSnapshot(), piece.getBasedOnRevision(), new long[] {NO_SEQUENCE});
   }
 
   /**
-   * Takes out the restore that a definition makes served, if there is one, and drops those that it
-   * makes void: they began before it was stored, so their own definitions can never be.
+   * Removes and returns the restore that a definition completes, if any. Also drops the restores of
+   * the same name that began before the definition was stored, because they can no longer complete.
    */
   public @Nullable Restore finish(NamespaceDefinition definition) {
     Restore finished = byUid.remove(definition.getUid());
@@ -137,7 +136,7 @@ public final class NamespaceRestores {
     return finished;
   }
 
-  /** Gives a restore up. */
+  /** Abandons a restore. */
   public void drop(long uid) {
     byUid.remove(uid);
   }

@@ -10,7 +10,7 @@ import org.tallyring.shardserver.engine.counts.SlotCounts;
 import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.topology.window.Interval;
 
-/** One threshold rule of a namespace, and what has to be remembered to tell each crossing once. */
+/** Evaluates one threshold rule, and holds the state needed to fire once per crossing. */
 public abstract class RuleEvaluator {
 
   private final ThresholdRule rule;
@@ -20,11 +20,11 @@ public abstract class RuleEvaluator {
   /** Null if the rule has no label filters. */
   private final @Nullable FilteredCounts filtered;
 
-  /** The slot of the only key that the rule is about, once that has one. */
+  /** The slot of the rule's key; NO_SLOT until that key has one, and for a rule on all keys. */
   private int slot = KeyTable.NO_SLOT;
 
-  /** The version of the keys in which that was looked for last. */
-  private long keysSearched = -1;
+  /** The key table's version at the last lookup of that slot. */
+  private long lookupVersion = -1;
 
   RuleEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
     this.rule = rule;
@@ -33,7 +33,6 @@ public abstract class RuleEvaluator {
     rearmBelow = rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit();
   }
 
-  /** The watch of a rule that was just made. */
   static RuleEvaluator of(ThresholdRule rule, NamespaceCounts namespace) {
     if (rule.getSpanMillis() > 0) {
       return new SpanEvaluator(rule, namespace);
@@ -51,71 +50,73 @@ public abstract class RuleEvaluator {
     return rule.getLimit();
   }
 
-  /** Below this a count has to fall before the rule is told of it again. */
+  /** After the rule has fired, a count must fall below this to re-arm it. */
   long rearmBelow() {
     return rearmBelow;
   }
 
-  /** Whether the rule is about a key. */
-  boolean isAbout(int otherSlot, KeyTable keys) {
+  boolean appliesTo(int otherSlot, KeyTable keys) {
     if (key == null) {
       return true;
     }
-    if (slot == KeyTable.NO_SLOT && keysSearched != keys.version()) {
-      keysSearched = keys.version();
+    if (slot == KeyTable.NO_SLOT && lookupVersion != keys.version()) {
+      lookupVersion = keys.version();
       slot = keys.slotOf(key);
     }
     return slot == otherSlot;
   }
 
-  /** Whether the rule is about increments with the labels of a batch that have some number. */
-  boolean isAbout(BatchColumns columns, int labels) {
+  /** Whether the batch's label entry {@code labels} passes the rule's filters. */
+  boolean appliesTo(BatchColumns columns, int labels) {
     return filtered == null || filtered.passes(columns, labels);
   }
 
   /**
-   * The time whose count is looked at when an increment comes; null if nothing is kept of it.
+   * The interval to evaluate for an increment; null if it is not retained.
    *
-   * @param metric its cursor is on the increment's buckets
+   * @param metric its cursor must be on the increment's buckets
    */
   abstract @Nullable Interval time(MetricCounts metric, long eventTimeMillis);
 
-  /** The count of a key at the time of the increment that the metric's cursor is on. */
-  long currentCount(MetricCounts metric, Interval time, int ofSlot) {
-    return count(metric, time, ofSlot);
+  /** The count of a key in the interval of the increment that the metric's cursor is on. */
+  long currentCount(MetricCounts metric, Interval time, int keySlot) {
+    return count(metric, time, keySlot);
   }
 
   /** The count of a key, over the increments that pass the label filters. */
-  long count(MetricCounts metric, Interval time, int ofSlot) {
-    return filtered == null ? metric.count(time, ofSlot) : filtered.count(time, ofSlot);
+  long count(MetricCounts metric, Interval time, int keySlot) {
+    return filtered == null ? metric.count(time, keySlot) : filtered.count(time, keySlot);
   }
 
-  /** The same of all keys. */
+  /** As {@link #count}, for all keys. */
   SlotCounts counts(MetricCounts metric, Interval time) {
     return filtered == null ? LayeredCounts.of(metric.parts(time)) : filtered.byKey(time);
   }
 
   /**
-   * Takes in the change of a count by one increment.
+   * Updates the rule's state with the effect of one increment on a count.
    *
-   * @return whether it is to be told
+   * @return whether the rule fires
    */
-  abstract boolean crosses(MetricCounts metric, Interval time, int ofSlot, long before, long after);
+  abstract boolean crosses(
+      MetricCounts metric, Interval time, int keySlot, long before, long after);
 
-  /** What the count of a key usually is there; empty if the rule does not ask. */
-  OptionalLong usual(MetricCounts metric, Interval time, int ofSlot) {
+  /** The key's baseline count for the interval; empty unless this is a baseline rule. */
+  OptionalLong baseline(MetricCounts metric, Interval time, int keySlot) {
     return OptionalLong.empty();
   }
 
-  /** Takes counts that are at the limit when the rule is made for told: nothing crosses there. */
-  abstract void begin(NamespaceCounts namespace);
+  /** Initializes a new rule. Counts already at the limit are treated as having fired. */
+  abstract void initialize(NamespaceCounts namespace);
 
-  /** Forgets what is about time that is not kept any more, where nothing is told. */
+  /** Drops the state of expired intervals, in which the rule cannot fire. */
   abstract void retire(MetricCounts metric);
 
-  /** Forgets deleted keys, so that the rule can fire for the next keys in their slots. */
+  /**
+   * Drops the state of deleted keys, so that the rule can fire for the next keys in their slots.
+   */
   void forget(BitSet slots) {
     slot = KeyTable.NO_SLOT;
-    keysSearched = -1;
+    lookupVersion = -1;
   }
 }

@@ -1,22 +1,20 @@
 package org.tallyring.shardserver.engine.state;
 
-/** What stored bytes must fulfil: they may be cut off, damaged or somebody else's. */
+/** Validates snapshot contents, which may be truncated, corrupt or from another range. */
 public final class SnapshotChecks {
 
   private SnapshotChecks() {}
 
-  /**
-   * Refuses.
-   *
-   * @param otherwise what is wrong if the condition does not hold
-   */
-  public static void require(boolean condition, String otherwise) {
+  /** Throws {@link IllegalArgumentException} with the message unless the condition holds. */
+  public static void require(boolean condition, String message) {
     if (!condition) {
-      throw new IllegalArgumentException(otherwise);
+      throw new IllegalArgumentException(message);
     }
   }
 
-  /** Refuses a number of a snapshot that is not what the rest of it says. */
+  /**
+   * Throws {@link IllegalArgumentException} if a number disagrees with the rest of the snapshot.
+   */
   public static void requireEqual(String name, long actual, long expected) {
     if (actual != expected) {
       throw new IllegalArgumentException(

@@ -12,51 +12,43 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /*
- * Which span
- * ----------
- * An increment is looked at in the span that ends with the finest bucket that contains its event time,
- * whatever the watermark is: so what is told does not depend on how the increments were cut into
- * batches, nor on a producer that is ahead of the others, and a producer that lags is judged all the
- * same.
+ * An increment is evaluated in the span that ends with the base-resolution bucket of its event
+ * time, regardless of the watermark. So firing depends neither on batch boundaries nor on a
+ * producer that runs ahead, and a lagging producer is still evaluated.
  *
- * What has to be remembered
- * -------------------------
- * The count of a span falls without any increment, so whether a rule was told does not follow from the
- * count. Every key told of is remembered, with the latest end of a span in which it was told or stayed
- * at the mark or above. Only an increment whose span ends there or later can arm the rule again: an
- * older one says nothing about a count that has fallen since, and must not be told of the same
- * crossing. The rule is armed if the count without the increment is below the mark: between two
- * increments the count only falls, so that it was at its lowest just before the second.
+ * A span's count falls without increments, so the count alone does not show whether the rule has
+ * fired. Each key that fired is stored with the latest span end at which it fired or stayed at or
+ * above rearmBelow. Only an increment whose span ends there or later can re-arm the rule: an older
+ * one says nothing about a later fall, and must not report the same crossing again. The rule
+ * re-arms if the count before the increment is below rearmBelow. Between two increments a count
+ * only falls, so that is its minimum.
  *
- * The rule is armed, too, once what is kept begins at the end remembered or later, and the key is
- * forgotten: no span that is still looked at holds anything from before. So what is remembered does
- * not outlive the buckets.
+ * The rule also re-arms, and drops the key, once the retention cutoff reaches the stored span end,
+ * because no span that is still evaluated reaches before it. So the state does not outlive the
+ * buckets.
  */
 
-/** A rule about sliding spans. */
+/** Evaluates a threshold rule over sliding spans. */
 public final class SpanEvaluator extends RuleEvaluator {
 
   private final long spanMillis;
 
-  /** The keys told of, with the latest end of a span in which they were or stayed so. */
-  private final FreezableTree<Long> told = new FreezableTree<>(UnaryOperator.identity());
+  /** By slot, the latest span end at which the key fired or stayed at or above the re-arm level. */
+  private final FreezableTree<Long> fired = new FreezableTree<>(UnaryOperator.identity());
 
   SpanEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
     super(rule, namespace);
     spanMillis = rule.getSpanMillis();
   }
 
-  /**
-   * A view, which stays the same, of the slots told of, each with the latest end of a span in which
-   * it was or stayed so.
-   */
+  /** An immutable view of {@link #fired}. */
   public FreezableTree<Long> frozenTold() {
-    return told.frozen();
+    return fired.frozen();
   }
 
-  /** Adds what a snapshot says. */
+  /** Restores a fired key from a snapshot. */
   public void restore(int slot, long endMillis) {
-    told.put(slot, endMillis);
+    fired.put(slot, endMillis);
   }
 
   @Override
@@ -73,26 +65,26 @@ public final class SpanEvaluator extends RuleEvaluator {
   }
 
   @Override
-  boolean crosses(MetricCounts metric, Interval time, int ofSlot, long before, long after) {
+  boolean crosses(MetricCounts metric, Interval time, int keySlot, long before, long after) {
     long end = time.endMillis();
-    Long toldAt = told.get(ofSlot);
-    if (toldAt != null && toldAt <= metric.finestKeptFrom()) {
-      toldAt = null;
+    Long firedAt = fired.get(keySlot);
+    if (firedAt != null && firedAt <= metric.finestKeptFrom()) {
+      firedAt = null;
     }
-    if (toldAt != null && end < toldAt) {
+    if (firedAt != null && end < firedAt) {
       return false;
     }
-    boolean armed = toldAt == null || before < rearmBelow();
+    boolean armed = firedAt == null || before < rearmBelow();
     if (after >= (armed ? limit() : rearmBelow())) {
-      told.put(ofSlot, end);
+      fired.put(keySlot, end);
       return armed;
     }
-    told.remove(ofSlot);
+    fired.remove(keySlot);
     return false;
   }
 
   @Override
-  void begin(NamespaceCounts namespace) {
+  void initialize(NamespaceCounts namespace) {
     MetricCounts metric = namespace.metric(rule().getMetric());
     if (metric == null || namespace.watermarkMillis() == Long.MIN_VALUE) {
       return;
@@ -103,8 +95,8 @@ public final class SpanEvaluator extends RuleEvaluator {
           .forEach(
               Long.MIN_VALUE,
               (slot, count) -> {
-                if (count >= limit() && isAbout(slot, namespace.keys())) {
-                  told.put(slot, span.endMillis());
+                if (count >= limit() && appliesTo(slot, namespace.keys())) {
+                  fired.put(slot, span.endMillis());
                 }
               });
     }
@@ -113,19 +105,19 @@ public final class SpanEvaluator extends RuleEvaluator {
   @Override
   void retire(MetricCounts metric) {
     long keptFrom = metric.finestKeptFrom();
-    List<Integer> outlived = new ArrayList<>();
-    told.forEach(
+    List<Integer> expired = new ArrayList<>();
+    fired.forEach(
         (slot, end) -> {
           if (end <= keptFrom) {
-            outlived.add(slot);
+            expired.add(slot);
           }
         });
-    outlived.forEach(told::remove);
+    expired.forEach(fired::remove);
   }
 
   @Override
   void forget(BitSet slots) {
     super.forget(slots);
-    slots.stream().forEach(told::remove);
+    slots.stream().forEach(fired::remove);
   }
 }

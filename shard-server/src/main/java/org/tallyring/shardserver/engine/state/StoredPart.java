@@ -9,9 +9,9 @@ import org.tallyring.topology.window.Interval;
  *
  * @param length in bytes; 0 for the whole file
  * @param metric empty for event ids
- * @param labelled whether the counts are those by label
- * @param bucket the time of the counts; null for event ids
- * @param newestTick that of the newest event id
+ * @param labelled whether the part holds counts by label
+ * @param bucket the interval of the counts; null for event ids
+ * @param newestTick the tick of the newest event id
  */
 public record StoredPart(
     long file,

@@ -17,119 +17,126 @@ import org.tallyring.topology.window.Interval;
 /**
  * The threshold rules of one namespace in one range.
  *
- * <p>The rows of a batch are looked at one by one, in the order of the journal, each before and
- * after it is added. So what is told does not depend on how the producer cut its increments into
- * batches, and it is told of estimates as of exact counts.
+ * <p>Rules are evaluated per row in journal order, with the count before and after the row. So
+ * firing does not depend on batch boundaries, and works for estimates as well as exact counts.
  */
 public final class Thresholds {
 
-  private List<RuleEvaluator> watches = List.of();
+  private List<RuleEvaluator> evaluators = List.of();
   private Set<String> metrics = Set.of();
 
-  // What was looked at before the present row was added, by the place of the rule.
+  // By rule index: the interval and the count read before the current row was added.
   private @Nullable Interval[] times = new Interval[0];
   private long[] before = new long[0];
 
   /**
-   * Takes the rules of a definition. One that stays as it was keeps what it remembers.
+   * Replaces the rules. An unchanged rule keeps its state.
    *
-   * @param namespace its counts are as the definition has them
+   * @param namespace its counts must already reflect the new definition
    */
   void define(List<ThresholdRule> rules, NamespaceCounts namespace) {
     List<RuleEvaluator> defined = new ArrayList<>();
-    Set<String> watched = new HashSet<>();
+    Set<String> ruleMetrics = new HashSet<>();
     for (ThresholdRule rule : rules) {
       RuleEvaluator kept =
-          watches.stream().filter(watch -> watch.rule().equals(rule)).findFirst().orElse(null);
+          evaluators.stream()
+              .filter(evaluator -> evaluator.rule().equals(rule))
+              .findFirst()
+              .orElse(null);
       if (kept == null) {
         kept = RuleEvaluator.of(rule, namespace);
-        kept.begin(namespace);
+        kept.initialize(namespace);
       }
       defined.add(kept);
-      watched.add(rule.getMetric());
+      ruleMetrics.add(rule.getMetric());
     }
-    watches = defined;
-    metrics = watched;
+    evaluators = defined;
+    metrics = ruleMetrics;
     times = new Interval[defined.size()];
     before = new long[defined.size()];
   }
 
-  /** Whether some rule is about a metric. */
-  boolean watch(String metric) {
-    return !watches.isEmpty() && metrics.contains(metric);
+  boolean hasRules(String metric) {
+    return !evaluators.isEmpty() && metrics.contains(metric);
   }
 
   /**
-   * Reads the counts that the rules are about before a row is added.
+   * Reads the counts of the matching rules before a row is added.
    *
-   * @param metric its cursor is on the row's buckets
+   * @param metric its cursor must be on the row's buckets
    */
   void readBefore(
       MetricCounts metric, BatchColumns columns, RowBlock rows, int row, KeyTable keys) {
     int slot = rows.slots[row];
     for (int i = 0; i < times.length; i++) {
-      RuleEvaluator watch = watches.get(i);
-      boolean isMeant =
-          watch.rule().getMetric().equals(metric.name())
-              && watch.isAbout(slot, keys)
-              && watch.isAbout(columns, rows.labels(row));
-      Interval time = isMeant ? watch.time(metric, rows.timesMillis[row]) : null;
+      RuleEvaluator evaluator = evaluators.get(i);
+      boolean applies =
+          evaluator.rule().getMetric().equals(metric.name())
+              && evaluator.appliesTo(slot, keys)
+              && evaluator.appliesTo(columns, rows.labels(row));
+      Interval time = applies ? evaluator.time(metric, rows.timesMillis[row]) : null;
       times[i] = time;
-      before[i] = time == null ? 0 : watch.currentCount(metric, time, slot);
+      before[i] = time == null ? 0 : evaluator.currentCount(metric, time, slot);
     }
   }
 
-  /** Tells the rules of the row that was looked at last, and was then added. */
+  /**
+   * Evaluates the rules after the row of the last {@link #readBefore} was added, and logs
+   * crossings.
+   */
   void check(MetricCounts metric, RowBlock rows, int row, NamespaceCounts of, EventLog events) {
     int slot = rows.slots[row];
     for (int i = 0; i < times.length; i++) {
-      RuleEvaluator watch = watches.get(i);
+      RuleEvaluator evaluator = evaluators.get(i);
       Interval time = times[i];
       if (time == null) {
         continue;
       }
-      long count = watch.currentCount(metric, time, slot);
-      if (watch.crosses(metric, time, slot, before[i], count)) {
+      long count = evaluator.currentCount(metric, time, slot);
+      if (evaluator.crosses(metric, time, slot, before[i], count)) {
         events.thresholdExceeded(
             of.name(),
-            watch.rule(),
+            evaluator.rule(),
             of.keys().key(slot),
             time,
             count,
-            watch.usual(metric, time, slot),
+            evaluator.baseline(metric, time, slot),
             rows.timesMillis[row]);
       }
     }
   }
 
-  /** Forgets what is about time that a metric does not keep any more. */
+  /** Drops the state of a metric's expired intervals. */
   void retire(MetricCounts metric) {
-    for (RuleEvaluator watch : watches) {
-      if (watch.rule().getMetric().equals(metric.name())) {
-        watch.retire(metric);
+    for (RuleEvaluator evaluator : evaluators) {
+      if (evaluator.rule().getMetric().equals(metric.name())) {
+        evaluator.retire(metric);
       }
     }
   }
 
-  /** Forgets deleted keys. */
+  /** Drops the state of deleted keys. */
   void forget(BitSet slots) {
-    watches.forEach(watch -> watch.forget(slots));
+    evaluators.forEach(evaluator -> evaluator.forget(slots));
   }
 
-  /** Forgets the rules of a deleted metric. {@link #define} must follow. */
+  /** Drops the rules of a deleted metric. {@link #define} must follow. */
   void drop(String metric) {
-    watches = watches.stream().filter(watch -> !watch.rule().getMetric().equals(metric)).toList();
+    evaluators =
+        evaluators.stream()
+            .filter(evaluator -> !evaluator.rule().getMetric().equals(metric))
+            .toList();
   }
 
-  /** The rules about windows. */
   public Stream<WindowEvaluator> windows() {
-    return watches.stream()
+    return evaluators.stream()
         .filter(WindowEvaluator.class::isInstance)
         .map(WindowEvaluator.class::cast);
   }
 
-  /** The rules about spans. */
   public Stream<SpanEvaluator> spans() {
-    return watches.stream().filter(SpanEvaluator.class::isInstance).map(SpanEvaluator.class::cast);
+    return evaluators.stream()
+        .filter(SpanEvaluator.class::isInstance)
+        .map(SpanEvaluator.class::cast);
   }
 }

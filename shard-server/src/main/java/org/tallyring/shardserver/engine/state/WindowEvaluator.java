@@ -14,24 +14,21 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /*
- * What has to be remembered
- * -------------------------
- * A rule is told when a count goes from below the limit to the limit or above, and then not again until
- * the count was below the lower mark. The count of a window changes by increments only, so whether it
- * may be told follows from the count alone, except between mark and limit: there a count has been told
- * already or has not. So only counts that fell below the limit and not below the mark are remembered,
- * by window and slot. With a mark that is the limit, the usual case, that is nothing at all; and a new
- * window starts with counts of 0, which is below every limit.
+ * A rule fires when a count rises from below the limit to at least the limit, and re-arms when the
+ * count falls below rearmBelow. A window's count changes only by increments, so the count alone
+ * shows whether the rule is armed, except between rearmBelow and the limit. So only counts that
+ * have fallen from the limit into that band are stored, by window and slot.
  *
- * A count that is at the limit when the rule is made counts as told: nothing crossed.
+ * Usually rearmBelow equals the limit, and nothing is stored. A new window starts at 0, which is
+ * below every limit. A count already at the limit when the rule is created does not fire.
  */
 
-/** A rule about tumbling windows. */
+/** Evaluates a threshold rule over tumbling windows. */
 public class WindowEvaluator extends RuleEvaluator {
 
   private final WindowLevel level;
 
-  /** Slots told of and still at the lower mark or above, though below the limit, by window. */
+  /** By window start, the slots that fired and are now below the limit, but not re-armed. */
   private final TreeMap<Long, TreeSet<Integer>> fired = new TreeMap<>();
 
   WindowEvaluator(ThresholdRule rule, NamespaceCounts namespace) {
@@ -39,15 +36,15 @@ public class WindowEvaluator extends RuleEvaluator {
     level = SnapshotFormat.levelOf(rule.getWindowValue());
   }
 
-  /** The slots, rising, that are remembered, by the start of their window. */
+  /** By window start, the sorted slots that fired and are now below the limit, but not re-armed. */
   public SortedMap<Long, ? extends SortedSet<Integer>> fired() {
     return fired;
   }
 
-  /** Adds what a snapshot says. */
+  /** Restores a window's fired slots from a snapshot. */
   public void restore(long startMillis, Iterable<Integer> slots) {
-    TreeSet<Integer> ofWindow = fired.computeIfAbsent(startMillis, start -> new TreeSet<>());
-    slots.forEach(ofWindow::add);
+    TreeSet<Integer> windowSlots = fired.computeIfAbsent(startMillis, start -> new TreeSet<>());
+    slots.forEach(windowSlots::add);
   }
 
   @Override
@@ -56,38 +53,38 @@ public class WindowEvaluator extends RuleEvaluator {
   }
 
   @Override
-  long currentCount(MetricCounts metric, Interval time, int ofSlot) {
+  long currentCount(MetricCounts metric, Interval time, int keySlot) {
     BucketCounts bucket = metric.current(level);
     return bucket == null || rule().getWhereCount() > 0
-        ? count(metric, time, ofSlot)
-        : bucket.get(ofSlot);
+        ? count(metric, time, keySlot)
+        : bucket.get(keySlot);
   }
 
   @Override
-  boolean crosses(MetricCounts metric, Interval time, int ofSlot, long before, long after) {
+  boolean crosses(MetricCounts metric, Interval time, int keySlot, long before, long after) {
     long start = time.startMillis();
     if (before < rearmBelow()) {
-      // The counts began afresh after a swap.
-      forget(start, ofSlot);
+      // The slot can still be stored if a strategy swap has reset the counts.
+      forget(start, keySlot);
     }
     if (before >= limit()) {
       if (after < limit() && after >= rearmBelow()) {
-        fired.computeIfAbsent(start, added -> new TreeSet<>()).add(ofSlot);
+        fired.computeIfAbsent(start, added -> new TreeSet<>()).add(keySlot);
       }
       return false;
     }
     if (after >= limit()) {
-      return !forget(start, ofSlot);
+      return !forget(start, keySlot);
     }
     if (after < rearmBelow()) {
-      forget(start, ofSlot);
+      forget(start, keySlot);
     }
     return false;
   }
 
-  private boolean forget(long startMillis, int ofSlot) {
+  private boolean forget(long startMillis, int keySlot) {
     TreeSet<Integer> slots = fired.get(startMillis);
-    if (slots == null || !slots.remove(ofSlot)) {
+    if (slots == null || !slots.remove(keySlot)) {
       return false;
     }
     if (slots.isEmpty()) {
@@ -96,9 +93,9 @@ public class WindowEvaluator extends RuleEvaluator {
     return true;
   }
 
-  /** Nothing: what a count is at follows from the count. */
+  /** Nothing to do: a count at the limit needs no stored state. */
   @Override
-  void begin(NamespaceCounts namespace) {}
+  void initialize(NamespaceCounts namespace) {}
 
   @Override
   void retire(MetricCounts metric) {
@@ -109,7 +106,7 @@ public class WindowEvaluator extends RuleEvaluator {
   @Override
   void forget(BitSet slots) {
     super.forget(slots);
-    fired.values().forEach(ofWindow -> ofWindow.removeIf(slots::get));
+    fired.values().forEach(windowSlots -> windowSlots.removeIf(slots::get));
     fired.values().removeIf(TreeSet::isEmpty);
   }
 }

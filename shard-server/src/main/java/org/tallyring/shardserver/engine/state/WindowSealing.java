@@ -6,8 +6,8 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Tells the windows of one namespace as sealed when the journal's time passes their ends and the
- * lateness. A quiet range tells late: its time stands still between entries.
+ * Emits an event when a window of a namespace is sealed, that is, when journal time passes its end
+ * plus the lateness. An idle range emits it late, because journal time advances only with entries.
  */
 public final class WindowSealing {
 
@@ -15,34 +15,35 @@ public final class WindowSealing {
     WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH
   };
 
-  /** Nothing was told or passed over yet. */
-  static final long NOTHING = Long.MIN_VALUE;
+  /** The value of {@link #untilMillis} before the first {@link #advance}. */
+  static final long NOT_STARTED = Long.MIN_VALUE;
 
   /**
-   * All windows that end here or before were told. Always the border of an hour, the finest window:
-   * so it moves at the same entries whether or not a snapshot came between.
+   * All windows that end at or before this time have been reported. It is always an hour boundary,
+   * the finest window, so it advances at the same entries with or without a restore from a
+   * snapshot.
    */
-  private long untilMillis = NOTHING;
+  private long untilMillis = NOT_STARTED;
 
   public long untilMillis() {
     return untilMillis;
   }
 
-  /** Sets what a snapshot says. */
   public void restore(long restored) {
     untilMillis = restored;
   }
 
   /**
-   * Tells what became final. Before the first call nothing can have been counted.
+   * Reports the windows that became final. The first call reports none, as nothing has been
+   * counted.
    *
-   * @return when to call again, in journal time; before that it would do nothing
+   * @return the journal time before which another call would do nothing
    */
   long advance(
       NamespaceCounts namespace, long journalTimeMillis, long latenessMillis, EventLog events) {
     BucketWidth width = BucketWidth.MINUTE.in(namespace.calendar());
     long until = width.start(WindowLevel.HOUR, journalTimeMillis - latenessMillis);
-    if (untilMillis != NOTHING && until > untilMillis) {
+    if (untilMillis != NOT_STARTED && until > untilMillis) {
       for (MetricCounts metric : namespace.metrics()) {
         for (WindowLevel level : WINDOWS) {
           logSealed(namespace, metric, level, until, events);

@@ -1,12 +1,12 @@
 package org.tallyring.shardserver.engine.strategy;
 
 /**
- * Coin flips that replay repeats: the flip is a hash of what identifies the increment in the
- * journal, never of a random source. Two engines that applied the same entries flipped alike.
+ * Deterministic coin flips. A flip is a hash of the increment's identity in the journal, so two
+ * engines that apply the same entries get the same flips.
  *
- * <p>The hash is the finaliser of SplittableRandom (Steele, Lea, Flood: Fast Splittable
+ * <p>The hash is the finalizer of SplittableRandom (Steele, Lea, Flood: Fast Splittable
  * Pseudorandom Number Generators, OOPSLA 2014; its constants are Stafford's variant 13), which
- * turns consecutive numbers into numbers without visible relation.
+ * decorrelates consecutive inputs.
  */
 public final class Coins {
 
@@ -15,10 +15,10 @@ public final class Coins {
   private Coins() {}
 
   /**
-   * A number in {@code [0, 1)}, evenly spread over the increments.
+   * A number in {@code [0, 1)}, uniformly distributed over increments.
    *
-   * @param increment identifies an increment within its range: how many were applied before it
-   * @param salt tells counters apart that the same increment reaches
+   * @param increment the number of increments that the range applied before this one
+   * @param salt distinguishes the counters that one increment updates
    */
   public static double flip(long increment, long salt) {
     long bits = mix(mix(increment * GOLDEN + GOLDEN) + salt * GOLDEN);

@@ -6,14 +6,14 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values by number, of which a frozen view costs nothing: view and tree share everything at first,
- * and what is changed afterwards is copied on its way from the root down to the value. A change
- * after a freeze so copies a few nodes of {@value #FANOUT} references and one value, once.
+ * A copy-on-write radix tree from {@code int} to value, with constant-time frozen views. The first
+ * change of a value after a freeze copies that value and its path from the root: a few nodes of
+ * {@value #FANOUT} references.
  *
- * <p>Nodes are made as numbers need them, so that few numbers take little memory however large they
- * are.
+ * <p>Nodes are allocated on demand, so a few entries take little memory however large their
+ * numbers.
  *
- * @param <V> what is held; changed in place, but only after {@link #forWriting}
+ * @param <V> the value type; only a value returned by {@link #forWriting} may be mutated
  */
 public final class FreezableTree<V> {
 
@@ -21,14 +21,13 @@ public final class FreezableTree<V> {
   private static final int FANOUT = 1 << FANOUT_BITS;
   private static final int MASK = FANOUT - 1;
 
-  /** What a node takes. */
   private static final int NODE_BYTES = 24 + 16 + FANOUT * 4;
 
   private static final class Node {
 
     private final @Nullable Object[] children;
 
-    /** A bit for each child that no view has, so that it may be changed in place. */
+    /** One bit per child that no view shares, and that may therefore be mutated. */
     private int owned;
 
     Node(@Nullable Object[] children) {
@@ -49,22 +48,22 @@ public final class FreezableTree<V> {
   private Node root = new Node(new @Nullable Object[FANOUT]);
   private boolean ownsRoot = true;
 
-  /** How far the top index of a number is from its low end: 0 if the root holds the values. */
+  /** The shift that extracts the root's child index from a number; 0 if the root is a leaf. */
   private int rootShift;
 
   private int size;
   private int nodes = 1;
 
   /**
-   * Nothing yet.
+   * Creates an empty tree.
    *
-   * @param copy makes a copy of a value, to be changed while a view has the value itself
+   * @param copy copies a value that a view shares, before it is mutated
    */
   public FreezableTree(UnaryOperator<V> copy) {
     this.copy = copy;
   }
 
-  /** The value of a number, to be read; null if there is none. */
+  /** The value of a number, which must not be mutated; null if absent. */
   @SuppressWarnings("unchecked")
   public @Nullable V get(int number) {
     if (!isWithin(number)) {
@@ -81,14 +80,14 @@ public final class FreezableTree<V> {
     return (V) node.children[number & MASK];
   }
 
-  /** The value of a number, to be changed; made if there is none. */
+  /** The value of a number, which may be mutated; created if absent. */
   @SuppressWarnings("unchecked")
-  public V forWriting(int number, Supplier<V> maker) {
+  public V forWriting(int number, Supplier<V> factory) {
     Node leaf = leafForWriting(number);
     int index = number & MASK;
     V value = (V) leaf.children[index];
     if (value == null) {
-      value = maker.get();
+      value = factory.get();
       leaf.own(index, value);
       size++;
     } else if (!leaf.owns(index)) {
@@ -98,14 +97,12 @@ public final class FreezableTree<V> {
     return value;
   }
 
-  /** Sets the value of a number. */
   public void put(int number, V value) {
     Node leaf = leafForWriting(number);
     size += leaf.children[number & MASK] == null ? 1 : 0;
     leaf.own(number & MASK, value);
   }
 
-  /** Takes the value of a number away. */
   public void remove(int number) {
     if (get(number) != null) {
       leafForWriting(number).own(number & MASK, null);
@@ -113,15 +110,14 @@ public final class FreezableTree<V> {
     }
   }
 
-  /** Gives all values, by rising number. */
+  /** Visits all values in ascending order of number. */
   public void forEach(Consumer<? super V> consumer) {
     forEach(root, rootShift, 0, consumer);
   }
 
-  /** Takes values. */
+  /** Receives a number and its value. */
   @FunctionalInterface
   public interface Consumer<V> {
-    /** Takes one. */
     void accept(int number, V value);
   }
 
@@ -138,9 +134,7 @@ public final class FreezableTree<V> {
     }
   }
 
-  /**
-   * A view of what is held now, which stays the same, also on another thread. Not to be changed.
-   */
+  /** A read-only view that later changes do not affect. Any thread may read it. */
   public FreezableTree<V> frozen() {
     FreezableTree<V> view = new FreezableTree<>(copy);
     view.root = root;
@@ -152,12 +146,11 @@ public final class FreezableTree<V> {
     return view;
   }
 
-  /** How many values there are. */
   public int size() {
     return size;
   }
 
-  /** What the nodes take, about. */
+  /** The approximate heap size of the nodes, excluding the values. */
   public long bytes() {
     return (long) nodes * NODE_BYTES;
   }
@@ -168,10 +161,10 @@ public final class FreezableTree<V> {
 
   private Node leafForWriting(int number) {
     while (!isWithin(number)) {
-      Node above = new Node(new @Nullable Object[FANOUT]);
-      above.own(0, root);
-      above.owned = ownsRoot ? above.owned : 0;
-      root = above;
+      Node newRoot = new Node(new @Nullable Object[FANOUT]);
+      newRoot.own(0, root);
+      newRoot.owned = ownsRoot ? newRoot.owned : 0;
+      root = newRoot;
       ownsRoot = true;
       rootShift += FANOUT_BITS;
       nodes++;
@@ -197,7 +190,7 @@ public final class FreezableTree<V> {
     return node;
   }
 
-  /** A copy of a node that a view has too; so the view has its children as well. */
+  /** Copies a shared node. The copy owns no children, because the view shares those too. */
   private static Node unowned(Node node) {
     return new Node(Arrays.copyOf(node.children, FANOUT));
   }

@@ -12,38 +12,35 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * The heavy hitters of a stream in bounded memory, with a bound on the error: the counters of Misra
- * and Gries (Finding Repeated Elements, 1982) with the purge of Anderson et al. (A High-Performance
- * Algorithm for Identifying Frequent Items in Data Streams, IMC 2017), which is what DataSketches'
- * frequent items are.
+ * Finds the heavy hitters of a stream in bounded memory, with an error bound. It uses the counters
+ * of Misra and Gries (Finding Repeated Elements, 1982) with the purge of Anderson et al. (A
+ * High-Performance Algorithm for Identifying Frequent Items in Data Streams, IMC 2017), as
+ * DataSketches' frequent items do.
  *
- * <p>At most 3/4 of the map's size are held. When one more comes, the median of all counts is taken
- * off every count and those that reach 0 are dropped; the sum of the medians is the {@link
- * #maxError}: a key's true count lies between what is held for it and that plus the error, and a
- * key that is not held has at most the error.
+ * <p>The sketch holds at most 3/4 of the map size. One more key triggers a purge, which subtracts
+ * the median count from every count and evicts those that reach 0. The sum of the medians is {@link
+ * #maxError}. A key's true count lies between its stored count, 0 if absent, and that plus the
+ * error.
  *
- * <p>Not DataSketches' own class, because that takes the median of a sample of its table, whose
- * layout its stored form does not keep: an engine restored from a snapshot would purge other keys
- * than one that ran on. The median of all counts depends on the counts alone.
+ * <p>DataSketches' class is unsuitable because it takes the median of a sample of its table, whose
+ * layout serialization does not preserve. An engine restored from a snapshot would evict different
+ * keys than one that kept running. The median of all counts depends only on the counts.
  */
 public final class FrequentKeys {
 
-  /** The map size when none is given. */
   public static final int DEFAULT_MAP_SIZE = 4096;
 
-  /** The least map size. */
   public static final int MIN_MAP_SIZE = 8;
 
   /**
-   * The largest map size: the purge of a metric's five present buckets, which can fall into one
-   * batch, then stops the range for less than 10 ms.
+   * Keeps the range's pause under 10 ms when one batch purges all five current buckets of a metric.
    */
   public static final int MAX_MAP_SIZE = 1 << 16;
 
-  /** About how many keys the counts lie apart in: as many are copied at a time after a freeze. */
+  /** Map entries per part, the unit of copy-on-write after a freeze. */
   private static final int KEYS_PER_PART = 64;
 
-  /** What a key takes besides its bytes and its place in a table. */
+  /** The heap overhead of a key, excluding its bytes and its table entry. */
   private static final int KEY_BYTES = 24 + 16;
 
   /** A key and its count. */
@@ -52,7 +49,7 @@ public final class FrequentKeys {
   private static final Comparator<Entry> BY_KEY =
       Comparator.comparing(Entry::key, ByteString.unsignedLexicographicalComparator());
 
-  private static final Comparator<Entry> BEST_FIRST =
+  private static final Comparator<Entry> RANK_ORDER =
       Comparator.comparingLong(Entry::count).reversed().thenComparing(BY_KEY);
 
   private final int mapSize;
@@ -63,7 +60,7 @@ public final class FrequentKeys {
   private long maxError;
 
   /**
-   * Nothing counted yet.
+   * Creates an empty sketch.
    *
    * @param mapSize a power of two, {@value #MIN_MAP_SIZE} to {@value #MAX_MAP_SIZE}
    */
@@ -92,33 +89,31 @@ public final class FrequentKeys {
     maxError = other.maxError;
   }
 
-  /** A view of them as they are, which stays the same, also on another thread. */
+  /** A view that later changes do not affect. Any thread may read it. */
   public FrequentKeys frozen() {
     return new FrequentKeys(this);
   }
 
-  /** By the top bits of the hash, once spread; a part itself uses lower ones. */
+  /** Uses the top bits of the spread hash; the table within a part uses lower ones. */
   private int partOf(ByteString key) {
     int spread = FrequentPart.spread(key.hashCode());
     return (int) (Integer.toUnsignedLong(spread) * parts >>> Integer.SIZE);
   }
 
-  /** The map size. */
   public int mapSize() {
     return mapSize;
   }
 
-  /** How many keys are held. */
   public int size() {
     return size;
   }
 
-  /** No count differs by more from the true one. */
+  /** The bound on the absolute error of any count. */
   public long maxError() {
     return maxError;
   }
 
-  /** What the structures take, about. */
+  /** The approximate heap size. */
   public long bytes() {
     long[] bytes = {counts.bytes() + (long) size * KEY_BYTES + keyBytes};
     counts.forEach((index, part) -> bytes[0] += part.bytes());
@@ -126,11 +121,11 @@ public final class FrequentKeys {
   }
 
   /**
-   * Adds to a key.
+   * Adds to a key's count.
    *
-   * @param key is kept, so it must not be a view of more
-   * @param delta over 0; what is not is left out
-   * @return how many keys were dropped
+   * @param key is retained, so it must not be a view of a larger buffer
+   * @param delta ignored unless positive
+   * @return the number of evicted keys
    */
   public int add(ByteString key, long delta) {
     if (delta <= 0) {
@@ -143,13 +138,13 @@ public final class FrequentKeys {
     return size > mapSize / 4 * 3 ? purge() : 0;
   }
 
-  /** Adds all that another one counted. */
+  /** Adds another sketch's counts and error bound. */
   public void merge(FrequentKeys other) {
     other.entries().forEach(entry -> add(entry.key, entry.count));
     maxError += other.maxError;
   }
 
-  /** Gives each held key that matches. */
+  /** Visits each stored key that matches. */
   public void forEachKey(Predicate<ByteString> matches, Consumer<ByteString> consumer) {
     forEach(
         (key, count) -> {
@@ -159,7 +154,7 @@ public final class FrequentKeys {
         });
   }
 
-  /** These counts without some keys; this object if it holds none of them. */
+  /** A copy without the matching keys, or this object if none matches. */
   public FrequentKeys without(Predicate<ByteString> keys) {
     Set<ByteString> removed = new HashSet<>();
     forEachKey(keys, removed::add);
@@ -174,16 +169,16 @@ public final class FrequentKeys {
     return rest;
   }
 
-  /** The largest count that a key can have; 0 if it is not held. */
+  /** The upper bound of a key's count; 0 if the key is not stored. */
   public long count(ByteString key) {
     FrequentPart part = counts.get(partOf(key));
     long count = part == null ? 0 : part.count(key);
     return count == 0 ? 0 : count + maxError;
   }
 
-  /** The best {@code k} keys with the largest counts they can have, best first. */
+  /** The top {@code k} keys in rank order, with the upper bounds of their counts. */
   public List<Entry> best(int k) {
-    PriorityQueue<Entry> best = new PriorityQueue<>(BEST_FIRST.reversed());
+    PriorityQueue<Entry> best = new PriorityQueue<>(RANK_ORDER.reversed());
     forEach(
         (key, count) -> {
           if (best.size() < k || count + maxError >= best.element().count) {
@@ -194,11 +189,11 @@ public final class FrequentKeys {
           }
         });
     List<Entry> sorted = new ArrayList<>(best);
-    sorted.sort(BEST_FIRST);
+    sorted.sort(RANK_ORDER);
     return Collections.unmodifiableList(sorted);
   }
 
-  /** What is held, by key, with the least count that each can have. */
+  /** All stored keys in byte order, with the lower bounds of their counts. */
   public List<Entry> entries() {
     List<Entry> all = new ArrayList<>();
     forEach((key, count) -> all.add(new Entry(key, count)));
@@ -206,7 +201,7 @@ public final class FrequentKeys {
     return all;
   }
 
-  /** Sets what a snapshot says, before its entries. */
+  /** Restores the error bound from a snapshot, before its entries are added. */
   public void restore(long restoredMaxError) {
     maxError = restoredMaxError;
   }
@@ -219,7 +214,7 @@ public final class FrequentKeys {
     long[] all = new long[size];
     int[] next = new int[1];
     counts.forEach((index, part) -> next[0] = part.copyCounts(all, next[0]));
-    long median = smallest(all, size / 2);
+    long median = nthSmallest(all, size / 2);
     int before = size;
     size = 0;
     for (int index = 0; index < parts; index++) {
@@ -234,13 +229,13 @@ public final class FrequentKeys {
   }
 
   /**
-   * One of some values by its place in their order, byte by byte from the top: a few passes,
-   * whatever the order that they come in.
+   * Selects the value of a given rank by most-significant-byte radix selection, in a few passes for
+   * any input order.
    *
-   * @param values none is negative
-   * @param rank how many of them come before it
+   * @param values must not be negative
+   * @param rank the value's index in ascending order
    */
-  static long smallest(long[] values, int rank) {
+  static long nthSmallest(long[] values, int rank) {
     long largest = 0;
     for (long value : values) {
       largest |= value;
@@ -249,15 +244,15 @@ public final class FrequentKeys {
     long found = 0;
     int left = rank;
     for (int shift = (digits - 1) * Byte.SIZE; shift >= 0; shift -= Byte.SIZE) {
-      int[] having = new int[1 << Byte.SIZE];
+      int[] histogram = new int[1 << Byte.SIZE];
       for (long value : values) {
         if (value >>> shift >>> Byte.SIZE == found) {
-          having[(int) (value >>> shift) & 0xFF]++;
+          histogram[(int) (value >>> shift) & 0xFF]++;
         }
       }
       int digit = 0;
-      while (left >= having[digit]) {
-        left -= having[digit];
+      while (left >= histogram[digit]) {
+        left -= histogram[digit];
         digit++;
       }
       found = found << Byte.SIZE | digit;

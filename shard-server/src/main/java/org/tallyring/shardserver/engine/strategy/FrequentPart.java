@@ -4,50 +4,46 @@ import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Some of the keys that {@link FrequentKeys} holds, with their counts: a small table with open
- * addressing and linear probing.
+ * One partition of a {@link FrequentKeys} sketch: a small hash table with linear probing.
  *
- * <p>Hash and length of a key lie beside its count. So a purge, which goes over all counts and
- * builds all tables anew while the range's writer stands still, reads arrays in order and does not
- * touch a key: some 10 ns each, where a map of objects took 100.
+ * <p>Each key's hash and length are cached in an array. A purge rebuilds all tables while the
+ * range's writer waits, and so reads only sequential arrays and dereferences no key: about 10 ns
+ * per key, compared with 100 ns for a map of objects.
  */
 final class FrequentPart {
 
   private static final int INITIAL_CAPACITY = 8;
 
-  /** What the object and its arrays take, but for their elements. */
+  /** The heap overhead of the object and its arrays, excluding their elements. */
   private static final int OBJECT_BYTES = 32 + 3 * 16;
 
   private static final int SLOT_BYTES = 4 + 8 + 8;
 
-  /** Null where the table is free. */
+  /** Null at free entries. */
   private @Nullable ByteString[] keys;
 
   /** The key's hash in the upper half, its length in the lower. */
-  private long[] marks;
+  private long[] hashAndLengths;
 
   private long[] counts;
   private int size;
 
-  /** Takes a key and its count. */
+  /** Receives a key and its count. */
   @FunctionalInterface
   interface Visitor {
-    /** Takes one. */
     void visit(ByteString key, long count);
   }
 
-  /** An empty part. */
   FrequentPart() {
     keys = new @Nullable ByteString[INITIAL_CAPACITY];
-    marks = new long[INITIAL_CAPACITY];
+    hashAndLengths = new long[INITIAL_CAPACITY];
     counts = new long[INITIAL_CAPACITY];
   }
 
-  /** The same once more. */
   FrequentPart copy() {
     FrequentPart copy = new FrequentPart();
     copy.keys = keys.clone();
-    copy.marks = marks.clone();
+    copy.hashAndLengths = hashAndLengths.clone();
     copy.counts = counts.clone();
     copy.size = size;
     return copy;
@@ -57,56 +53,56 @@ final class FrequentPart {
     return size;
   }
 
-  /** What it takes, but for the keys themselves. */
+  /** The approximate heap size, excluding the keys. */
   long bytes() {
     return OBJECT_BYTES + (long) keys.length * SLOT_BYTES;
   }
 
-  /** The count of a key; 0 if it is not here. */
+  /** The count of a key; 0 if it is absent. */
   long count(ByteString key) {
-    return counts[placeOf(key, key.hashCode())];
+    return counts[indexOf(key, key.hashCode())];
   }
 
-  /** Adds to a key; says whether it is new here. */
+  /** Adds to a key's count, and returns whether the key is new. */
   boolean add(ByteString key, long delta) {
     int hash = key.hashCode();
-    int place = placeOf(key, hash);
-    if (keys[place] != null) {
-      counts[place] += delta;
+    int index = indexOf(key, hash);
+    if (keys[index] != null) {
+      counts[index] += delta;
       return false;
     }
-    put(place, key, (long) hash << Integer.SIZE | key.size(), delta);
+    put(index, key, (long) hash << Integer.SIZE | key.size(), delta);
     if (size > keys.length / 4 * 3) {
       rebuild(keys.length * 2, 0);
     }
     return true;
   }
 
-  /** Puts all counts into an array from a place on, and gives the place after them. */
+  /** Copies all counts into an array at {@code from}, and returns the next index. */
   int copyCounts(long[] into, int from) {
     int next = from;
-    for (int place = 0; place < keys.length; place++) {
-      if (keys[place] != null) {
-        into[next++] = counts[place];
+    for (int index = 0; index < keys.length; index++) {
+      if (keys[index] != null) {
+        into[next++] = counts[index];
       }
     }
     return next;
   }
 
   /**
-   * Takes an amount off every count and drops the keys of which nothing is left.
+   * Subtracts an amount from every count, and evicts the keys with nothing left.
    *
-   * @return how many bytes the dropped keys had
+   * @return the total length of the evicted keys
    */
   long purge(long amount) {
     int kept = 0;
     long droppedBytes = 0;
-    for (int place = 0; place < keys.length; place++) {
-      if (counts[place] > amount) {
+    for (int index = 0; index < keys.length; index++) {
+      if (counts[index] > amount) {
         kept++;
       } else {
-        // The mark of a free place is 0.
-        droppedBytes += (int) marks[place];
+        // A free entry has the length 0.
+        droppedBytes += (int) hashAndLengths[index];
       }
     }
     int capacity = INITIAL_CAPACITY;
@@ -117,62 +113,62 @@ final class FrequentPart {
     return droppedBytes;
   }
 
-  /** Gives all keys, in no order. */
+  /** Visits all keys, in any order. */
   void forEach(Visitor visitor) {
-    for (int place = 0; place < keys.length; place++) {
-      ByteString key = keys[place];
+    for (int index = 0; index < keys.length; index++) {
+      ByteString key = keys[index];
       if (key != null) {
-        visitor.visit(key, counts[place]);
+        visitor.visit(key, counts[index]);
       }
     }
   }
 
   private void rebuild(int capacity, long amount) {
     @Nullable ByteString[] oldKeys = keys;
-    long[] oldMarks = marks;
+    long[] oldHashAndLengths = hashAndLengths;
     long[] oldCounts = counts;
     keys = new @Nullable ByteString[capacity];
-    marks = new long[capacity];
+    hashAndLengths = new long[capacity];
     counts = new long[capacity];
     size = 0;
-    for (int place = 0; place < oldKeys.length; place++) {
-      ByteString key = oldKeys[place];
-      if (key != null && oldCounts[place] > amount) {
-        int free = first((int) (oldMarks[place] >>> Integer.SIZE));
+    for (int index = 0; index < oldKeys.length; index++) {
+      ByteString key = oldKeys[index];
+      if (key != null && oldCounts[index] > amount) {
+        int free = homeIndex((int) (oldHashAndLengths[index] >>> Integer.SIZE));
         while (keys[free] != null) {
           free = free + 1 & capacity - 1;
         }
-        put(free, key, oldMarks[place], oldCounts[place] - amount);
+        put(free, key, oldHashAndLengths[index], oldCounts[index] - amount);
       }
     }
   }
 
-  private void put(int place, ByteString key, long mark, long count) {
-    keys[place] = key;
-    marks[place] = mark;
-    counts[place] = count;
+  private void put(int index, ByteString key, long hashAndLength, long count) {
+    keys[index] = key;
+    hashAndLengths[index] = hashAndLength;
+    counts[index] = count;
     size++;
   }
 
-  /** The place of a key, or the free one where it would be. */
-  private int placeOf(ByteString key, int hash) {
+  /** The index of a key, or of the free entry where it would go. */
+  private int indexOf(ByteString key, int hash) {
     int mask = keys.length - 1;
-    int place = first(hash);
-    for (ByteString held = keys[place]; held != null; held = keys[place]) {
-      if ((int) (marks[place] >>> Integer.SIZE) == hash && held.equals(key)) {
+    int index = homeIndex(hash);
+    for (ByteString stored = keys[index]; stored != null; stored = keys[index]) {
+      if ((int) (hashAndLengths[index] >>> Integer.SIZE) == hash && stored.equals(key)) {
         break;
       }
-      place = place + 1 & mask;
+      index = index + 1 & mask;
     }
-    return place;
+    return index;
   }
 
-  private int first(int hash) {
+  private int homeIndex(int hash) {
     // The top bits are the same for all keys of a part.
     return spread(hash) >>> Byte.SIZE & keys.length - 1;
   }
 
-  /** Spreads a hash so that its top bits can choose a part. */
+  /** Spreads a hash so that its top bits can select a part. */
   static int spread(int hash) {
     return hash * 0x9E3779B9;
   }

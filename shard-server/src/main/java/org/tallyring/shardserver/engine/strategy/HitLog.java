@@ -1,19 +1,18 @@
 package org.tallyring.shardserver.engine.strategy;
 
 /**
- * Every hit of every key in a horizon, to the millisecond. What lies before the horizon is dropped
- * as later hits come: those of a key when it is hit again, those of idle keys by a sweep that
- * visits a few keys with each hit, so that no single increment pays for all.
+ * Stores every hit of every key slot within a horizon, at millisecond resolution. Older hits are
+ * pruned incrementally, so that no increment pays for all: a hit prunes its own key, and advances a
+ * sweep over a few other keys.
  *
- * <p>The horizon is measured back from the highest event time seen and never from a clock. Hits are
- * kept {@value #SLACK_MILLIS} ms longer than that, because an event may be ahead of the clock by as
- * much, and a span that ends now must still be whole.
+ * <p>The horizon is measured back from the highest event time seen, never from a clock. Hits are
+ * retained {@value #SLACK_MILLIS} ms longer, because an event may be that far ahead of the clock,
+ * and a span that ends now must still be complete.
  *
- * <p>Keys are slots here. The sweep's place is part of the state.
+ * <p>The sweep's position is stored in snapshots.
  */
 public final class HitLog {
 
-  /** The longest horizon. */
   public static final long MAX_HORIZON_MILLIS = 3_600_000;
 
   /** How far an event may be ahead of the clock. */
@@ -34,22 +33,20 @@ public final class HitLog {
   /** A power of two above every slot so far. */
   private int sweepLength = MIN_SWEEP_LENGTH;
 
-  /** Takes sums by slot. */
+  /** Receives non-zero sums by slot. */
   @FunctionalInterface
   public interface SumConsumer {
-    /** Takes one sum, never 0. */
     void accept(int slot, long sum);
   }
 
-  /** Takes hits. */
+  /** Receives hits. */
   @FunctionalInterface
   public interface HitConsumer {
-    /** Takes one hit. */
     void accept(int slot, long timeMillis, long delta);
   }
 
   /**
-   * An empty log.
+   * Creates an empty log.
    *
    * @param horizonMillis 1 to {@value #MAX_HORIZON_MILLIS}
    */
@@ -61,29 +58,28 @@ public final class HitLog {
     this.horizonMillis = horizonMillis;
   }
 
-  /** How far back hits are kept. */
   public long horizonMillis() {
     return horizonMillis;
   }
 
-  /** The highest event time seen; the least number if there is none. */
+  /** The highest event time seen; {@link Long#MIN_VALUE} before the first hit. */
   public long highestMillis() {
     return highestMillis;
   }
 
-  /** Hits from this time on are all here; the least number while there are none. */
+  /** The time from which all hits are retained; {@link Long#MIN_VALUE} before the first hit. */
   public long floorMillis() {
     return highestMillis == Long.MIN_VALUE
         ? Long.MIN_VALUE
         : highestMillis - horizonMillis - SLACK_MILLIS;
   }
 
-  /** How many hits are held; hits of a key in the same millisecond are one. */
+  /** The number of stored entries. A key's hits in the same millisecond share one. */
   public long entries() {
     return entries;
   }
 
-  /** How many were dropped, ever. */
+  /** The total number of pruned entries. */
   public long pruned() {
     return pruned;
   }
@@ -93,17 +89,17 @@ public final class HitLog {
     return sweepSlot;
   }
 
-  /** After how many slots the sweep begins again. */
+  /** The number of slots after which the sweep wraps around. */
   public int sweepLength() {
     return sweepLength;
   }
 
-  /** What the structures take, about. */
+  /** The approximate heap size. */
   public long bytes() {
     return runs.bytes() + runBytes;
   }
 
-  /** Adds a hit; one before the horizon counts as dropped. */
+  /** Adds a hit. One before {@link #floorMillis} counts as pruned. */
   public void add(int slot, long timeMillis, long delta) {
     highestMillis = Math.max(highestMillis, timeMillis);
     if (timeMillis < floorMillis()) {
@@ -118,7 +114,6 @@ public final class HitLog {
     }
   }
 
-  /** Removes the hits of a slot. */
   public void remove(int slot) {
     HitRun run = runs.get(slot);
     if (run != null) {
@@ -128,13 +123,13 @@ public final class HitLog {
     }
   }
 
-  /** The sum of a slot's hits in {@code [startMillis, endMillis)}, of those held. */
+  /** The sum of a slot's retained hits in {@code [startMillis, endMillis)}. */
   public long sum(int slot, long startMillis, long endMillis) {
     HitRun run = runs.get(slot);
     return run == null ? 0 : run.sum(startMillis, endMillis);
   }
 
-  /** The sums of all slots in {@code [startMillis, endMillis)}, by slot. */
+  /** Visits each slot's non-zero sum over {@code [startMillis, endMillis)}, in slot order. */
   public void forEachSum(long startMillis, long endMillis, SumConsumer consumer) {
     runs.forEach(
         (slot, run) -> {
@@ -145,14 +140,14 @@ public final class HitLog {
         });
   }
 
-  /** All hits held, by slot and time. */
+  /** Visits all retained hits, ordered by slot and time. */
   public void forEachHit(HitConsumer consumer) {
     runs.forEach(
         (slot, run) ->
             run.forEach((timeMillis, delta) -> consumer.accept(slot, timeMillis, delta)));
   }
 
-  /** A view of the log as it is, which stays the same, also on another thread. */
+  /** A view that later changes do not affect. Any thread may read it. */
   public HitLog frozen() {
     HitLog view = new HitLog(horizonMillis);
     view.runs = runs.frozen();
@@ -165,7 +160,7 @@ public final class HitLog {
     return view;
   }
 
-  /** Sets what a snapshot says, before its hits. */
+  /** Restores the log's counters from a snapshot, before its hits. */
   public void restore(
       long restoredHighestMillis,
       long restoredPruned,
@@ -177,18 +172,18 @@ public final class HitLog {
     sweepLength = restoredSweepLength;
   }
 
-  /** Puts back one hit of a snapshot. */
+  /** Restores one hit from a snapshot, without pruning. */
   public void restoreHit(int slot, long timeMillis, long delta) {
     put(slot, timeMillis, delta);
   }
 
-  /** Takes in what another log, of other keys, says of itself as a whole. */
+  /** Merges the highest event time and the pruned count of a log of other keys. */
   public void merge(long otherHighestMillis, long otherPruned) {
     highestMillis = Math.max(highestMillis, otherHighestMillis);
     pruned += otherPruned;
   }
 
-  /** Takes one hit of the other log; one before the horizon counts as dropped. */
+  /** Merges one hit of that log. One before {@link #floorMillis} counts as pruned. */
   public void mergeHit(int slot, long timeMillis, long delta) {
     if (timeMillis < floorMillis()) {
       pruned++;
@@ -201,8 +196,8 @@ public final class HitLog {
     if (slot >= sweepLength) {
       sweepLength = powerOfTwoAbove(slot);
     }
-    HitRun held = runs.get(slot);
-    runBytes -= held == null ? 0 : held.bytes();
+    HitRun existing = runs.get(slot);
+    runBytes -= existing == null ? 0 : existing.bytes();
     HitRun run = runs.forWriting(slot, HitRun::new);
     if (run.add(timeMillis, delta)) {
       entries++;
@@ -211,8 +206,8 @@ public final class HitLog {
   }
 
   private void prune(int slot) {
-    HitRun held = runs.get(slot);
-    if (held == null || !held.hasBefore(floorMillis())) {
+    HitRun existing = runs.get(slot);
+    if (existing == null || !existing.hasBefore(floorMillis())) {
       return;
     }
     HitRun run = runs.forWriting(slot, HitRun::new);

@@ -3,30 +3,29 @@ package org.tallyring.shardserver.engine.strategy;
 import java.util.Arrays;
 
 /**
- * The hits of one key in the order of time, each with the sum of all up to it, so that the sum of
- * any period is one subtraction between two binary searches. Hits of the same millisecond are one.
+ * The hits of one key in time order, with prefix sums, so that the sum of any period takes two
+ * binary searches and a subtraction. Hits in the same millisecond share an entry.
  *
- * <p>A hit in the order of time is appended; a late one moves those after it in its block. Hits lie
- * in blocks of at most {@value #BLOCK_HITS}, each with sums of its own and the sum of all blocks
- * before it, because a key can have one in each of four million milliseconds: no single hit pays
- * for all, and a run and its {@link #copy} share what none of them has changed. Sums may wrap
- * around: their differences are right all the same.
+ * <p>A key can have 4 million entries, so they are split into blocks of at most {@value
+ * #BLOCK_HITS}. Each block has its own prefix sums and the total of all earlier blocks. An in-order
+ * hit is appended, a late one shifts entries only within its block, and a {@link #copy} shares the
+ * unchanged blocks. Prefix sums may overflow; their differences are still correct.
  */
 final class HitRun {
 
   private static final int BLOCK_HITS = 512;
   private static final int MIN_CAPACITY = 2;
 
-  /** How much room a block behind a full one has at first. */
+  /** The initial capacity of a block that follows a full one. */
   private static final int NEXT_CAPACITY = 32;
 
-  /** What an object of a run, or of a block, and its two arrays take besides their elements. */
+  /** The heap overhead of a run or block and its two arrays, excluding their elements. */
   private static final int OBJECT_BYTES = 32 + 2 * 16;
 
-  /** Some of the hits, without gaps. */
+  /** Consecutive hits and their prefix sums. */
   private static final class Block {
 
-    /** Of which run it is; one of another generation must not change it. */
+    /** Only a run of the same generation may mutate the block. */
     private final int generation;
 
     private final long[] times;
@@ -43,26 +42,25 @@ final class HitRun {
       return times[size - 1];
     }
 
-    long sumBefore(int place) {
-      return place == 0 ? 0 : sums[place - 1];
+    long sumBefore(int offset) {
+      return offset == 0 ? 0 : sums[offset - 1];
     }
   }
 
-  /** Rises with each copy, of which only the last may be changed. */
+  /** Incremented by each copy. Only the newest copy may be mutated. */
   private final int generation;
 
-  // The blocks are [0, count); only if it is the only one, the first may be empty.
+  // The blocks are [0, count). The first may be empty only if it is the only one.
   private Block[] blocks;
   private long[] sumsBefore;
   private int count = 1;
 
-  /** The first hit held, in the first block. */
+  /** The offset of the first retained hit in the first block. */
   private int from;
 
-  /** How many hits all blocks have room for. */
+  /** The total capacity of all blocks. */
   private int capacity = MIN_CAPACITY;
 
-  /** No hit. */
   HitRun() {
     generation = 0;
     blocks = new Block[] {new Block(0, MIN_CAPACITY)};
@@ -78,7 +76,7 @@ final class HitRun {
     capacity = other.capacity;
   }
 
-  /** A copy, to be changed in place of this one, which must stay as it is from now on. */
+  /** A copy to mutate instead of this run, which must not change afterwards. */
   HitRun copy() {
     return new HitRun(this);
   }
@@ -87,7 +85,7 @@ final class HitRun {
     return from == blocks[0].size;
   }
 
-  /** What the structures take. */
+  /** The approximate heap size. */
   long bytes() {
     return OBJECT_BYTES
         + (long) blocks.length * (Integer.BYTES + Long.BYTES)
@@ -95,26 +93,26 @@ final class HitRun {
         + (long) capacity * (Long.BYTES + Long.BYTES);
   }
 
-  /** Adds a hit; returns whether there is one more of them. */
+  /** Adds a hit, and returns whether it created an entry. */
   boolean add(long timeMillis, long delta) {
     int index = blockOf(timeMillis);
-    int place = firstFrom(index, timeMillis);
-    boolean isNew = place == blocks[index].size || blocks[index].times[place] != timeMillis;
+    int offset = firstFrom(index, timeMillis);
+    boolean isNew = offset == blocks[index].size || blocks[index].times[offset] != timeMillis;
     if (isNew) {
       makeRoom(index, timeMillis);
-      // Where it belongs can have moved.
+      // Making room may have split or appended a block.
       index = blockOf(timeMillis);
     }
     Block block = forWriting(index);
-    place = firstFrom(index, timeMillis);
+    offset = firstFrom(index, timeMillis);
     if (isNew) {
-      System.arraycopy(block.times, place, block.times, place + 1, block.size - place);
-      System.arraycopy(block.sums, place, block.sums, place + 1, block.size - place);
-      block.times[place] = timeMillis;
-      block.sums[place] = block.sumBefore(place);
+      System.arraycopy(block.times, offset, block.times, offset + 1, block.size - offset);
+      System.arraycopy(block.sums, offset, block.sums, offset + 1, block.size - offset);
+      block.times[offset] = timeMillis;
+      block.sums[offset] = block.sumBefore(offset);
       block.size++;
     }
-    for (int i = place; i < block.size; i++) {
+    for (int i = offset; i < block.size; i++) {
       block.sums[i] += delta;
     }
     for (int i = index + 1; i < count; i++) {
@@ -138,7 +136,7 @@ final class HitRun {
     return !isEmpty() && blocks[0].times[from] < floorMillis;
   }
 
-  /** Drops the hits before a time; returns how many. */
+  /** Drops the hits before a time, and returns their number. */
   int prune(long floorMillis) {
     int dropped = 0;
     int whole = 0;
@@ -157,23 +155,22 @@ final class HitRun {
     int first = firstFrom(0, floorMillis);
     dropped += first - from;
     from = first;
-    int held = blocks[0].size - from;
-    int room = blocks[0].times.length;
-    // A quarter full at most: half the room, at least, is given back.
-    if (room > 4 * MIN_CAPACITY && held <= room / 4) {
-      replace(0, Math.max(MIN_CAPACITY, 2 * held));
+    int retained = blocks[0].size - from;
+    int blockCapacity = blocks[0].times.length;
+    // Shrinks a block that is at most 25% full, which frees at least half of it.
+    if (blockCapacity > 4 * MIN_CAPACITY && retained <= blockCapacity / 4) {
+      replace(0, Math.max(MIN_CAPACITY, 2 * retained));
     }
     return dropped;
   }
 
-  /** Takes hits of one key. */
+  /** Receives the hits of one key. */
   @FunctionalInterface
   interface Consumer {
-    /** Takes one hit. */
     void accept(long timeMillis, long delta);
   }
 
-  /** All hits held, by time. */
+  /** Visits all retained hits in time order. */
   void forEach(Consumer consumer) {
     for (int index = 0; index < count; index++) {
       Block block = blocks[index];
@@ -183,11 +180,11 @@ final class HitRun {
     }
   }
 
-  /** The block that holds a time, if any does: the last one that does not begin after it. */
+  /** The last block that starts at or before a time, or the first block if none does. */
   private int blockOf(long timeMillis) {
     int low = 0;
     int high = count - 1;
-    // Most hits are newer than all before.
+    // Fast path: most hits arrive in order.
     if (high > 0 && blocks[high].times[0] <= timeMillis) {
       return high;
     }
@@ -202,7 +199,7 @@ final class HitRun {
     return low;
   }
 
-  /** The first place of a block with a hit at or after a time, or its end. */
+  /** The offset of a block's first hit at or after a time, or the block's size. */
   private int firstFrom(int index, long timeMillis) {
     Block block = blocks[index];
     int first = index == 0 ? from : 0;
@@ -213,18 +210,18 @@ final class HitRun {
     return found >= 0 ? found : -found - 1;
   }
 
-  /** Makes room for one more hit where a time belongs, which can be in another block then. */
+  /** Makes room for a hit at a time, which may then belong to a different block. */
   private void makeRoom(int index, long timeMillis) {
     Block block = blocks[index];
     if (block.size < block.times.length) {
       return;
     }
-    int held = block.size - (index == 0 ? from : 0);
-    if (held < BLOCK_HITS) {
-      replace(index, Math.max(MIN_CAPACITY, Math.min(BLOCK_HITS, 2 * held)));
+    int retained = block.size - (index == 0 ? from : 0);
+    if (retained < BLOCK_HITS) {
+      replace(index, Math.max(MIN_CAPACITY, Math.min(BLOCK_HITS, 2 * retained)));
     } else if (index == count - 1 && block.lastMillis() < timeMillis) {
       insert(count, new Block(generation, NEXT_CAPACITY), BLOCK_HITS);
-      // An empty block has no beginning: this is its first hit's.
+      // blockOf reads the first time of a block, so set it while the block is still empty.
       blocks[count - 1].times[0] = timeMillis;
     } else {
       split(index);
@@ -244,7 +241,7 @@ final class HitRun {
     whole.size = half;
   }
 
-  /** Puts in a block behind the first {@code hits} of the block before it. */
+  /** Inserts a block after the first {@code hits} hits of the preceding block. */
   private void insert(int index, Block block, int hits) {
     if (count == blocks.length) {
       blocks = Arrays.copyOf(blocks, count * 2);
@@ -263,13 +260,13 @@ final class HitRun {
     return block.generation == generation ? block : replace(index, block.times.length);
   }
 
-  /** Replaces a block by one of this run alone, with what is held of it. */
-  private Block replace(int index, int room) {
+  /** Replaces a block with an unshared copy of its retained hits. */
+  private Block replace(int index, int blockCapacity) {
     Block old = blocks[index];
     int first = index == 0 ? from : 0;
     long dropped = old.sumBefore(first);
-    Block block = new Block(generation, room);
-    capacity += room - old.times.length;
+    Block block = new Block(generation, blockCapacity);
+    capacity += blockCapacity - old.times.length;
     block.size = old.size - first;
     System.arraycopy(old.times, first, block.times, 0, block.size);
     for (int i = 0; i < block.size; i++) {

@@ -3,37 +3,35 @@ package org.tallyring.shardserver.engine.strategy;
 /**
  * The arithmetic of Morris's approximate counter (R. Morris: Counting Large Numbers of Events in
  * Small Registers, CACM 21(10), 1978; analysed by P. Flajolet: Approximate Counting: A Detailed
- * Analysis, BIT 25, 1985). A counter holds an exponent {@code c}, which stands for the count {@code
- * (base^c - 1) / (base - 1)}, and an increment of 1 raises it with probability {@code base^-c}, so
- * that the expected count is the true one.
+ * Analysis, BIT 25, 1985). A counter holds an exponent {@code c}, which represents the count {@code
+ * (base^c - 1) / (base - 1)}. An increment of 1 raises it with probability {@code base^-c}, so the
+ * estimate is unbiased.
  *
- * <p>The relative standard error of a large count is {@code sqrt((base - 1) / 2)}, whatever the
- * count; smaller counts are nearer to the truth. Adding {@code n} at once goes to the exponent
- * below the exact sum and flips one coin for the rest: as free of bias, and with less error, than
- * {@code n} single steps.
+ * <p>The relative standard error is {@code sqrt((base - 1) / 2)} for large counts, and lower for
+ * small ones. Adding {@code n} at once rounds the sum to an adjacent exponent with one coin flip,
+ * which is also unbiased and has less error than {@code n} single steps.
  *
- * <p>An exponent has two bytes. That is why the base has a floor: at {@value #MIN_BASE} the largest
- * count is 10^12. StrictMath and not Math, because two machines must compute the same bits.
+ * <p>Exponents have 2 bytes, hence the minimum base: at {@value #MIN_BASE} the largest count is
+ * 10^12. The class uses StrictMath, because all machines must compute the same bits.
  */
 public final class MorrisScale {
 
-  /** The base when none is given: an error of 1.4 %, counts up to 6 * 10^14. */
+  /** Gives a standard error of 1.4%, and counts up to 6 * 10^14. */
   public static final double DEFAULT_BASE = 1.0004;
 
-  /** The least base. */
   public static final double MIN_BASE = 1.0003;
 
-  /** The largest base; 2 is the textbook's. */
+  /** The textbook counter has base 2. */
   public static final double MAX_BASE = 16;
 
-  /** The largest exponent; a counter stays there. */
+  /** Counters saturate at this exponent. */
   public static final int MAX_EXPONENT = Character.MAX_VALUE;
 
   private final double base;
   private final double logOfBase;
 
   /**
-   * A scale.
+   * Creates a scale.
    *
    * @param base {@value #MIN_BASE} to {@value #MAX_BASE}
    */
@@ -46,7 +44,6 @@ public final class MorrisScale {
     this.logOfBase = StrictMath.log(base);
   }
 
-  /** The base. */
   public double base() {
     return base;
   }
@@ -56,7 +53,7 @@ public final class MorrisScale {
     return StrictMath.sqrt((base - 1) / 2);
   }
 
-  /** The count that an exponent stands for, rounded; at most the largest 64-bit number. */
+  /** The rounded count that an exponent represents, saturating at {@link Long#MAX_VALUE}. */
   public long count(int exponent) {
     return Math.round(value(exponent));
   }
@@ -64,9 +61,8 @@ public final class MorrisScale {
   /**
    * The exponent after an increment.
    *
-   * @param exponent the one before
-   * @param delta how much is added; a negative one takes away, down to 0 at most
-   * @param coin a number in {@code [0, 1)}
+   * @param delta may be negative; the count stops at 0
+   * @param coin a uniform random number in {@code [0, 1)}
    */
   public char add(char exponent, long delta, double coin) {
     if (delta == 1) {
@@ -76,7 +72,7 @@ public final class MorrisScale {
     return exponentOf(value(exponent) + delta, coin);
   }
 
-  /** An exponent whose count is, over all coins, the one given on average. */
+  /** Rounds a count to an adjacent exponent, without bias over {@code coin}. */
   private char exponentOf(double count, double coin) {
     if (!(count > 0)) {
       return 0;

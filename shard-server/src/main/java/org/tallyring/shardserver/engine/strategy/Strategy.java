@@ -6,26 +6,25 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.topology.window.BucketWidth;
 
 /**
- * How a metric counts, with its parameters. The one place that knows their bounds and what is taken
- * where a definition leaves one out.
+ * A metric's counting strategy and its parameters. Applies the defaults and validates the bounds.
  */
 public sealed interface Strategy {
 
   /**
-   * Exact counts in buckets; also what a definition without a strategy means.
+   * Exact counts in buckets; the default strategy.
    *
-   * @param bucket how long the finest are
+   * @param bucket the base resolution
    */
   record FixedWindow(BucketWidth bucket) implements Strategy {
 
-    /** In minutes. */
+    /** Uses a base resolution of one minute. */
     public FixedWindow() {
       this(BucketWidth.MINUTE);
     }
   }
 
   /**
-   * Every hit's millisecond over a horizon, and exact totals.
+   * Hits at millisecond resolution within a horizon, and exact all-time totals.
    *
    * @param horizonMillis 1 to {@value HitLog#MAX_HORIZON_MILLIS}
    */
@@ -47,14 +46,14 @@ public sealed interface Strategy {
   record HeavyHitters(int mapSize) implements Strategy {}
 
   /**
-   * The numbers of different users, in buckets.
+   * Estimated numbers of distinct users, in buckets.
    *
    * @param log2Registers {@value UserSketch#MIN_LOG2_REGISTERS} to {@value
    *     UserSketch#MAX_LOG2_REGISTERS}
    */
   record Distinct(int log2Registers) implements Strategy {}
 
-  /** The strategy of a definition without {@link #violation}. */
+  /** The strategy of a definition that has no {@link #violation}. */
   static Strategy of(MetricDefinition metric) {
     return switch (metric.getStrategyCase()) {
       case FIXED_WINDOW, STRATEGY_NOT_SET -> new FixedWindow(Namespaces.bucketWidth(metric));
@@ -77,26 +76,29 @@ public sealed interface Strategy {
     };
   }
 
-  /** What is wrong with a definition's strategy, {@code name: value (expected: rule)}, or null. */
+  /**
+   * Validates a definition's strategy; returns {@code name: value (expected: rule)}, or null if
+   * valid.
+   */
   static @Nullable String violation(MetricDefinition metric) {
     if (metric.getFixedWindow().hasBucketMillis()) {
       long bucket = metric.getFixedWindow().getBucketMillis();
       return BucketWidth.isChoice(bucket)
           ? null
-          : bad("fixed_window.bucket_millis", bucket, BucketWidth.RULE);
+          : invalid("fixed_window.bucket_millis", bucket, BucketWidth.RULE);
     }
     Strategy strategy = of(metric);
     if (strategy instanceof SlidingWindow sliding) {
       long horizon = sliding.horizonMillis;
       return horizon >= 1 && horizon <= HitLog.MAX_HORIZON_MILLIS
           ? null
-          : bad("sliding_window.horizon_millis", horizon, "1.." + HitLog.MAX_HORIZON_MILLIS);
+          : invalid("sliding_window.horizon_millis", horizon, "1.." + HitLog.MAX_HORIZON_MILLIS);
     }
     if (strategy instanceof Morris morris) {
-      // Written so that what is not a number is refused, too.
+      // This form also rejects NaN.
       return morris.base >= MorrisScale.MIN_BASE && morris.base <= MorrisScale.MAX_BASE
           ? null
-          : bad("morris.base", morris.base, MorrisScale.MIN_BASE + ".." + MorrisScale.MAX_BASE);
+          : invalid("morris.base", morris.base, MorrisScale.MIN_BASE + ".." + MorrisScale.MAX_BASE);
     }
     if (strategy instanceof HeavyHitters hitters) {
       int size = hitters.mapSize;
@@ -104,7 +106,7 @@ public sealed interface Strategy {
               && size >= FrequentKeys.MIN_MAP_SIZE
               && size <= FrequentKeys.MAX_MAP_SIZE
           ? null
-          : bad(
+          : invalid(
               "heavy_hitters.max_map_size",
               Integer.toUnsignedString(size),
               "a power of two, " + FrequentKeys.MIN_MAP_SIZE + ".." + FrequentKeys.MAX_MAP_SIZE);
@@ -113,7 +115,7 @@ public sealed interface Strategy {
       int log2 = distinct.log2Registers;
       return log2 >= UserSketch.MIN_LOG2_REGISTERS && log2 <= UserSketch.MAX_LOG2_REGISTERS
           ? null
-          : bad(
+          : invalid(
               "distinct.log2_registers",
               Integer.toUnsignedString(log2),
               UserSketch.MIN_LOG2_REGISTERS + ".." + UserSketch.MAX_LOG2_REGISTERS);
@@ -121,11 +123,11 @@ public sealed interface Strategy {
     return null;
   }
 
-  private static String bad(String field, Object value, String rule) {
+  private static String invalid(String field, Object value, String rule) {
     return field + ": " + value + " (expected: " + rule + ")";
   }
 
-  /** Its name, as the command writes it. */
+  /** The name that the command line uses. */
   default String name() {
     if (this instanceof SlidingWindow) {
       return "sliding_window";
@@ -137,7 +139,7 @@ public sealed interface Strategy {
     return this instanceof Distinct ? "distinct" : "fixed_window";
   }
 
-  /** How long the finest buckets are that it can be asked for. */
+  /** The finest resolution that queries can use. */
   default BucketWidth bucketWidth() {
     if (this instanceof SlidingWindow) {
       return BucketWidth.MILLISECOND;
@@ -145,12 +147,12 @@ public sealed interface Strategy {
     return this instanceof FixedWindow fixed ? fixed.bucket : BucketWidth.MINUTE;
   }
 
-  /** Whether an increment is refused unless its delta is positive. */
+  /** Whether increments without a positive delta are rejected. */
   default boolean needsPositiveDeltas() {
     return this instanceof Morris || this instanceof HeavyHitters || this instanceof Distinct;
   }
 
-  /** Whether an increment is refused unless it has a user. */
+  /** Whether increments without a user are rejected. */
   default boolean needsUser() {
     return this instanceof Distinct;
   }

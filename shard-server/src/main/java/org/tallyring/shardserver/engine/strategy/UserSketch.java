@@ -9,33 +9,31 @@ import org.apache.datasketches.memory.Memory;
 import org.tallyring.query.scan.Users;
 
 /**
- * How many different users there were, about: HyperLogLog (P. Flajolet et al.: HyperLogLog: the
- * analysis of a near-optimal cardinality estimation algorithm, 2007) as DataSketches has it, which
- * begins exact, as a list of hashes, and turns into registers when these take less memory.
+ * Estimates the number of distinct users with DataSketches' HyperLogLog (P. Flajolet et al.:
+ * HyperLogLog: the analysis of a near-optimal cardinality estimation algorithm, 2007). It starts as
+ * an exact list of hashes, and switches to registers when those take less memory.
  *
- * <p>Registers have 8 bits: the type with the simplest state. Its stored form is the layout in
- * memory, bit by bit, so that replay goes on from it as if there had been no snapshot.
+ * <p>Registers have 8 bits, the type with the simplest state. Its serialized form is bit-identical
+ * to its memory layout, so a replay from a snapshot reaches the same state as one without.
  */
 public final class UserSketch implements Users {
 
-  /** The logarithm of the number of registers when none is given: an error of 1.6 %. */
+  /** Gives a standard error of 1.6%. */
   public static final int DEFAULT_LOG2_REGISTERS = 12;
 
-  /** The least one. */
   public static final int MIN_LOG2_REGISTERS = 4;
 
-  /** The largest one: registers of 64 KiB a key and bucket. */
+  /** Takes 64 KiB of registers per key and bucket. */
   public static final int MAX_LOG2_REGISTERS = 16;
 
-  /** What the objects take besides their arrays. */
+  /** The heap overhead of the objects, excluding their arrays. */
   private static final int OBJECT_BYTES = 120;
 
-  /** HyperLogLog's error is this by the square root of the number of registers. */
+  /** HyperLogLog's standard error is this divided by the square root of the number of registers. */
   private static final double ERROR_FACTOR = 1.04;
 
   private final HllSketch sketch;
 
-  /** Nobody yet. */
   public UserSketch(int log2Registers) {
     this(new HllSketch(log2Registers, TgtHllType.HLL_8));
   }
@@ -44,17 +42,16 @@ public final class UserSketch implements Users {
     this.sketch = sketch;
   }
 
-  /** A copy, which goes on as this one would. */
+  /** A copy that behaves identically under further updates. */
   public UserSketch copy() {
     return new UserSketch(sketch.copy());
   }
 
-  /** The relative standard error of large numbers, also of those of unions. */
+  /** The relative standard error of large estimates, including those of unions. */
   public static double standardError(int log2Registers) {
     return ERROR_FACTOR / StrictMath.sqrt(1 << log2Registers);
   }
 
-  /** Notes a user. */
   public void add(byte[] user) {
     sketch.update(user);
   }
@@ -69,7 +66,7 @@ public final class UserSketch implements Users {
     return Math.round(sketch.getEstimate());
   }
 
-  /** How many different users several sketches noted together, about. */
+  /** Estimates the distinct users in the union of several sketches. */
   public static long users(int log2Registers, List<UserSketch> sketches) {
     if (sketches.size() == 1) {
       return sketches.get(0).users();
@@ -80,20 +77,19 @@ public final class UserSketch implements Users {
     return Math.round(union.getCompositeEstimate());
   }
 
-  /** What the structures take, about. */
+  /** The approximate heap size. */
   public long bytes() {
     return (long) OBJECT_BYTES + sketch.getUpdatableSerializationBytes();
   }
 
-  /** The stored form. */
   public ByteString toBytes() {
     return ByteString.copyFrom(sketch.toUpdatableByteArray());
   }
 
   /**
-   * Reads a stored form.
+   * Reads the output of {@link #toBytes}.
    *
-   * @throws IllegalArgumentException if it is none
+   * @throws IllegalArgumentException if the bytes are not a sketch
    */
   public static UserSketch fromBytes(ByteString bytes) {
     try {

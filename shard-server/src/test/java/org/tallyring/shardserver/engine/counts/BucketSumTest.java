@@ -12,13 +12,13 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Three days in which minute {@code n} counted slot 0 {@code n + 1} times. */
+/** The fixture is three days in which minute {@code n} has the count {@code n + 1} in slot 0. */
 class BucketSumTest {
 
   private static final long MINUTE = 60_000;
   private static final int MINUTES = 3 * 1_440;
 
-  /** 2024-02-29T00:00:00Z, so that a month ends on the way. */
+  /** 2024-02-29T00:00:00Z, so that the three days cross a month boundary. */
   private static final long START = 1_709_164_800_000L;
 
   private final MetricBuckets buckets =
@@ -34,7 +34,7 @@ class BucketSumTest {
   }
 
   @Property(tries = 200)
-  void everySpanIsTheSumOfItsMinutes(
+  void everySpanEqualsTheSumOfItsMinutes(
       @ForAll @IntRange(min = 0, max = MINUTES - 1) int from,
       @ForAll @IntRange(min = 1, max = MINUTES + 100) int minutes) {
     Interval span =
@@ -54,13 +54,14 @@ class BucketSumTest {
   }
 
   @Test
-  void aDayTakesFewBuckets() {
+  void coversADayWithFewBuckets() {
     long end = START + 2 * 1_440 * MINUTE + 630 * MINUTE;
     Interval day = new Interval(WindowLevel.MINUTE, end - 1_440 * MINUTE, end);
 
     assertThat(buckets.covering(day)).hasSize(83);
     assertThat(BucketSum.of(buckets, day)).hasSizeLessThanOrEqualTo(83);
-    // Nothing was counted after the end of these: today and yesterday less ten hours and a half.
+    // This span ends after the last count, so it needs only the last day minus its first 30
+    // minutes.
     Interval last =
         new Interval(
             WindowLevel.MINUTE,

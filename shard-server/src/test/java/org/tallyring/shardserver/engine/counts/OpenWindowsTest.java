@@ -18,7 +18,7 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Whether counts lie side by side or not, every bucket holds what was added to it. */
+/** Checks that interleaving pages does not change any bucket's counts. */
 class OpenWindowsTest {
 
   private static final int SLOTS = 5_000;
@@ -31,7 +31,7 @@ class OpenWindowsTest {
   private final Map<Interval, long[]> expected = new HashMap<>();
   private final int[] slots = new int[ROWS];
   private final long[] deltas = new long[ROWS];
-  private int together;
+  private int interleavedAdds;
 
   OpenWindowsTest() {
     for (int slot = 0; slot < SLOTS; slot++) {
@@ -50,7 +50,7 @@ class OpenWindowsTest {
 
   private void add(Random random, long timeMillis, int bound) {
     for (int i = 0; i < ROWS; i++) {
-      // Some pages have few counts in a minute.
+      // Leaves some pages of a minute sparse.
       slots[i] = random.nextInt(random.nextInt(50) == 0 ? SLOTS : bound);
       deltas[i] = random.nextInt(4) == 0 ? random.nextInt(5) - 2 : 1;
       if (random.nextInt(5_000) == 0) {
@@ -69,7 +69,7 @@ class OpenWindowsTest {
     }
     if (windows.bind(cursor)) {
       windows.add(slots, deltas, 0, ROWS);
-      together++;
+      interleavedAdds++;
     } else {
       for (BucketCounts bucket : cursor) {
         if (bucket != null) {
@@ -80,24 +80,24 @@ class OpenWindowsTest {
   }
 
   @Property(tries = 150)
-  void everyBucketHoldsWhatWasAddedToIt(
+  void bucketsMatchAModelAcrossRolloverFreezingAndCompression(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = SLOTS) int bound) {
     Random random = new Random(seed);
     Map<ExactCounts, long[]> frozen = new IdentityHashMap<>();
     long now = Batches.NOON;
-    int most = bound;
+    int activeSlots = bound;
     for (int round = 0; round < 60; round++) {
       if (random.nextInt(12) == 0) {
         now += random.nextInt(90) * MINUTE;
-        most = random.nextBoolean() ? bound : 1 + random.nextInt(bound);
+        activeSlots = random.nextBoolean() ? bound : 1 + random.nextInt(bound);
       }
-      add(random, random.nextInt(8) == 0 ? now - random.nextInt(3) * MINUTE : now, most);
+      add(random, random.nextInt(8) == 0 ? now - random.nextInt(3) * MINUTE : now, activeSlots);
       Interval any =
           buckets.keySet().stream().skip(random.nextInt(buckets.size())).findFirst().orElseThrow();
       BucketCounts bucket = bucket(any);
       switch (random.nextInt(6)) {
         case 0 -> frozen.put(bucket.frozenCounts(), counts(any).clone());
-        case 1 -> bucket.seal(1 << random.nextInt(14));
+        case 1 -> bucket.compress(1 << random.nextInt(14));
         case 2 ->
             assertThat(bucket.ranking(keys, 10, RankingHeap.NO_FLOOR, RankingHeap.NO_FLOOR))
                 .isEqualTo(
@@ -116,7 +116,7 @@ class OpenWindowsTest {
   }
 
   @Test
-  void aPageThatIsNotWrittenAgainDoesNotKeepAnOldBucketOnTheHeap() {
+  void idlePageDoesNotPinAnOldBucket() {
     Random random = new Random(1);
     for (int i = 0; i < 20; i++) {
       add(random, Batches.NOON, SLOTS);
@@ -135,7 +135,7 @@ class OpenWindowsTest {
   }
 
   @Test
-  void aFrozenMinuteStaysWhenTheNextOneTakesOver() {
+  void frozenMinuteIsUnchangedByRollover() {
     Random random = new Random(1);
     for (int i = 0; i < 20; i++) {
       add(random, Batches.NOON, SLOTS);
@@ -152,18 +152,18 @@ class OpenWindowsTest {
   }
 
   @Test
-  void denseBucketsOfNowAreAddedToTogetherAndOthersAlone() {
+  void bindsDenseCurrentBucketsButNotOlderOnes() {
     Random random = new Random(1);
     for (int i = 0; i < 50; i++) {
       add(random, Batches.NOON, SLOTS);
     }
-    int before = together;
+    int before = interleavedAdds;
     assertThat(before).isPositive();
 
     add(random, Batches.NOON - MINUTE, SLOTS);
-    assertThat(together).isEqualTo(before);
+    assertThat(interleavedAdds).isEqualTo(before);
 
     add(random, Batches.NOON, SLOTS);
-    assertThat(together).isEqualTo(before + 1);
+    assertThat(interleavedAdds).isEqualTo(before + 1);
   }
 }

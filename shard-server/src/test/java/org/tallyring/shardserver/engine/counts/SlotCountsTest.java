@@ -19,7 +19,7 @@ import org.tallyring.topology.window.WindowLevel;
 
 class SlotCountsTest {
 
-  /** One claim for each form of counts; capacity is ample, so that nothing has to change form. */
+  /** The capacity is ample, so that the table never fills. */
   @Property(tries = 100)
   void sparseCountsAddUp(@ForAll long seed) {
     assertAddsUp(new SparseCounts(1024), seed);
@@ -31,18 +31,18 @@ class SlotCountsTest {
   }
 
   @Test
-  void sealedCountsHoldTheLargestAndHaveNoRoomForMore() {
+  void compressedCountsHoldExtremeValuesAndRejectAdditions() {
     PagedCounts counts = new PagedCounts();
     assertThat(CompressedCounts.of(counts).get(0)).isZero();
     counts.put(3, Long.MIN_VALUE);
     counts.put(Integer.MAX_VALUE >>> 8, Long.MAX_VALUE);
-    CompressedCounts sealed = CompressedCounts.of(counts);
+    CompressedCounts compressed = CompressedCounts.of(counts);
 
-    assertThat(sealed.get(3)).isEqualTo(Long.MIN_VALUE);
-    assertThat(sealed.get(4)).isZero();
-    assertThat(sealed.get(Integer.MAX_VALUE >>> 8)).isEqualTo(Long.MAX_VALUE);
-    assertThat(sealed.size()).isEqualTo(2);
-    assertThat(sealed.add(new int[] {3}, new long[] {1}, 0, 1)).isZero();
+    assertThat(compressed.get(3)).isEqualTo(Long.MIN_VALUE);
+    assertThat(compressed.get(4)).isZero();
+    assertThat(compressed.get(Integer.MAX_VALUE >>> 8)).isEqualTo(Long.MAX_VALUE);
+    assertThat(compressed.size()).isEqualTo(2);
+    assertThat(compressed.add(new int[] {3}, new long[] {1}, 0, 1)).isZero();
   }
 
   private static void assertAddsUp(ExactCounts counts, long seed) {
@@ -67,9 +67,9 @@ class SlotCountsTest {
     expected.forEach((slot, count) -> assertThat(counts.get(slot)).isEqualTo(count));
     assertThat(counts.get(bound)).isZero();
     expected.values().removeIf(count -> count == 0);
-    Map<Integer, Long> rising = new LinkedHashMap<>();
-    counts.forEachRising(rising::put);
-    assertThat(rising).containsExactlyEntriesOf(expected);
+    Map<Integer, Long> ascending = new LinkedHashMap<>();
+    counts.forEachRising(ascending::put);
+    assertThat(ascending).containsExactlyEntriesOf(expected);
     CountSum sum = new CountSum();
     counts.addTo(sum, 1);
     expected.forEach((slot, count) -> assertThat(sum.get(slot)).isEqualTo(count));
@@ -85,7 +85,7 @@ class SlotCountsTest {
   }
 
   @Property(tries = 100)
-  void aBucketKeepsItsCountsWhileItGrowsAndChangesForm(
+  void bucketKeepsItsCountsAcrossLayoutChanges(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 200_000) int slots) {
     Random random = new Random(seed);
     BucketCounts bucket = new BucketCounts(Interval.window(WindowLevel.ALL, 0));
@@ -100,7 +100,7 @@ class SlotCountsTest {
       }
       bucket.add(block, deltas, 0, 512);
       if (random.nextInt(8) == 0) {
-        bucket.seal(1 << random.nextInt(16));
+        bucket.compress(1 << random.nextInt(16));
       }
     }
     long[] actual = new long[slots];
@@ -109,7 +109,7 @@ class SlotCountsTest {
   }
 
   @Property(tries = 100)
-  void aFrozenViewStaysWhileTheBucketGoesOn(
+  void frozenViewIsUnchangedByLaterAdditions(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 50_000) int slots) {
     Random random = new Random(seed);
     BucketCounts bucket = new BucketCounts(Interval.window(WindowLevel.ALL, 0));
@@ -128,7 +128,7 @@ class SlotCountsTest {
         frozen.put(bucket.frozenCounts(), counts.clone());
       }
       if (random.nextInt(8) == 0) {
-        bucket.seal(1 << random.nextInt(16));
+        bucket.compress(1 << random.nextInt(16));
       }
     }
     frozen.put(bucket.frozenCounts(), counts);
@@ -141,7 +141,7 @@ class SlotCountsTest {
   }
 
   @Test
-  void aCountThatLeaves32BitsIsKept() {
+  void pageWidensWhenACountExceeds32Bits() {
     PagedCounts counts = new PagedCounts();
     int[] many = IntStream.range(0, 600).toArray();
     long[] ones = LongStream.generate(() -> 1).limit(600).toArray();

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
-/** The ranking that is kept up equals that of a scan, whatever happens to counts in between. */
+/** Checks that the incremental ranking equals a full scan under any changes of the counts. */
 class TopKCandidatesTest {
 
   private static final int SLOTS = 3_000;
@@ -28,7 +28,7 @@ class TopKCandidatesTest {
   }
 
   @Property(tries = 300)
-  void theBestEqualThoseOfAScan(
+  void topKEqualsAFullScan(
       @ForAll long seed,
       @ForAll @IntRange(min = 1, max = 20) int k,
       @ForAll @IntRange(min = 1, max = 4) int spread,
@@ -38,7 +38,7 @@ class TopKCandidatesTest {
     long[] deltas = new long[200];
     for (int round = 0; round < 40; round++) {
       for (int i = 0; i < slots.length; i++) {
-        // Low slots are hot, so that there are leaders; deltas of 1 make many counts equal.
+        // Low slots are hot, so that some keys lead; small deltas produce many ties.
         double uniform = random.nextDouble();
         slots[i] = (int) (SLOTS * Math.pow(uniform, spread));
         deltas[i] = 1 + random.nextInt(3);
@@ -51,10 +51,10 @@ class TopKCandidatesTest {
       }
       counts.add(slots, deltas, 0, slots.length);
       if (random.nextInt(3) > 0) {
-        int asked = random.nextInt(8) == 0 ? k + random.nextInt(3) : k;
+        int requested = random.nextInt(8) == 0 ? k + random.nextInt(3) : k;
         long floor = random.nextBoolean() ? counts.get(slots[0]) + random.nextInt(3) - 1 : NO_FLOOR;
-        assertThat(counts.best(keys, asked, floor, 7))
-            .isEqualTo(RankingHeap.rank(keys, counts, 7, asked, NO_FLOOR, floor));
+        assertThat(counts.best(keys, requested, floor, 7))
+            .isEqualTo(RankingHeap.rank(keys, counts, 7, requested, NO_FLOOR, floor));
       }
       if (random.nextInt(10) == 0) {
         assertThat(counts.frozen().get(slots[0])).isEqualTo(counts.get(slots[0]));
@@ -63,7 +63,7 @@ class TopKCandidatesTest {
   }
 
   @Test
-  void whoeverRisesFromNothingIsSeen() {
+  void ranksAKeyThatRisesFromZero() {
     for (int slot = 0; slot < 100; slot++) {
       counts.add(new int[] {slot}, new long[] {10 + slot}, 0, 1);
     }
@@ -75,7 +75,7 @@ class TopKCandidatesTest {
   }
 
   @Test
-  void whenTooManyLeadersFallTheNextOnesAreFound() {
+  void rescansWhenTooManyCandidatesFall() {
     for (int slot = 0; slot < 100; slot++) {
       counts.add(new int[] {slot}, new long[] {10 + slot}, 0, 1);
     }
@@ -88,11 +88,11 @@ class TopKCandidatesTest {
   }
 
   @Test
-  void whenAllOvertakeAllTheirKeysGoWithThem() {
+  void keysStayWithTheirCountsWhenAllRanksChange() {
     for (int round = 0; round < 4; round++) {
       for (int slot = 0; slot < 1_000; slot++) {
-        int place = round % 2 == 0 ? slot : 1_000 - slot;
-        counts.add(new int[] {slot}, new long[] {1_000_000 + 2L * place}, 0, 1);
+        int rank = round % 2 == 0 ? slot : 1_000 - slot;
+        counts.add(new int[] {slot}, new long[] {1_000_000 + 2L * rank}, 0, 1);
       }
 
       assertThat(counts.best(keys, 400, NO_FLOOR, 0))
@@ -101,16 +101,16 @@ class TopKCandidatesTest {
   }
 
   @Test
-  void whoRoseAndFellBackIsNotBeforeItsEqualsWhoNeverRose() {
+  void candidateThatFellBackDoesNotOutrankTiedKeys() {
     for (int slot = 0; slot < 100; slot++) {
       counts.add(new int[] {slot}, new long[] {5}, 0, 1);
     }
-    Ranking equals = counts.best(keys, 100, NO_FLOOR, 0);
+    Ranking tied = counts.best(keys, 100, NO_FLOOR, 0);
     counts.best(keys, 2, NO_FLOOR, 0);
-    add(equals.key(10), 1);
-    add(equals.key(10), -1);
-    for (int place = 0; place < 3; place++) {
-      add(equals.key(place), -4);
+    add(tied.key(10), 1);
+    add(tied.key(10), -1);
+    for (int rank = 0; rank < 3; rank++) {
+      add(tied.key(rank), -4);
     }
 
     assertThat(counts.best(keys, 2, NO_FLOOR, 0))
@@ -122,32 +122,31 @@ class TopKCandidatesTest {
   }
 
   @Test
-  void whatIsNeededMayFallByHalfWithoutAScan() {
+  void neededCountCanHalveWithoutARescan() {
     for (int slot = 0; slot < SLOTS; slot++) {
       counts.add(new int[] {slot}, new long[] {1 + slot}, 0, 1);
     }
     counts.best(keys, 1_000, 2_900, 0);
-    TopKCandidates leaders = Objects.requireNonNull(counts.leaders());
+    TopKCandidates candidates = Objects.requireNonNull(counts.candidates());
 
-    // There are more than a thousand of at least half of it: nobody scans for these.
+    // More than 1,000 counts reach even half of the needed count, so no scan is required.
     for (long needed : new long[] {2_900, 2_000, 1_450}) {
-      assertThat(leaders.best(counts, 1_000, needed, 0))
+      assertThat(candidates.best(counts, 1_000, needed, 0))
           .isEqualTo(RankingHeap.rank(keys, counts, 0, 1_000, NO_FLOOR, needed));
     }
   }
 
   @Test
-  void whatIsNeededMayFallALittleAndThenByHalfWithoutAScan() {
+  void neededCountCanDipAndThenHalveWithoutARescan() {
     for (int slot = 0; slot < SLOTS; slot++) {
       counts.add(new int[] {slot}, new long[] {1 + slot}, 0, 1);
     }
-    // All that reach it are fewer than are wanted, so that only the floor can say that they are
-    // all.
+    // Fewer than k counts reach the needed count, so only the floor can prove the result complete.
     counts.best(keys, 2_500, 2_990, 0);
-    TopKCandidates leaders = Objects.requireNonNull(counts.leaders());
+    TopKCandidates candidates = Objects.requireNonNull(counts.candidates());
 
     for (long needed : new long[] {2_990, 2_900, 1_450}) {
-      assertThat(leaders.best(counts, 2_500, needed, 0))
+      assertThat(candidates.best(counts, 2_500, needed, 0))
           .isEqualTo(RankingHeap.rank(keys, counts, 0, 2_500, NO_FLOOR, needed));
     }
   }

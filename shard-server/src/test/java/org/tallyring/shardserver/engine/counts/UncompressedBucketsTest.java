@@ -13,7 +13,7 @@ class UncompressedBucketsTest {
 
   private static final int SLOTS = 100_000;
 
-  private final UncompressedBuckets unsealed = new UncompressedBuckets();
+  private final UncompressedBuckets queue = new UncompressedBuckets();
   private final BucketCounts first = bucket(0);
   private final BucketCounts second = bucket(60_000);
 
@@ -23,24 +23,24 @@ class UncompressedBucketsTest {
     long[] ones = new long[SLOTS];
     Arrays.fill(ones, 1);
     bucket.add(IntStream.range(0, SLOTS).toArray(), ones, 0, SLOTS);
-    unsealed.addNew(bucket);
+    queue.addNew(bucket);
     return bucket;
   }
 
   @Test
-  void aBucketThatIsAddedToAgainAndAgainDoesNotKeepOthersUnsealed() {
+  void repeatedWritesToOneBucketDoNotBlockCompressionOfOthers() {
     long now = second.endMillis() + UncompressedBuckets.SEAL_AFTER_MILLIS;
     for (int i = 0; i < 20; i++) {
       first.addOne(i, 1);
-      unsealed.seal(now);
+      queue.compress(now);
     }
-    assertThat(second.isSealed()).isTrue();
-    assertThat(first.isSealed()).isFalse();
+    assertThat(second.isCompressed()).isTrue();
+    assertThat(first.isCompressed()).isFalse();
 
     for (int i = 0; i < 10; i++) {
-      unsealed.seal(now + UncompressedBuckets.SEAL_AFTER_MILLIS);
+      queue.compress(now + UncompressedBuckets.SEAL_AFTER_MILLIS);
     }
-    assertThat(first.isSealed()).isTrue();
+    assertThat(first.isCompressed()).isTrue();
     assertThat(first.get(0)).isEqualTo(2);
   }
 }

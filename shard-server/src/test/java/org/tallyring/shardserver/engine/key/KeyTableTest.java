@@ -30,7 +30,7 @@ class KeyTableTest {
   }
 
   @Test
-  void slotsFollowTheOrderOfArrivalAndStay() {
+  void assignsStableSlotsInArrivalOrder() {
     int keys = 20_000;
     for (int i = 0; i < keys; i++) {
       assertThat(add(key(i))).isEqualTo(i);
@@ -45,16 +45,16 @@ class KeyTableTest {
     assertThat(table.size()).isEqualTo(keys);
   }
 
-  /** Of every length up to the longest, so that keys end everywhere in pages and chunks. */
+  /** Lengths vary up to about 500 bytes, so that keys end at many offsets in pages and chunks. */
   private static byte[] key(int number) {
     return bytes("k".repeat(number % 500) + number);
   }
 
   @Test
-  void keysWhoseHashesLookTheSameInTheTableAreToldApart() {
-    byte[][] alike = keysOfOneTag();
-    byte[] first = alike[0];
-    byte[] second = alike[1];
+  void distinguishesKeysWithTheSameTag() {
+    byte[][] colliding = keysWithSameTag();
+    byte[] first = colliding[0];
+    byte[] second = colliding[1];
     Batches batch = Batches.batch();
     for (byte[] key : new byte[][] {first, second, first, second}) {
       batch.row(new String(key, StandardCharsets.UTF_8), 1);
@@ -69,15 +69,15 @@ class KeyTableTest {
     assertThat(table.slotOf(second)).isEqualTo(1);
   }
 
-  /** Two keys that share the 32 bits of hash that the table keeps: about eight pairs among 2^18. */
-  private static byte[][] keysOfOneTag() {
+  /** Two keys with the same 32-bit tag. There are about eight such pairs among 2^18 keys. */
+  private static byte[][] keysWithSameTag() {
     KeyHash hash = new KeyHash(NAMESPACE);
     Map<Integer, byte[]> byTag = new HashMap<>();
     for (int i = 0; i < 1 << 18; i++) {
       byte[] key = bytes("product-" + i);
-      byte[] alike = byTag.put((int) hash.hash(key), key);
-      if (alike != null) {
-        return new byte[][] {alike, key};
+      byte[] colliding = byTag.put((int) hash.hash(key), key);
+      if (colliding != null) {
+        return new byte[][] {colliding, key};
       }
     }
     throw new AssertionError("no two keys of one tag");
@@ -95,8 +95,8 @@ class KeyTableTest {
   }
 
   @Test
-  void prefixesOrderLikeKeysWhereverAKeyEndsInItsChunk() {
-    // The first chunk has 512 bytes and doubles, so that keys of every length end at its end.
+  void prefixOrderMatchesKeyOrder() {
+    // Lengths vary, so that some keys are shorter than the prefix and some are longer.
     for (int i = 0; i < 3_000; i++) {
       add(bytes((i % 3 == 0 ? "" : "\u00fcber") + Integer.toString(i, 2 + i % 30)));
     }
@@ -113,7 +113,7 @@ class KeyTableTest {
   }
 
   @Test
-  void aKeyLongerThanAChunkIsRefused() {
+  void rejectsAKeyLongerThanAChunk() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> add(new byte[70_000]))
         .withMessage("key length: 70000 (expected: at most 65534)");
@@ -132,7 +132,7 @@ class KeyTableTest {
   }
 
   @Test
-  void frozenKeysStayWhileOthersAreAdded() {
+  void frozenKeysAreUnchangedByLaterAdditions() {
     for (int i = 0; i < 10; i++) {
       add(key(i * 10));
     }

@@ -11,19 +11,19 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.counts.LabelSetStore;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
-/** Sets are found by both of their numbers, whether these fit into a tag or not. */
+/** Checks lookups by key slot and combination, whether or not the pair fits in a tag. */
 class LabelSetIndexTest {
 
   private record Numbers(int keySlot, int combination) {}
 
   @Property(tries = 20)
-  void everySetIsFoundByItsNumbersAndNoOther(@ForAll long seed) {
+  void findsExactlyTheSetOfAKeySlotAndCombination(@ForAll long seed) {
     Random random = new Random(seed);
     LabelSetStore store = new LabelSetStore();
     LabelSetIndex index = new LabelSetIndex(store);
     Map<Numbers, Integer> sets = new HashMap<>();
     for (int i = 0; i < 3_000; i++) {
-      // In the last third some are as large as numbers get.
+      // In the last third, some pairs are too large for a tag.
       Numbers numbers = numbers(random, i > 2_000);
       int next = sets.size();
       Integer known = sets.putIfAbsent(numbers, next);
@@ -43,26 +43,27 @@ class LabelSetIndexTest {
   }
 
   @Test
-  void setsOfOneTagAreToldApartOnceNotAllFit() {
+  void distinguishesSetsWithTheSameTag() {
     LabelSetStore store = new LabelSetStore();
     LabelSetIndex index = new LabelSetIndex(store);
-    Numbers[] alike = numbersOfOneTag();
-    for (int set = 0; set < alike.length; set++) {
-      assertThat(index.putIfAbsent(alike[set].keySlot, alike[set].combination, set))
+    Numbers[] colliding = numbersWithSameTag();
+    for (int set = 0; set < colliding.length; set++) {
+      assertThat(index.putIfAbsent(colliding[set].keySlot, colliding[set].combination, set))
           .isEqualTo(KeyTable.NO_SLOT);
-      store.append(set, alike[set].keySlot, alike[set].combination, KeyTable.NO_SLOT);
+      store.append(set, colliding[set].keySlot, colliding[set].combination, KeyTable.NO_SLOT);
     }
 
-    assertThat(guess(index, alike[0])).isZero();
-    assertThat(guess(index, alike[1])).isEqualTo(KeyTable.NO_SLOT);
-    assertThat(index.find(alike[1].keySlot, alike[1].combination)).isEqualTo(1);
-    assertThat(index.putIfAbsent(alike[1].keySlot, alike[1].combination, 2)).isEqualTo(1);
+    assertThat(guess(index, colliding[0])).isZero();
+    assertThat(guess(index, colliding[1])).isEqualTo(KeyTable.NO_SLOT);
+    assertThat(index.find(colliding[1].keySlot, colliding[1].combination)).isEqualTo(1);
+    assertThat(index.putIfAbsent(colliding[1].keySlot, colliding[1].combination, 2)).isEqualTo(1);
   }
 
   /**
-   * Two of which only the second fits into a tag: about sixteen pairs among 2^18 of either kind.
+   * Two pairs with the same tag, of which only the second fits in it. About 16 such collisions
+   * exist among 2^18 pairs of each kind.
    */
-  private static Numbers[] numbersOfOneTag() {
+  private static Numbers[] numbersWithSameTag() {
     Map<Integer, Numbers> byTag = new HashMap<>();
     for (int keySlot = 0; keySlot < 1 << 18; keySlot++) {
       byTag.put((int) LabelSetIndex.hash(keySlot, 0), new Numbers(keySlot, 0));
@@ -85,7 +86,7 @@ class LabelSetIndexTest {
   private static int guess(LabelSetIndex index, Numbers numbers) {
     int[] guesses = new int[1];
     index.guess(new long[] {LabelSetIndex.hash(numbers.keySlot, numbers.combination)}, guesses, 1);
-    return index.isRight(guesses[0], numbers.keySlot, numbers.combination)
+    return index.isMatch(guesses[0], numbers.keySlot, numbers.combination)
         ? guesses[0]
         : KeyTable.NO_SLOT;
   }

@@ -26,13 +26,13 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Breakdowns are those of a list of all increments, and always add up to the count. */
+/** Checks that breakdowns match a model that lists all increments, and add up to the total. */
 class LabelledCountsTest {
 
   private static final byte[] ALL_KEYS = {};
   private static final Interval ALL_TIME = Interval.window(WindowLevel.ALL, 0);
 
-  /** One increment; a value is "none" where it has none. */
+  /** One increment. An absent label value is "none". */
   private record Counted(String key, String country, String device, long delta, long time) {}
 
   private static NamespaceDefinition.Builder definition(long revision, long bucketMillis) {
@@ -53,17 +53,17 @@ class LabelledCountsTest {
   }
 
   private static Map<String, Long> expected(
-      List<Counted> all, Predicate<Counted> which, Function<Counted, String> value) {
+      List<Counted> all, Predicate<Counted> filter, Function<Counted, String> value) {
     Map<String, Long> rows = new TreeMap<>();
     all.stream()
-        .filter(which)
+        .filter(filter)
         .forEach(each -> rows.merge(value.apply(each), each.delta, Long::sum));
     rows.values().removeIf(count -> count == 0);
     return rows;
   }
 
   @Property(tries = 60)
-  void breakdownsAreThoseOfAListOfAllIncrements(@ForAll long seed) {
+  void breakdownsMatchAModelOfAllIncrements(@ForAll long seed) {
     Random random = new Random(seed);
     RangeEngine engine = new RangeEngine(3);
     engine.apply(Batches.definition(definition(1, 60_000)));
@@ -84,7 +84,7 @@ class LabelledCountsTest {
             Batches.definition(definition(step + 2L, random.nextBoolean() ? 10_000 : 60_000)));
       }
     }
-    for (int question = 0; question < 20; question++) {
+    for (int query = 0; query < 20; query++) {
       Interval time = interval(now, random);
       if (engine.kept(Batches.UID, Batches.METRIC, time).keeps(time)) {
         assertSame(engine, all, time, "k" + random.nextInt(6), "DE");
@@ -92,9 +92,9 @@ class LabelledCountsTest {
     }
   }
 
-  /** More than fit in a page, and counts in each form that pages have. */
+  /** Uses more keys than fit in a page, and counts that need every page layout. */
   @Test
-  void manyKeysAddUp() {
+  void breakdownSumsKeysAcrossPagesAndAfterARestore() {
     RangeEngine engine = new RangeEngine(3);
     engine.apply(Batches.definition(definition(1, 60_000)));
     Map<String, Long> expected = new TreeMap<>();
@@ -102,17 +102,19 @@ class LabelledCountsTest {
       for (int from = 0; from < 5_000; from += 500) {
         Batches batch = Batches.batch();
         for (int i = from; i < from + 500; i++) {
-          // Few are large, and few pages have them.
+          // Only a few counts are large, so only some pages widen.
           long added = i % 1_700 == 0 ? delta : delta % 7;
           batch.row("k" + i, added).labels("country", "C" + i % 13);
           expected.merge("C" + i % 13, added, Long::sum);
         }
         engine.apply(batch.entry());
       }
-      assertThat(ask(engine, ALL_TIME, "country", Map.of(), ALL_KEYS).counts()).isEqualTo(expected);
+      assertThat(queryBreakdown(engine, ALL_TIME, "country", Map.of(), ALL_KEYS).counts())
+          .isEqualTo(expected);
       List<byte[]> snapshot = engine.snapshot(SnapshotWriter.MIN_CHUNK_BYTES);
       assertThat(
-              ask(RangeEngine.restore(3, snapshot), ALL_TIME, "country", Map.of(), ALL_KEYS)
+              queryBreakdown(
+                      RangeEngine.restore(3, snapshot), ALL_TIME, "country", Map.of(), ALL_KEYS)
                   .counts())
           .isEqualTo(expected);
     }
@@ -130,7 +132,7 @@ class LabelledCountsTest {
             delta == 0 ? 3 : delta,
             now - (random.nextInt(5) == 0 ? random.nextInt(20_000_000) : 0));
     batch.row(Batches.METRIC, counted.key, counted.delta, counted.time);
-    // None is said in three ways.
+    // An absent value has three encodings: no labels, an empty string and "none".
     if (!country.equals("none") || !device.equals("none") || random.nextBoolean()) {
       batch.labels(
           "country",
@@ -162,7 +164,7 @@ class LabelledCountsTest {
         each ->
             time.level() == WindowLevel.ALL
                 || (each.time >= time.startMillis() && each.time < time.endMillis());
-    Breakdown countries = ask(engine, time, "country", Map.of(), ALL_KEYS);
+    Breakdown countries = queryBreakdown(engine, time, "country", Map.of(), ALL_KEYS);
     assertThat(countries.counts())
         .as("%s", time)
         .isEqualTo(expected(all, inTime, Counted::country));
@@ -170,7 +172,9 @@ class LabelledCountsTest {
     assertThat(countries.counts().values().stream().mapToLong(Long::longValue).sum())
         .isEqualTo(Scans.of(engine).total(Batches.UID, Batches.METRIC, time).orElseThrow());
 
-    assertThat(ask(engine, time, "device", Map.of("country", country), Batches.bytes(key)).counts())
+    assertThat(
+            queryBreakdown(engine, time, "device", Map.of("country", country), Batches.bytes(key))
+                .counts())
         .as("%s %s", key, time)
         .isEqualTo(
             expected(
@@ -186,7 +190,7 @@ class LabelledCountsTest {
                 Counted::key));
   }
 
-  private static Breakdown ask(
+  private static Breakdown queryBreakdown(
       RangeEngine engine, Interval time, String by, Map<String, String> where, byte[] key) {
     return Scans.of(engine).breakdown(Batches.UID, Batches.METRIC, time, by, where, key);
   }
@@ -202,7 +206,7 @@ class LabelledCountsTest {
   }
 
   @Test
-  void whatThereIsNoRoomForIsNotLost() {
+  void reportsCountsOverTheValueLimitAsUnknown() {
     RangeEngine engine = new RangeEngine(3);
     engine.apply(Batches.definition(definition(1, 60_000)));
     for (int i = 0; i < 3_000; i++) {
@@ -210,7 +214,7 @@ class LabelledCountsTest {
     }
     engine.apply(Batches.batch().row("a", 5).labels("country", "request-1").entry());
 
-    Breakdown breakdown = ask(engine, ALL_TIME, "country", Map.of(), ALL_KEYS);
+    Breakdown breakdown = queryBreakdown(engine, ALL_TIME, "country", Map.of(), ALL_KEYS);
 
     long known = breakdown.counts().values().stream().mapToLong(Long::longValue).sum();
     assertThat(breakdown.counts()).hasSize(LabelValues.MAX_VALUES - 1);
@@ -219,7 +223,7 @@ class LabelledCountsTest {
   }
 
   @Test
-  void aSetNeedsMemoryOnlyWhileThereIsRoomForIt() {
+  void setOverTheLimitsIsNotANewCounter() {
     RangeEngine engine = new RangeEngine(3);
     NamespaceDefinition definition = definition(1, 60_000).build();
     engine.apply(Batches.definition(definition.toBuilder()));
@@ -243,7 +247,7 @@ class LabelledCountsTest {
   }
 
   @Test
-  void aCountOfOneCountryCannotLeaveItsBitsThoughTheWholeFits() {
+  void detectsOverflowOfALabelCountWhenTheTotalFits() {
     RangeEngine engine = new RangeEngine(3);
     engine.apply(Batches.definition(definition(1, 60_000)));
     engine.apply(
@@ -265,7 +269,7 @@ class LabelledCountsTest {
   }
 
   @Test
-  void aKeyHasSoManySetsAtMost() {
+  void limitsTheNumberOfSetsPerKey() {
     RangeEngine engine = new RangeEngine(3);
     engine.apply(Batches.definition(definition(1, 60_000)));
     for (int i = 0; i < 2_000; i++) {
@@ -277,11 +281,11 @@ class LabelledCountsTest {
               .entry());
     }
 
-    Breakdown ofKey = ask(engine, ALL_TIME, "country", Map.of(), Batches.bytes("a"));
+    Breakdown ofKey = queryBreakdown(engine, ALL_TIME, "country", Map.of(), Batches.bytes("a"));
 
-    assertThat(ofKey.unknown()).isEqualTo(2_000 - LabelSets.MAX_OF_KEY);
+    assertThat(ofKey.unknown()).isEqualTo(2_000 - LabelSets.MAX_SETS_PER_KEY);
     assertThat(ofKey.counts()).hasSize(50).containsEntry("c7", 20L);
-    assertThat(ask(engine, ALL_TIME, "device", Map.of(), Batches.bytes("b")).counts())
+    assertThat(queryBreakdown(engine, ALL_TIME, "device", Map.of(), Batches.bytes("b")).counts())
         .isEqualTo(Map.of("none", 2_000L));
   }
 }

@@ -25,7 +25,7 @@ final class FreezableTreeTest {
   }
 
   @Property(tries = 200)
-  void everyViewStaysAsTheTreeWasWhenItWasMade(@ForAll long seed) {
+  void frozenViewsAreUnchangedByLaterWrites(@ForAll long seed) {
     Random random = new Random(seed);
     FreezableTree<long[]> tree = tree();
     TreeMap<Integer, Long> model = new TreeMap<>();
@@ -33,7 +33,7 @@ final class FreezableTreeTest {
     List<Map<Integer, Long>> expected = new ArrayList<>();
     int bits = 1 + random.nextInt(31);
     for (int i = 0; i < 300; i++) {
-      // Few numbers, that meet again and again, close together and far apart.
+      // A few recurring numbers, both adjacent and far apart.
       int number = (random.nextInt(8) << random.nextInt(bits)) & Integer.MAX_VALUE;
       switch (random.nextInt(6)) {
         case 0 -> {
@@ -66,7 +66,7 @@ final class FreezableTreeTest {
   }
 
   @Test
-  void whatAViewDoesNotHaveIsChangedInPlace() {
+  void copiesAValueOnlyOnTheFirstWriteAfterAFreeze() {
     FreezableTree<long[]> tree = tree();
     long[] first = tree.forWriting(5, () -> new long[1]);
     assertThat(tree.forWriting(5, () -> new long[1])).isSameAs(first);
@@ -77,7 +77,7 @@ final class FreezableTreeTest {
   }
 
   @Test
-  void aLargeNumberTakesAFewNodes() {
+  void allocatesFewNodesForALargeNumber() {
     FreezableTree<long[]> tree = tree();
     tree.put(0, new long[1]);
     long one = tree.bytes();

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class FrequentKeysTest {
 
   @Property(tries = 100)
-  void everyTrueCountLiesWithinTheBound(@ForAll long seed) {
+  void trueCountsLieWithinTheErrorBound(@ForAll long seed) {
     Random random = new Random(seed);
     FrequentKeys first = new FrequentKeys(32);
     FrequentKeys second = new FrequentKeys(32);
@@ -43,34 +43,34 @@ final class FrequentKeysTest {
   }
 
   @Property(tries = 100)
-  void itHoldsWhatTheDefinitionSays(@ForAll long seed) {
+  void matchesAReferenceImplementation(@ForAll long seed) {
     Random random = new Random(seed);
     int mapSize = 8 << random.nextInt(9);
     FrequentKeys keys = new FrequentKeys(mapSize);
-    Map<ByteString, Long> held = new HashMap<>();
+    Map<ByteString, Long> model = new HashMap<>();
     long error = 0;
     for (int i = 0; i < 10_000; i++) {
       ByteString key = key((int) Math.abs(random.nextGaussian() * mapSize));
       long delta = 1L + (random.nextInt(10) == 0 ? random.nextInt(100_000) : 0);
       keys.add(key, delta);
-      held.merge(key, delta, Long::sum);
-      if (held.size() > mapSize / 4 * 3) {
+      model.merge(key, delta, Long::sum);
+      if (model.size() > mapSize / 4 * 3) {
         long median =
-            held.values().stream().sorted().skip(held.size() / 2).findFirst().orElseThrow();
-        held.values().removeIf(count -> count <= median);
-        held.replaceAll((each, count) -> count - median);
+            model.values().stream().sorted().skip(model.size() / 2).findFirst().orElseThrow();
+        model.values().removeIf(count -> count <= median);
+        model.replaceAll((each, count) -> count - median);
         error += median;
       }
     }
     Map<ByteString, Long> actual = new HashMap<>();
     keys.entries().forEach(entry -> actual.put(entry.key(), entry.count()));
-    assertThat(actual).isEqualTo(held);
-    assertThat(keys.size()).isEqualTo(held.size());
+    assertThat(actual).isEqualTo(model);
+    assertThat(keys.size()).isEqualTo(model.size());
     assertThat(keys.maxError()).isEqualTo(error);
     long bound = error;
     assertThat(keys.best(10).stream().map(FrequentKeys.Entry::count))
         .isEqualTo(
-            held.values().stream()
+            model.values().stream()
                 .map(count -> count + bound)
                 .sorted(Comparator.reverseOrder())
                 .limit(10)
@@ -78,15 +78,15 @@ final class FrequentKeysTest {
   }
 
   @Property(tries = 200)
-  void theSmallestAreThoseOfTheSorted(
+  void nthSmallestMatchesSorting(
       @ForAll @Size(min = 1, max = 60) List<@LongRange(min = 0) Long> values, @ForAll int seed) {
     int rank = Math.floorMod(seed, values.size());
-    assertThat(FrequentKeys.smallest(values.stream().mapToLong(Long::longValue).toArray(), rank))
+    assertThat(FrequentKeys.nthSmallest(values.stream().mapToLong(Long::longValue).toArray(), rank))
         .isEqualTo(values.stream().sorted().toList().get(rank));
   }
 
   @Property(tries = 50)
-  void aReloadedOnePurgesLikeTheOriginal(@ForAll long seed) {
+  void restoredSketchPurgesLikeTheOriginal(@ForAll long seed) {
     Random random = new Random(seed);
     FrequentKeys original = new FrequentKeys(2048);
     FrequentKeys reloaded = new FrequentKeys(2048);
@@ -108,7 +108,7 @@ final class FrequentKeysTest {
   }
 
   @Property(tries = 50)
-  void frozenOnesStayAsTheyWere(@ForAll long seed) {
+  void frozenViewsAreUnchangedByLaterAdditions(@ForAll long seed) {
     Random random = new Random(seed);
     FrequentKeys keys = new FrequentKeys(2048);
     List<FrequentKeys> views = new ArrayList<>();
@@ -131,7 +131,7 @@ final class FrequentKeysTest {
   }
 
   @Test
-  void equalCountsAreInTheOrderOfTheirKeys() {
+  void breaksTiesByKey() {
     FrequentKeys keys = new FrequentKeys(8);
     keys.add(ByteString.copyFromUtf8("b"), 2);
     keys.add(ByteString.copyFromUtf8("\u00e9"), 2);
@@ -143,7 +143,7 @@ final class FrequentKeysTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 4, 7, 12, 1000, -8, 1 << 17, Integer.MIN_VALUE})
-  void mapSizesOutOfBoundsAreRefused(int size) {
+  void rejectsInvalidMapSizes(int size) {
     assertThatIllegalArgumentException().isThrownBy(() -> new FrequentKeys(size));
   }
 

@@ -20,7 +20,7 @@ final class HitLogTest {
   private record Hit(int slot, long timeMillis, long delta) {}
 
   @Property(tries = 200)
-  void everySpanFromTheFloorOnEqualsTheSumOverAllHits(
+  void retainedSpansMatchABruteForceSum(
       @ForAll long seed, @ForAll @IntRange(min = 1, max = 5000) int horizon) {
     Random random = new Random(seed);
     HitLog log = new HitLog(horizon);
@@ -28,7 +28,7 @@ final class HitLogTest {
     long now = 1_000_000_000_000L;
     for (int i = 0; i < 400; i++) {
       now += random.nextInt(3000);
-      // Also late by more than is kept, and the same millisecond again.
+      // Includes hits older than the floor, and several in the same millisecond.
       long late =
           random.nextInt(4) == 0 ? random.nextInt(2 * horizon + 400_000) : random.nextInt(3);
       Hit hit = new Hit(random.nextInt(20), now - late, random.nextInt(7) - 3L);
@@ -44,7 +44,7 @@ final class HitLogTest {
   }
 
   @Property(tries = 50)
-  void aReloadedLogPrunesLikeTheOriginal(@ForAll long seed) {
+  void restoredLogPrunesLikeTheOriginal(@ForAll long seed) {
     Random random = new Random(seed);
     HitLog original = new HitLog(1000);
     HitLog reloaded = new HitLog(1000);
@@ -63,9 +63,9 @@ final class HitLogTest {
     assertThat(original.pruned()).isPositive();
   }
 
-  /** More hits than a block has, of which some come late by any number of blocks. */
+  /** Uses several blocks of hits, with late hits landing in any of them. */
   @Property(tries = 30)
-  void aKeyWithManyHitsIsSummedLikeAnyOther(@ForAll long seed) {
+  void sumsHitsAcrossBlocks(@ForAll long seed) {
     Random random = new Random(seed);
     HitLog log = new HitLog(2000);
     List<Hit> all = new ArrayList<>();
@@ -100,7 +100,7 @@ final class HitLogTest {
   }
 
   @Property(tries = 30)
-  void aFrozenLogStaysAsItWas(@ForAll long seed) {
+  void frozenLogIsUnchangedByLaterHits(@ForAll long seed) {
     Random random = new Random(seed);
     HitLog log = new HitLog(1000);
     List<HitLog> views = new ArrayList<>();
@@ -125,7 +125,7 @@ final class HitLogTest {
   }
 
   @Test
-  void idleKeysArePrunedByTheHitsOfOthers() {
+  void sweepPrunesIdleKeys() {
     HitLog log = new HitLog(1000);
     for (int slot = 0; slot < 1000; slot++) {
       log.add(slot, slot, 1);
@@ -138,7 +138,7 @@ final class HitLogTest {
   }
 
   @Test
-  void hitsOfAMillisecondAreOneEntry() {
+  void mergesHitsInTheSameMillisecond() {
     HitLog log = new HitLog(1000);
     log.add(3, 50, 1);
     log.add(3, 50, 4);
@@ -149,7 +149,7 @@ final class HitLogTest {
   }
 
   @Test
-  void memoryIsGivenBackWhenHitsArePruned() {
+  void pruningFreesMemory() {
     HitLog log = new HitLog(1000);
     for (int i = 0; i < 10_000; i++) {
       log.add(0, i, 1);
@@ -164,7 +164,7 @@ final class HitLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {0, -1, 3_600_001, Long.MAX_VALUE})
-  void horizonsOutOfBoundsAreRefused(long horizon) {
+  void rejectsHorizonsOutOfBounds(long horizon) {
     assertThatIllegalArgumentException().isThrownBy(() -> new HitLog(horizon));
   }
 

@@ -14,7 +14,7 @@ final class MorrisScaleTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {MorrisScale.DEFAULT_BASE, 1.02, 1.2, 2})
-  void theErrorOfSingleStepsIsTheStandardErrorAndWithoutBias(double base) {
+  void unitIncrementsAreUnbiasedAndWithinTheStandardError(double base) {
     MorrisScale scale = new MorrisScale(base);
     int steps = 3000;
     double sum = 0;
@@ -40,7 +40,7 @@ final class MorrisScaleTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {MorrisScale.DEFAULT_BASE, 1.2, 2, 16})
-  void addingMuchAtOnceHasNoBias(double base) {
+  void largeDeltasAreUnbiased(double base) {
     MorrisScale scale = new MorrisScale(base);
     double sum = 0;
     for (int counter = 0; counter < COUNTERS; counter++) {
@@ -73,7 +73,7 @@ final class MorrisScaleTest {
   }
 
   @Test
-  void countersStayAtTheirEndsInsteadOfWrappingAround() {
+  void countersSaturateInsteadOfWrappingAround() {
     MorrisScale scale = new MorrisScale(MorrisScale.DEFAULT_BASE);
     assertThat(scale.add((char) MorrisScale.MAX_EXPONENT, Long.MAX_VALUE, 0))
         .isEqualTo((char) MorrisScale.MAX_EXPONENT);
@@ -87,12 +87,12 @@ final class MorrisScaleTest {
 
   @ParameterizedTest
   @ValueSource(doubles = {1, 0.5, 0, -2, 1.0002999, 16.1, Double.NaN, Double.POSITIVE_INFINITY})
-  void basesOutOfBoundsAreRefused(double base) {
+  void rejectsBasesOutOfBounds(double base) {
     assertThatIllegalArgumentException().isThrownBy(() -> new MorrisScale(base));
   }
 
   @Test
-  void coinsAreEvenAndDifferByIncrementAndSalt() {
+  void coinsAreUniformAndUncorrelatedAcrossIncrementsAndSalts() {
     double sum = 0;
     double products = 0;
     for (int i = 0; i < 100_000; i++) {

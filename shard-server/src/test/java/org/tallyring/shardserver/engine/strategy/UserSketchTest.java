@@ -16,7 +16,7 @@ final class UserSketchTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 7, 100, 5000, 100_000})
-  void theNumberIsWithinThreeStandardErrors(int users) {
+  void estimateIsWithinThreeStandardErrors(int users) {
     UserSketch sketch = new UserSketch(UserSketch.DEFAULT_LOG2_REGISTERS);
     for (int i = 0; i < users; i++) {
       sketch.add(user(i));
@@ -27,7 +27,7 @@ final class UserSketchTest {
   }
 
   @Test
-  void aUnionCountsCommonUsersOnce() {
+  void unionCountsCommonUsersOnce() {
     UserSketch first = new UserSketch(12);
     UserSketch second = new UserSketch(12);
     for (int i = 0; i < 30_000; i++) {
@@ -40,7 +40,7 @@ final class UserSketchTest {
 
   @ParameterizedTest
   @ValueSource(ints = {4, 8, 12})
-  void theStoredFormGoesOnBitByBit(int log2Registers) {
+  void restoredSketchStaysBitIdenticalToTheOriginal(int log2Registers) {
     Random random = new Random(log2Registers);
     UserSketch original = new UserSketch(log2Registers);
     UserSketch reloaded = new UserSketch(log2Registers);
@@ -60,7 +60,7 @@ final class UserSketchTest {
   }
 
   @Test
-  void damagedBytesAreRefused() {
+  void rejectsDamagedBytes() {
     ByteString bytes = new UserSketch(12).toBytes();
     assertThatIllegalArgumentException()
         .isThrownBy(() -> UserSketch.fromBytes(bytes.substring(0, 3)));
