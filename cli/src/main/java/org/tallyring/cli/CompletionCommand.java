@@ -6,7 +6,6 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Spec;
 
-/** Lets a shell complete commands and options. */
 @Command(
     name = "completion",
     description = "Prints the completion script for bash and zsh.",

@@ -99,7 +99,7 @@ public final class Tally {
   private static final Set<String> AGGREGATORS = Set.of("standalone", "aggregator");
 
   /** The commands that need the model of all other commands. */
-  private static final Set<String> ABOUT_ALL = Set.of("help", "completion");
+  private static final Set<String> NEEDS_ALL_COMMANDS = Set.of("help", "completion");
 
   @Option(
       names = {"-h", "--help"},
@@ -118,7 +118,7 @@ public final class Tally {
    * outlive a server that has stopped cleanly.
    */
   public static void main(String[] args) {
-    // Before the first logger is made, since the configuration of logging reads it.
+    // Set before the first logger is created, because the Logback configuration reads it.
     boolean server = args.length > 0 && SERVERS.contains(args[0]) && !isBookieRemove(args);
     // A standalone on a terminal logs only warnings, so that its output stays readable.
     boolean interactive = server && args[0].equals("standalone") && System.console() != null;
@@ -154,7 +154,7 @@ public final class Tally {
     return args.length > 1 && args[0].equals("bookie") && args[1].equals("remove");
   }
 
-  /** The command line with all commands. */
+  /** Builds the command line with all commands. */
   static CommandLine commandLine(Console console, Roles roles) {
     return commandLine(console, () -> roles, "");
   }
@@ -169,14 +169,14 @@ public final class Tally {
   static CommandLine commandLine(Console console, Supplier<Roles> roles, String called) {
     CommandLine commandLine = new CommandLine(new Tally());
     Map<String, Supplier<Object>> commands = commands(console, roles);
-    Supplier<Object> only = ABOUT_ALL.contains(called) ? null : commands.get(called);
+    Supplier<Object> only = NEEDS_ALL_COMMANDS.contains(called) ? null : commands.get(called);
     if (only != null) {
       commandLine.addSubcommand(called, only.get());
     } else {
       commands.forEach((name, command) -> commandLine.addSubcommand(name, command.get()));
     }
     Map<String, IHelpSectionRenderer> sections = new HashMap<>(commandLine.getHelpSectionMap());
-    sections.put(UsageMessageSpec.SECTION_KEY_FOOTER, Tally::asWritten);
+    sections.put(UsageMessageSpec.SECTION_KEY_FOOTER, Tally::unwrappedFooter);
     return commandLine
         .setHelpSectionMap(sections)
         .setOut(console.out())
@@ -189,9 +189,9 @@ public final class Tally {
   }
 
   private static int execute(ParseResult parsed) {
-    Integer helped = CommandLine.executeHelpRequest(parsed);
-    if (helped != null) {
-      return helped;
+    Integer helpExitCode = CommandLine.executeHelpRequest(parsed);
+    if (helpExitCode != null) {
+      return helpExitCode;
     }
     try {
       PathArguments.check(parsed);
@@ -248,7 +248,7 @@ public final class Tally {
   }
 
   /** Does not wrap the examples, so that they can be copied. */
-  private static String asWritten(Help help) {
+  private static String unwrappedFooter(Help help) {
     return String.join("\n", help.commandSpec().usageMessage().footer()) + "\n";
   }
 
@@ -276,7 +276,7 @@ public final class Tally {
       console.note(TerminalText.of(oneLine(failure.getMessage())));
       return failure.exitCode();
     }
-    // A bug: a report needs the stack trace.
+    // A bug: rethrow, so that the stack trace is printed.
     throw e;
   }
 

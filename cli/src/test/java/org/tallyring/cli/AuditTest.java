@@ -21,7 +21,7 @@ import org.tallyring.proto.v1.SegmentBegun;
 import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.Window;
 
-/** The commands verify and log, against a cluster that tells what the test says. */
+/** Tests {@code verify} and {@code log} against a fake cluster with scripted responses. */
 final class AuditTest {
 
   /** 2012-07-04T07:15:00Z. */
@@ -60,7 +60,7 @@ final class AuditTest {
   }
 
   @Test
-  void equalRangesEndWithOneLineAndSuccess() {
+  void verifyPrintsOneLineAndSucceedsWithoutMismatches() {
     cluster.verify(range(0).build());
     cluster.verify(range(1).build());
     Shell.Outcome outcome = run("verify");
@@ -71,7 +71,7 @@ final class AuditTest {
   }
 
   @Test
-  void mismatchesAreShownAndFail() {
+  void verifyPrintsMismatchesAndFails() {
     cluster.verify(
         range(0)
             .setMismatchCount(30)
@@ -107,7 +107,7 @@ final class AuditTest {
   }
 
   @Test
-  void aRangeThatCannotBeVerifiedFails() {
+  void verifyFailsIfARangeCannotBeVerified() {
     cluster.verify(range(0).build());
     cluster.verify(
         RangeVerification.newBuilder().setRangeId(1).setProblem("no shard serves it").build());
@@ -119,11 +119,11 @@ final class AuditTest {
   }
 
   @Test
-  void aVerificationGoesOnWithTheRangesThatWereNotToldYet() {
+  void verifyResumesWithTheRemainingRangesAfterAStreamFailure() {
     for (int i = 0; i < 3; i++) {
       cluster.verify(range(i).build());
     }
-    cluster.breakOffAfterOne();
+    cluster.failNextStreamAfterOneResponse();
     Shell.Outcome outcome = run("verify");
 
     assertThat(outcome.outLines()).containsExactly("verified 3 ranges, 30 keys, 0 mismatches");
@@ -188,7 +188,7 @@ final class AuditTest {
   }
 
   @Test
-  void aJournalIsPrintedEntryByEntry() {
+  void logPrintsOneLinePerEntry() {
     fillLog();
     Shell.Outcome outcome = run("log", "3", "--output", "tsv", "--namespace", "shop");
 
@@ -206,7 +206,7 @@ final class AuditTest {
   }
 
   @Test
-  void eachIncrementHasALineOfItsOwnIfAskedFor() {
+  void logWithRowsPrintsOneLinePerIncrement() {
     fillLog();
     Shell.Outcome tsv = run("log", "3", "--from", "1:2", "--rows", "--output", "tsv");
     Shell.Outcome json = run("log", "3", "--from", "1:2", "--rows", "--output", "json");
@@ -230,7 +230,7 @@ final class AuditTest {
   }
 
   @Test
-  void onlyWhatCountedOfAllRangesCanBeReplayed() {
+  void logOfCountedRowsCanBeImportedWithReplay() {
     cluster.log(entry(0).setSegmentBegun(SegmentBegun.getDefaultInstance()).build());
     LoggedBatch.Builder batch =
         LoggedBatch.newBuilder()
@@ -282,9 +282,9 @@ final class AuditTest {
   }
 
   @Test
-  void aPrintGoesOnAfterTheLastEntryWhenTheServerIsBack() {
+  void logResumesAfterTheLastEntryAfterAStreamFailure() {
     fillLog();
-    cluster.breakOffAfterOne();
+    cluster.failNextStreamAfterOneResponse();
     Shell.Outcome outcome = run("log", "3", "--limit", "4", "--output", "tsv");
 
     assertThat(outcome.outLines()).hasSize(4);
@@ -294,7 +294,7 @@ final class AuditTest {
   }
 
   @Test
-  void wrongUsageIsToldBeforeAnythingIsAsked() {
+  void rejectsInvalidArgumentsWithoutSendingARequest() {
     for (String[] wrong :
         new String[][] {
           {"log"},

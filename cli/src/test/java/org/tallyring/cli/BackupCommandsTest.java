@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.ExitCode;
 
-/** The commands {@code backup} and {@code restore}, and the directory between them. */
+/** Tests {@code backup}, {@code restore} and the backup directory. */
 final class BackupCommandsTest {
 
   private final FakeSnapshots cluster = FakeSnapshots.start();
@@ -69,7 +69,7 @@ final class BackupCommandsTest {
 
   @Test
   void anInterruptedBackupCannotBeRestored() {
-    cluster.breakOffExports();
+    cluster.failExports();
 
     Shell.Outcome backup = run("backup", "--to", directory);
 
@@ -121,7 +121,7 @@ final class BackupCommandsTest {
 
   @Test
   void theSnapshotOfAKilledBackupIsReported() {
-    cluster.keep("backup-0123456789abcdef", "shop", true, "a");
+    cluster.store("backup-0123456789abcdef", "shop", true, "a");
 
     assertThat(run("backup", "--to", directory).err())
         .contains("tally snapshot delete backup-0123456789abcdef");

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.console.failure.ExitCode;
 import org.tallyring.load.keys.ZipfKeys;
 
-/** Loads, against a cluster that counts in a map. */
+/** Tests {@code bench} against a fake cluster. */
 final class BenchTest {
 
   private static final String LOAD =
@@ -32,7 +32,7 @@ final class BenchTest {
   }
 
   @Test
-  void aMissingNamespaceIsMadeAndEveryCountIsVerified() throws IOException {
+  void createsAMissingNamespaceAndVerifiesEveryCount() throws IOException {
     Shell.Outcome outcome = bench("");
 
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
@@ -49,7 +49,7 @@ final class BenchTest {
   }
 
   @Test
-  void unaryCallsAreVerifiedToo() throws IOException {
+  void verifiesCountsOfUnaryCalls() throws IOException {
     Shell.Outcome outcome = bench(" --unary --connections 3 --depth 2 --threads 2");
 
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
@@ -59,7 +59,7 @@ final class BenchTest {
   }
 
   @Test
-  void waitingCallersAreVerifiedToo() throws IOException {
+  void verifiesCountsOfBlockingCallers() throws IOException {
     Shell.Outcome outcome = bench(" --callers 20");
 
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
@@ -70,7 +70,7 @@ final class BenchTest {
   }
 
   @Test
-  void aMetricThatIsMissingIsMade() {
+  void createsAMissingMetric() {
     shell.run("namespace", "create", "load", "--metrics", "views", "--server", cluster.address());
 
     Shell.Outcome outcome = bench("");
@@ -80,7 +80,7 @@ final class BenchTest {
   }
 
   @Test
-  void aCountThatIsNotWhatWasSentIsShownAndExitsWith1() throws IOException {
+  void reportsACountMismatchAndExitsWith1() throws IOException {
     CompletableFuture<Shell.Outcome> loading = CompletableFuture.supplyAsync(() -> bench(""));
     String key = ZipfKeys.key(3);
     await().until(() -> cluster.count("load", "clicks", key) > 0);

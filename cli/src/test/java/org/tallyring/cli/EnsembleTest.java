@@ -26,7 +26,7 @@ import org.tallyring.standalone.QuorumTls;
 import org.tallyring.standalone.ZooKeeperPeer;
 import org.tallyring.standalone.ZooKeeperPort;
 
-/** ZooKeeper servers that find each other, and what a single one leaves to them. */
+/** Tests the start of a ZooKeeper ensemble, and the migration from a single server. */
 @Timeout(value = 2, unit = TimeUnit.MINUTES)
 final class EnsembleTest {
 
@@ -37,7 +37,7 @@ final class EnsembleTest {
   @TempDir Path directory;
 
   @Test
-  void threeServersGoOnWithCopiesOfTheFolderOfOne() throws Exception {
+  void ensembleStartsFromCopiesOfASingleServersData() throws Exception {
     Path single = directory.resolve("single");
     try (LocalZooKeeper server = LocalZooKeeper.start(single, HOST, 0, TICK_MILLIS);
         CuratorFramework client = client(server.port())) {
@@ -81,7 +81,7 @@ final class EnsembleTest {
   }
 
   @Test
-  void aFolderOfAnotherServerIsRefused() throws IOException {
+  void rejectsTheDataDirectoryOfAnotherServer() throws IOException {
     Files.writeString(directory.resolve("myid"), "2\n");
     List<Integer> ports = freePorts(3);
     List<ZooKeeperPeer> peers = List.of(new ZooKeeperPeer(1, HOST, ports.get(1), ports.get(2)));
@@ -103,7 +103,7 @@ final class EnsembleTest {
   }
 
   @Test
-  void aPortInUseIsToldByItsNumber() throws IOException {
+  void bindFailureNamesThePort() throws IOException {
     try (ServerSocket taken = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       int port = taken.getLocalPort();
       List<ZooKeeperPeer> peers = List.of(new ZooKeeperPeer(1, HOST, port, port + 1));

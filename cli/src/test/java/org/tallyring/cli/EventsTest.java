@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 import org.tallyring.proto.v1.Window;
 
-/** The commands events and threshold, against a cluster that tells what the test says. */
+/** Tests {@code events} and {@code threshold} against a fake cluster with scripted responses. */
 final class EventsTest {
 
   private static final Event EXCEEDED =
@@ -65,10 +65,10 @@ final class EventsTest {
   }
 
   @Test
-  void eventsAreShownAndTheWatchGoesOnWhereItWasWhenTheServerIsBack() {
-    cluster.tell(
+  void printsEventsAndResumesFromTheLastTokenAfterReconnecting() {
+    cluster.enqueueEvents(
         WatchEventsResponse.newBuilder().addEvents(EXCEEDED).setResumeToken("token-1").build());
-    cluster.tell(
+    cluster.enqueueEvents(
         WatchEventsResponse.newBuilder()
             .addGaps(GAP)
             .addEvents(UPDATED)
@@ -94,9 +94,10 @@ final class EventsTest {
   }
 
   @Test
-  void eventsAreWrittenAsTableAndJsonToo() {
-    cluster.tell(WatchEventsResponse.newBuilder().addEvents(EXCEEDED).addGaps(GAP).build());
-    cluster.tell(WatchEventsResponse.newBuilder().addEvents(EXCEEDED).build());
+  void printsEventsAsTableAndJson() {
+    cluster.enqueueEvents(
+        WatchEventsResponse.newBuilder().addEvents(EXCEEDED).addGaps(GAP).build());
+    cluster.enqueueEvents(WatchEventsResponse.newBuilder().addEvents(EXCEEDED).build());
 
     assertThat(run("events", "--output", "json").out())
         .contains("{\"kind\":\"gap\",\"range\":3,\"missed\":5,\"missed_hits\":1}\n")
@@ -106,21 +107,21 @@ final class EventsTest {
                 + "\"metric\":\"clicks\",\"key\":\"ä b\",\"rule\":\"busy\",\"window\":\"day\","
                 + "\"start\":\"2012-07-04T00:00:00Z\",\"limit\":10,\"count\":12,"
                 + "\"event_time\":\"2012-07-04T07:14:59Z\"}\n");
-    cluster.tell(WatchEventsResponse.newBuilder().addEvents(EXCEEDED).build());
+    cluster.enqueueEvents(WatchEventsResponse.newBuilder().addEvents(EXCEEDED).build());
     assertThat(run("events").out())
         .startsWith(
             "2012-07-04T07:15:00Z      threshold_exceeded  shop/clicks  ä b  rule=busy window=day");
   }
 
   @Test
-  void whatIsWantedIsAskedFor() {
+  void sendsKindsSampleRateAndNamespaceInTheRequest() {
     run("events", "--kinds", "hit_recorded,PRUNED", "--sample", "0.25", "--namespace", "shop");
 
-    WatchEventsRequest asked = cluster.watches().get(0);
-    assertThat(asked.getKindsList())
+    WatchEventsRequest request = cluster.watches().get(0);
+    assertThat(request.getKindsList())
         .containsExactly(EventKind.EVENT_KIND_HIT_RECORDED, EventKind.EVENT_KIND_PRUNED);
-    assertThat(asked.getHitSampleRate()).isEqualTo(0.25);
-    assertThat(asked.getNamespace()).isEqualTo("shop");
+    assertThat(request.getHitSampleRate()).isEqualTo(0.25);
+    assertThat(request.getNamespace()).isEqualTo("shop");
   }
 
   @ParameterizedTest
@@ -132,7 +133,7 @@ final class EventsTest {
     "--sample, NaN",
     "--namespace, Ä"
   })
-  void nonsenseIsWrongUsage(String option, String value) {
+  void rejectsInvalidEventOptions(String option, String value) {
     assertThat(run("events", option, value).exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     assertThat(cluster.watches()).isEmpty();
   }
@@ -196,7 +197,7 @@ final class EventsTest {
   }
 
   @Test
-  void aThresholdIsAboutASpanInsteadOfAWindow() {
+  void setsAThresholdOnASlidingSpan() {
     assertThat(
             run("threshold", "set", "burst", "--last", "1500ms", "--limit", "3", "--output", "tsv")
                 .out())
@@ -213,7 +214,7 @@ final class EventsTest {
     "--window day --limit 5 --rearm-below 6",
     "--window day --limit x"
   })
-  void aRuleThatMakesNoSenseIsWrongUsage(String options) {
+  void rejectsAnInvalidThresholdRule(String options) {
     assertThat(run(("threshold set busy " + options).split(" ")).exitCode())
         .isEqualTo(ExitCode.WRONG_USAGE);
   }

@@ -111,14 +111,14 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The public interface of a cluster, on a loopback port, that counts in a map: one shard that owns
- * both ranges and ranks too. Every window is that of all time. Thread-safe.
+ * An in-memory fake of a cluster's public gRPC API. One shard owns both ranges and also serves
+ * queries. Every window returns the all-time counts. Thread-safe.
  */
 final class FakeCluster implements AutoCloseable {
 
   private static final int RANGES = 2;
 
-  /** Would tell of each question that was first asked without a channel. */
+  /** Silenced, because it would log each call that the CLI first tries over gRPC-Web. */
   private static final Logger CONNECTIONS =
       Logger.getLogger("io.grpc.netty.shaded.io.grpc.netty.NettyServerTransport.connections");
 
@@ -126,7 +126,7 @@ final class FakeCluster implements AutoCloseable {
     CONNECTIONS.setLevel(Level.WARNING);
   }
 
-  /** Events later than this are refused, as by a shard whose clock stands still. */
+  /** Later event times are rejected, as by a shard with a fixed clock. */
   static final long LATEST_EVENT_MILLIS = 4_000_000_000_000L;
 
   private final Server server;
@@ -142,24 +142,24 @@ final class FakeCluster implements AutoCloseable {
   private final List<ReadLogRequest> logRequests = new CopyOnWriteArrayList<>();
   private final List<RangeVerification> verifications = new CopyOnWriteArrayList<>();
   private final List<VerifyRangesRequest> verifyRequests = new CopyOnWriteArrayList<>();
-  private final AtomicBoolean breakOff = new AtomicBoolean();
+  private final AtomicBoolean failNextStream = new AtomicBoolean();
   private final Queue<WatchEventsResponse> events = new ConcurrentLinkedQueue<>();
   private final List<ShardMember> gone = new CopyOnWriteArrayList<>();
 
-  /** How many ledgers a bookie that is removed has yet to give to others. */
+  /** The number of ledgers that a removed bookie still needs re-replicated. */
   volatile int ledgersToCopy;
 
   private final List<String> placementCalls = new CopyOnWriteArrayList<>();
   private final Queue<RebalanceResponse> rebalances = new ConcurrentLinkedQueue<>();
 
-  /** Who still owns the ranges, at each look at the topology; when all is looked at, shard-1. */
-  private final Queue<String> movesOnAt = new ConcurrentLinkedQueue<>();
+  /** The owner of all ranges for each of the next topology polls; shard-1 once it is empty. */
+  private final Queue<String> ownerPerPoll = new ConcurrentLinkedQueue<>();
 
-  private volatile @Nullable NamespaceDefinition madeAfterListing;
+  private volatile @Nullable NamespaceDefinition createdAfterListing;
   private volatile int rangesIncluded = RANGES;
 
   private volatile boolean outOfTouch;
-  private int unavailableAnswers;
+  private int unavailableResponses;
 
   private FakeCluster() {
     namespaces.put("default", namespace("default", "clicks"));
@@ -190,17 +190,17 @@ final class FakeCluster implements AutoCloseable {
     namespaces.put(namespace.getName(), namespace);
   }
 
-  /** The count of a key; 0 if it was never seen. */
+  /** Returns the count of a key; 0 if it was never seen. */
   synchronized long count(String namespace, String metric, String key) {
     return counts.getOrDefault(namespace + "/" + metric + "/" + key, 0L);
   }
 
-  /** The next calls of Record are answered with UNAVAILABLE after they were applied or not. */
+  /** Makes the next Record calls return UNAVAILABLE, after they are applied or deduplicated. */
   synchronized void answerUnavailable(int times) {
-    unavailableAnswers = times;
+    unavailableResponses = times;
   }
 
-  /** From now on no server has a session with ZooKeeper. */
+  /** Makes the topology report that the shard is disconnected from ZooKeeper. */
   void loseTouch() {
     outOfTouch = true;
   }
@@ -209,12 +209,12 @@ final class FakeCluster implements AutoCloseable {
     return List.copyOf(records);
   }
 
-  /** Once the namespaces have been listed, another client makes one with this metric. */
-  void makeAfterListing(String namespace, String metric) {
-    madeAfterListing = namespace(namespace, metric);
+  /** Simulates another client that creates the namespace just after the namespaces are listed. */
+  void createAfterListing(String namespace, String metric) {
+    createdAfterListing = namespace(namespace, metric);
   }
 
-  /** Adds to what the journal of every range tells. */
+  /** Appends an entry to the journal, which all ranges share. */
   void log(LogEntry entry) {
     log.add(entry);
   }
@@ -223,7 +223,7 @@ final class FakeCluster implements AutoCloseable {
     return List.copyOf(logRequests);
   }
 
-  /** Adds to what verifying all ranges finds. */
+  /** Adds a result for VerifyRanges to return. */
   void verify(RangeVerification range) {
     verifications.add(range);
   }
@@ -232,35 +232,35 @@ final class FakeCluster implements AutoCloseable {
     return List.copyOf(verifyRequests);
   }
 
-  /** Breaks off the next stream after one answer. */
-  void breakOffAfterOne() {
-    breakOff.set(true);
+  /** Makes the next log or verification stream fail after its first response. */
+  void failNextStreamAfterOneResponse() {
+    failNextStream.set(true);
   }
 
-  void tell(WatchEventsResponse told) {
-    events.add(told);
+  void enqueueEvents(WatchEventsResponse response) {
+    events.add(response);
   }
 
   List<WatchEventsRequest> watches() {
     return List.copyOf(watches);
   }
 
-  /** A shard that is named and not live any more. */
-  void lose(ShardMember shard) {
+  /** Adds a shard that the topology lists as gone. */
+  void addGoneShard(ShardMember shard) {
     gone.add(shard);
   }
 
-  /** For so many looks at the topology the ranges still lie with another shard. */
-  void moveFrom(String owner, int looks) {
-    movesOnAt.addAll(Collections.nCopies(looks, owner));
+  /** Makes the next {@code polls} topology polls report another owner for all ranges. */
+  void moveFrom(String owner, int polls) {
+    ownerPerPoll.addAll(Collections.nCopies(polls, owner));
   }
 
-  /** What the next question to rebalance is answered with; without any more, nothing moves. */
-  void answerRebalance(RebalanceResponse answer) {
-    rebalances.add(answer);
+  /** Queues a Rebalance response. Once the queue is empty, responses have no moves. */
+  void enqueueRebalance(RebalanceResponse response) {
+    rebalances.add(response);
   }
 
-  /** What was asked about shards and their ranges, oldest first. */
+  /** Returns the drain, bookie removal and rebalance calls, oldest first. */
   List<String> placementCalls() {
     return List.copyOf(placementCalls);
   }
@@ -269,7 +269,6 @@ final class FakeCluster implements AutoCloseable {
     rangesIncluded = ranges;
   }
 
-  /** Responds to queries. */
   FakeQueries queries() {
     return queries;
   }
@@ -298,7 +297,7 @@ final class FakeCluster implements AutoCloseable {
     counts.merge(namespace + "/" + metric + "/" + key.toStringUtf8(), delta, Long::sum);
   }
 
-  /** Whether an increment counts: without an event id always, with one the first time. */
+  /** Deduplicates by key and event id. An increment without an event id is always new. */
   private synchronized boolean isNew(ByteString key, ByteString eventId) {
     return eventId.isEmpty()
         || eventIds.add(key.toStringUtf8() + "/" + HexFormat.of().formatHex(eventId.toByteArray()));
@@ -328,12 +327,12 @@ final class FakeCluster implements AutoCloseable {
         .setRangesIncluded(rangesIncluded);
   }
 
-  /** What windows and spans were asked for, oldest first. */
+  /** Returns the requested windows and spans, oldest first. */
   List<WindowSelector> selectors() {
     return List.copyOf(selectors);
   }
 
-  /** What series were asked for, oldest first. */
+  /** Returns the series requests, oldest first. */
   List<GetSeriesRequest> series() {
     return List.copyOf(series);
   }
@@ -361,7 +360,7 @@ final class FakeCluster implements AutoCloseable {
                     .setWeight(1)
                     .setState(MemberState.MEMBER_STATE_ACTIVE));
     topology.addAllGoneShards(gone);
-    String owner = movesOnAt.isEmpty() ? "shard-1" : movesOnAt.poll();
+    String owner = ownerPerPoll.isEmpty() ? "shard-1" : ownerPerPoll.poll();
     for (int i = 0; i < RANGES; i++) {
       topology.addRanges(
           RangeOwnership.newBuilder()
@@ -374,8 +373,8 @@ final class FakeCluster implements AutoCloseable {
     return topology.build();
   }
 
-  private static <T> void answer(StreamObserver<T> observer, T answer) {
-    observer.onNext(answer);
+  private static <T> void respond(StreamObserver<T> observer, T response) {
+    observer.onNext(response);
     observer.onCompleted();
   }
 
@@ -393,14 +392,14 @@ final class FakeCluster implements AutoCloseable {
     @Override
     public void record(RecordRequest request, StreamObserver<RecordResponse> observer) {
       synchronized (FakeCluster.this) {
-        boolean repeated =
+        boolean duplicate =
             !request.getRequestId().isEmpty()
                 && records.stream().anyMatch(r -> r.getRequestId().equals(request.getRequestId()));
         records.add(request);
-        if (!repeated) {
+        if (!duplicate) {
           for (Increment increment : request.getIncrementsList()) {
             if (!isNew(increment.getKey(), increment.getEventId())) {
-              repeated = true;
+              duplicate = true;
               continue;
             }
             add(
@@ -410,18 +409,18 @@ final class FakeCluster implements AutoCloseable {
                 increment.hasDelta() ? increment.getDelta() : 1);
           }
         }
-        if (unavailableAnswers > 0) {
-          unavailableAnswers--;
+        if (unavailableResponses > 0) {
+          unavailableResponses--;
           observer.onError(
               Errors.of(
                   Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_IN_DOUBT, "outcome: unknown"));
           return;
         }
-        answer(
+        respond(
             observer,
             RecordResponse.newBuilder()
-                .setApplied(repeated ? 0 : 1)
-                .setDuplicate(repeated ? 1 : 0)
+                .setApplied(duplicate ? 0 : 1)
+                .setDuplicate(duplicate ? 1 : 0)
                 .build());
       }
     }
@@ -437,7 +436,7 @@ final class FakeCluster implements AutoCloseable {
 
         @Override
         public void onError(Throwable failure) {
-          // The client has gone.
+          // The client has disconnected.
         }
 
         @Override
@@ -507,10 +506,10 @@ final class FakeCluster implements AutoCloseable {
                       count(request.getNamespace(), request.getMetric(), key.toStringUtf8())));
         }
       }
-      answer(observer, response.build());
+      respond(observer, response.build());
     }
 
-    /** Everything has happened in the first bucket. */
+    /** Returns the whole count in the first bucket. */
     @Override
     public void getSeries(GetSeriesRequest request, StreamObserver<GetSeriesResponse> observer) {
       series.add(request);
@@ -532,7 +531,7 @@ final class FakeCluster implements AutoCloseable {
             SeriesPoint.newBuilder().setStartTime(ProtoTimes.timestamp(start)).setCount(count));
         count = 0;
       }
-      answer(observer, response.build());
+      respond(observer, response.build());
     }
   }
 
@@ -540,33 +539,33 @@ final class FakeCluster implements AutoCloseable {
     @Override
     public void createNamespace(
         CreateNamespaceRequest request, StreamObserver<CreateNamespaceResponse> observer) {
-      NamespaceDefinition wanted = request.getNamespace();
-      if (wanted.getMetricsCount() == 0) {
-        wanted = wanted.toBuilder().addMetrics(namespace("", "clicks").getMetrics(0)).build();
+      NamespaceDefinition requested = request.getNamespace();
+      if (requested.getMetricsCount() == 0) {
+        requested = requested.toBuilder().addMetrics(namespace("", "clicks").getMetrics(0)).build();
       }
-      NamespaceDefinition existing = namespaces.putIfAbsent(wanted.getName(), wanted);
-      if (existing != null && !existing.equals(wanted)) {
+      NamespaceDefinition existing = namespaces.putIfAbsent(requested.getName(), requested);
+      if (existing != null && !existing.equals(requested)) {
         observer.onError(
             Errors.of(
                 Status.Code.ALREADY_EXISTS,
                 ErrorReason.ERROR_REASON_NAMESPACE_EXISTS,
-                "namespace: " + wanted.getName() + " (expected: a new name)"));
+                "namespace: " + requested.getName() + " (expected: a new name)"));
         return;
       }
-      answer(observer, CreateNamespaceResponse.newBuilder().setNamespace(wanted).build());
+      respond(observer, CreateNamespaceResponse.newBuilder().setNamespace(requested).build());
     }
 
     @Override
     public void listNamespaces(
         ListNamespacesRequest request, StreamObserver<ListNamespacesResponse> observer) {
-      answer(
+      respond(
           observer,
           ListNamespacesResponse.newBuilder()
               .addAllNamespaces(new TreeMap<>(namespaces).values())
               .build());
-      NamespaceDefinition made = madeAfterListing;
-      if (made != null) {
-        namespaces.put(made.getName(), made);
+      NamespaceDefinition created = createdAfterListing;
+      if (created != null) {
+        namespaces.put(created.getName(), created);
       }
     }
 
@@ -578,7 +577,7 @@ final class FakeCluster implements AutoCloseable {
         observer.onError(notFound(request.getName()));
         return;
       }
-      answer(observer, GetNamespaceResponse.newBuilder().setNamespace(definition).build());
+      respond(observer, GetNamespaceResponse.newBuilder().setNamespace(definition).build());
     }
 
     @Override
@@ -588,7 +587,7 @@ final class FakeCluster implements AutoCloseable {
         observer.onError(notFound(request.getName()));
         return;
       }
-      answer(observer, DeleteNamespaceResponse.getDefaultInstance());
+      respond(observer, DeleteNamespaceResponse.getDefaultInstance());
     }
 
     @Override
@@ -605,7 +604,7 @@ final class FakeCluster implements AutoCloseable {
         observer.onError(notFound(request.getNamespace()));
         return;
       }
-      answer(observer, CreateMetricResponse.newBuilder().setNamespace(changed).build());
+      respond(observer, CreateMetricResponse.newBuilder().setNamespace(changed).build());
     }
 
     @Override
@@ -617,7 +616,7 @@ final class FakeCluster implements AutoCloseable {
         }
       }
       namespaces.put(request.getNamespace(), changed.build());
-      answer(observer, SwapMetricResponse.newBuilder().setNamespace(changed).build());
+      respond(observer, SwapMetricResponse.newBuilder().setNamespace(changed).build());
     }
 
     @Override
@@ -660,7 +659,7 @@ final class FakeCluster implements AutoCloseable {
                           .setEntries(4)
                           .setPruned(1)
                           .setBytes(80)));
-      answer(observer, response.build());
+      respond(observer, response.build());
     }
 
     @Override
@@ -670,7 +669,7 @@ final class FakeCluster implements AutoCloseable {
           namespaces.computeIfPresent(
               request.getNamespace(),
               (name, old) -> old.toBuilder().addRules(request.getRule()).build());
-      answer(observer, SetThresholdResponse.newBuilder().setNamespace(changed).build());
+      respond(observer, SetThresholdResponse.newBuilder().setNamespace(changed).build());
     }
 
     @Override
@@ -679,19 +678,19 @@ final class FakeCluster implements AutoCloseable {
       NamespaceDefinition changed =
           namespaces.computeIfPresent(
               request.getNamespace(), (name, old) -> old.toBuilder().clearRules().build());
-      answer(observer, DeleteThresholdResponse.newBuilder().setNamespace(changed).build());
+      respond(observer, DeleteThresholdResponse.newBuilder().setNamespace(changed).build());
     }
 
     @Override
     public void watchEvents(
         WatchEventsRequest request, StreamObserver<WatchEventsResponse> observer) {
       watches.add(request);
-      WatchEventsResponse told = events.poll();
-      if (told == null) {
+      WatchEventsResponse response = events.poll();
+      if (response == null) {
         observer.onCompleted();
         return;
       }
-      observer.onNext(told);
+      observer.onNext(response);
       observer.onError(
           Errors.of(
               Status.Code.UNAVAILABLE,
@@ -703,38 +702,38 @@ final class FakeCluster implements AutoCloseable {
     public void verifyRanges(
         VerifyRangesRequest request, StreamObserver<VerifyRangesResponse> observer) {
       verifyRequests.add(request);
-      List<VerifyRangesResponse> answers = new ArrayList<>();
+      List<VerifyRangesResponse> responses = new ArrayList<>();
       for (RangeVerification range : verifications) {
         if (request.getRangeIdsCount() == 0
             || request.getRangeIdsList().contains(range.getRangeId())) {
           int total =
               request.getRangeIdsCount() == 0 ? verifications.size() : request.getRangeIdsCount();
-          answers.add(
+          responses.add(
               VerifyRangesResponse.newBuilder().setRangesTotal(total).setRange(range).build());
         }
       }
-      stream(observer, answers);
+      stream(observer, responses);
     }
 
     @Override
     public void readLog(ReadLogRequest request, StreamObserver<ReadLogResponse> observer) {
       logRequests.add(request);
-      List<ReadLogResponse> answers = new ArrayList<>();
+      List<ReadLogResponse> responses = new ArrayList<>();
       JournalPosition from = request.getFrom();
       for (LogEntry entry : log) {
-        JournalPosition place = entry.getPosition();
-        if (place.getEntry() > from.getEntry()
-            || (place.getEntry() == from.getEntry() && place.getPart() >= from.getPart())) {
-          answers.add(ReadLogResponse.newBuilder().setEntry(entry).build());
+        JournalPosition position = entry.getPosition();
+        if (position.getEntry() > from.getEntry()
+            || (position.getEntry() == from.getEntry() && position.getPart() >= from.getPart())) {
+          responses.add(ReadLogResponse.newBuilder().setEntry(entry).build());
         }
       }
-      stream(observer, answers);
+      stream(observer, responses);
     }
 
-    private <T> void stream(StreamObserver<T> observer, List<T> answers) {
-      for (T answer : answers) {
-        observer.onNext(answer);
-        if (breakOff.compareAndSet(true, false)) {
+    private <T> void stream(StreamObserver<T> observer, List<T> responses) {
+      for (T response : responses) {
+        observer.onNext(response);
+        if (failNextStream.compareAndSet(true, false)) {
           observer.onError(
               Errors.of(
                   Status.Code.UNAVAILABLE,
@@ -748,7 +747,7 @@ final class FakeCluster implements AutoCloseable {
 
     @Override
     public void listRanges(ListRangesRequest request, StreamObserver<ListRangesResponse> observer) {
-      answer(
+      respond(
           observer,
           ListRangesResponse.newBuilder()
               .addRanges(
@@ -777,13 +776,13 @@ final class FakeCluster implements AutoCloseable {
                 "shard: shard-9 (expected: a live one, of [shard-1])"));
         return;
       }
-      answer(observer, DrainShardResponse.newBuilder().setRangesLeft(RANGES).build());
+      respond(observer, DrainShardResponse.newBuilder().setRangesLeft(RANGES).build());
     }
 
     @Override
     public void listBookies(
         ListBookiesRequest request, StreamObserver<ListBookiesResponse> observer) {
-      answer(
+      respond(
           observer,
           ListBookiesResponse.newBuilder()
               .addBookies(
@@ -797,12 +796,12 @@ final class FakeCluster implements AutoCloseable {
               .build());
     }
 
-    /** One ledger is copied between two calls. */
+    /** Re-replicates one ledger per call. */
     @Override
     public void removeBookie(
         RemoveBookieRequest request, StreamObserver<RemoveBookieResponse> observer) {
       placementCalls.add("remove " + request.getBookieId());
-      answer(observer, RemoveBookieResponse.newBuilder().setLedgersLeft(ledgersToCopy).build());
+      respond(observer, RemoveBookieResponse.newBuilder().setLedgersLeft(ledgersToCopy).build());
       ledgersToCopy = Math.max(0, ledgersToCopy - 1);
     }
 
@@ -810,7 +809,7 @@ final class FakeCluster implements AutoCloseable {
     public void rebalance(RebalanceRequest request, StreamObserver<RebalanceResponse> observer) {
       placementCalls.add(request.getDryRun() ? "rebalance dry" : "rebalance");
       RebalanceResponse next = rebalances.poll();
-      answer(observer, next == null ? RebalanceResponse.getDefaultInstance() : next);
+      respond(observer, next == null ? RebalanceResponse.getDefaultInstance() : next);
     }
 
     private NamespaceDefinition required(String name) {
@@ -829,7 +828,7 @@ final class FakeCluster implements AutoCloseable {
     @Override
     public void getTopology(
         GetTopologyRequest request, StreamObserver<GetTopologyResponse> observer) {
-      answer(observer, GetTopologyResponse.newBuilder().setTopology(topology()).build());
+      respond(observer, GetTopologyResponse.newBuilder().setTopology(topology()).build());
     }
 
     @Override

@@ -59,7 +59,7 @@ final class FakeQueries extends QueryServiceGrpc.QueryServiceImplBase {
     observer.onCompleted();
   }
 
-  /** Sends the result, then that it is unchanged, and ends. */
+  /** Sends the result, then an "unchanged" response, and completes. */
   @Override
   public void watchQuery(QueryRequest request, StreamObserver<QueryResponse> observer) {
     QueryResponse response = response(request);

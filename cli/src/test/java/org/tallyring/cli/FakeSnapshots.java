@@ -37,17 +37,17 @@ import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.proto.v1.SnapshotInfo;
 
-/** A cluster that can do nothing but keep snapshots, as blocks of text. */
+/** A fake cluster that supports only named snapshots, whose chunks are strings. */
 final class FakeSnapshots implements AutoCloseable {
 
   private static final long KEYS = 3;
 
-  private record Kept(SnapshotInfo info, List<ByteString> blocks) {}
+  private record StoredSnapshot(SnapshotInfo info, List<ByteString> blocks) {}
 
-  private final Map<String, Kept> kept = new TreeMap<>();
+  private final Map<String, StoredSnapshot> snapshots = new TreeMap<>();
   private final List<String> calls = new ArrayList<>();
   private List<String> namespaces = List.of();
-  private boolean breakOffExports;
+  private boolean failExports;
   private final Server server;
 
   private FakeSnapshots() {
@@ -70,8 +70,8 @@ final class FakeSnapshots implements AutoCloseable {
     return "127.0.0.1:" + server.getPort();
   }
 
-  /** Keeps a snapshot of a header and these chunks. */
-  synchronized void keep(String name, String namespace, boolean complete, String... chunks) {
+  /** Stores a snapshot that consists of a header and these chunks. */
+  synchronized void store(String name, String namespace, boolean complete, String... chunks) {
     List<ByteString> blocks = new ArrayList<>();
     PortableHeader.Builder header =
         PortableHeader.newBuilder()
@@ -90,7 +90,8 @@ final class FakeSnapshots implements AutoCloseable {
               .toByteString());
     }
     blocks.add(0, PortableBlock.newBuilder().setHeader(header).build().toByteString());
-    kept.put(name, new Kept(info(name, namespace).setComplete(complete).build(), blocks));
+    snapshots.put(
+        name, new StoredSnapshot(info(name, namespace).setComplete(complete).build(), blocks));
   }
 
   private static String text(ByteString block) {
@@ -109,12 +110,12 @@ final class FakeSnapshots implements AutoCloseable {
     namespaces = List.of(names);
   }
 
-  /** From now on an export ends with an error after its first block. */
-  synchronized void breakOffExports() {
-    breakOffExports = true;
+  /** Makes every further export fail after its first block. */
+  synchronized void failExports() {
+    failExports = true;
   }
 
-  /** The calls that change something, oldest first. */
+  /** Returns the mutating calls, oldest first. */
   synchronized List<String> calls() {
     return List.copyOf(calls);
   }
@@ -129,13 +130,13 @@ final class FakeSnapshots implements AutoCloseable {
         .setBytes(40);
   }
 
-  private Kept find(String name) {
-    Kept found = kept.get(name);
+  private StoredSnapshot find(String name) {
+    StoredSnapshot found = snapshots.get(name);
     if (found == null) {
       throw Errors.of(
           Status.Code.NOT_FOUND,
           ErrorReason.ERROR_REASON_SNAPSHOT_NOT_FOUND,
-          "snapshot: " + name + " (expected: one of " + kept.keySet() + ")");
+          "snapshot: " + name + " (expected: one of " + snapshots.keySet() + ")");
     }
     return found;
   }
@@ -152,7 +153,7 @@ final class FakeSnapshots implements AutoCloseable {
         CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> observer) {
       synchronized (FakeSnapshots.this) {
         calls.add("create " + request.getName() + " of " + request.getNamespace());
-        if (kept.containsKey(request.getName())) {
+        if (snapshots.containsKey(request.getName())) {
           observer.onError(
               Errors.of(
                   Status.Code.ALREADY_EXISTS,
@@ -160,7 +161,7 @@ final class FakeSnapshots implements AutoCloseable {
                   "snapshot: " + request.getName() + " (expected: a new name)"));
           return;
         }
-        keep(request.getName(), request.getNamespace(), true, "a", "b");
+        store(request.getName(), request.getNamespace(), true, "a", "b");
         CreateSnapshotResponse.Builder progress =
             CreateSnapshotResponse.newBuilder().setRangesTotal(2);
         observer.onNext(progress.setRangesDone(1).build());
@@ -186,7 +187,7 @@ final class FakeSnapshots implements AutoCloseable {
         ListSnapshotsRequest request, StreamObserver<ListSnapshotsResponse> observer) {
       synchronized (FakeSnapshots.this) {
         ListSnapshotsResponse.Builder all = ListSnapshotsResponse.newBuilder();
-        kept.values().forEach(snapshot -> all.addSnapshots(snapshot.info()));
+        snapshots.values().forEach(snapshot -> all.addSnapshots(snapshot.info()));
         observer.onNext(all.build());
         observer.onCompleted();
       }
@@ -198,7 +199,7 @@ final class FakeSnapshots implements AutoCloseable {
       synchronized (FakeSnapshots.this) {
         calls.add("delete " + request.getName());
         try {
-          kept.remove(find(request.getName()).info().getName());
+          snapshots.remove(find(request.getName()).info().getName());
           observer.onNext(DeleteSnapshotResponse.getDefaultInstance());
           observer.onCompleted();
         } catch (StatusRuntimeException unknown) {
@@ -215,7 +216,7 @@ final class FakeSnapshots implements AutoCloseable {
           for (ByteString block : find(request.getName()).blocks()) {
             observer.onNext(
                 ExportSnapshotResponse.newBuilder().setBlock(block).setPartsTotal(2).build());
-            if (breakOffExports) {
+            if (failExports) {
               throw Errors.of(
                   Status.Code.DATA_LOSS,
                   ErrorReason.ERROR_REASON_BAD_SNAPSHOT,
@@ -242,7 +243,9 @@ final class FakeSnapshots implements AutoCloseable {
           if (request.getLast()) {
             synchronized (FakeSnapshots.this) {
               calls.add("import of " + blocks.stream().map(FakeSnapshots::text).toList());
-              kept.put(name[0], new Kept(info(name[0], "shop").setComplete(true).build(), blocks));
+              snapshots.put(
+                  name[0],
+                  new StoredSnapshot(info(name[0], "shop").setComplete(true).build(), blocks));
             }
           }
           observer.onNext(ImportSnapshotResponse.newBuilder().setBlocks(blocks.size()).build());
@@ -250,7 +253,7 @@ final class FakeSnapshots implements AutoCloseable {
 
         @Override
         public void onError(Throwable failure) {
-          // The client has gone.
+          // The client has disconnected.
         }
 
         @Override

@@ -60,20 +60,20 @@ final class InitClusterTest {
   }
 
   @Test
-  void whatIsThereIsNotOverwritten() throws IOException {
-    Path mine = Files.writeString(directory.resolve("shard-1.conf"), "mine");
+  void rejectsANonEmptyDirectory() throws IOException {
+    Path existing = Files.writeString(directory.resolve("shard-1.conf"), "mine");
 
     Shell.Outcome outcome = shell.run("init", "cluster", directory.toString());
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.WRONG_USAGE);
     assertThat(outcome.err())
         .isEqualTo("tally: DIR: " + directory + " (expected: a new or empty directory)\n");
-    assertThat(directory).isDirectoryContaining(mine::equals);
-    assertThat(Files.readString(mine)).isEqualTo("mine");
+    assertThat(directory).isDirectoryContaining(existing::equals);
+    assertThat(Files.readString(existing)).isEqualTo("mine");
   }
 
   @Test
-  void itIsSaidWhichHostRunsWhatAndKeptBesideTheFiles() throws IOException {
+  void printsCommandsByHostAndSavesThemInTheReadme() throws IOException {
     Path cluster = directory.resolve("new");
     Shell.Outcome outcome = shell.run("init", "cluster", cluster.toString(), "--hosts", "a,b,c");
 

@@ -35,7 +35,7 @@ final class InitSecurityTest {
 
   private final Shell shell = new Shell();
 
-  private Map<String, String> madeFor(String hosts) throws IOException {
+  private Map<String, String> initSecurity(String hosts) throws IOException {
     Shell.Outcome outcome = shell.run("init", "security", directory.toString(), "--hosts", hosts);
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.DONE);
     return files();
@@ -52,8 +52,8 @@ final class InitSecurityTest {
   }
 
   @Test
-  void whatIsThereStaysButForACertificateThatLacksAHost() throws IOException {
-    Map<String, String> first = madeFor("shard-1,*.shard.svc,::1");
+  void rerunReplacesOnlyACertificateThatLacksAHost() throws IOException {
+    Map<String, String> first = initSecurity("shard-1,*.shard.svc,::1");
     assertThat(first)
         .containsOnlyKeys(
             "ca.pem",
@@ -65,17 +65,17 @@ final class InitSecurityTest {
             "metrics.token",
             "zookeeper.login");
 
-    assertThat(madeFor("*.shard.svc,::1")).isEqualTo(first);
+    assertThat(initSecurity("*.shard.svc,::1")).isEqualTo(first);
 
-    Map<String, String> more = madeFor("shard-1,shard-2");
+    Map<String, String> more = initSecurity("shard-1,shard-2");
     assertThat(more.get("server.pem")).isNotEqualTo(first.get("server.pem"));
     List.of("server.pem", "server.key").forEach(more::remove);
     assertThat(first).containsAllEntriesOf(more);
   }
 
   @Test
-  void theTokenForMetricsMayReadAndNoMore() throws IOException {
-    madeFor("shard-1");
+  void metricsTokenIsReadOnly() throws IOException {
+    initSecurity("shard-1");
 
     assertThat(new CallerFile(directory.resolve("callers")).read())
         .filteredOn(caller -> caller.name().equals("metrics"))
@@ -85,12 +85,12 @@ final class InitSecurityTest {
 
   @Test
   void anExternalCertificateThatExpiresSoonIsReportedAndNotReplaced() throws Exception {
-    Map<String, String> own = writeExternalFiles(Duration.ofDays(10));
+    Map<String, String> external = writeExternalFiles(Duration.ofDays(10));
 
     Shell.Outcome outcome = init("security", "--hosts", "shard-1");
 
     assertThat(files())
-        .containsAllEntriesOf(own)
+        .containsAllEntriesOf(external)
         .containsKey("callers")
         .doesNotContainKey("ca.key");
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.DONE);
@@ -116,10 +116,10 @@ final class InitSecurityTest {
 
   @Test
   void anExternalCertificateNextToAGeneratedCaKeyIsNotReplaced() throws Exception {
-    madeFor("shard-1");
-    Map<String, String> own = writeExternalFiles(Duration.ofDays(10));
+    initSecurity("shard-1");
+    Map<String, String> external = writeExternalFiles(Duration.ofDays(10));
 
-    assertThat(madeFor("shard-2")).containsAllEntriesOf(own);
+    assertThat(initSecurity("shard-2")).containsAllEntriesOf(external);
   }
 
   @Test
@@ -128,7 +128,7 @@ final class InitSecurityTest {
     Files.delete(directory.resolve("ca.key"));
     Map<String, String> before = files();
 
-    assertThat(madeFor("a")).containsAllEntriesOf(before);
+    assertThat(initSecurity("a")).containsAllEntriesOf(before);
   }
 
   @Test
@@ -142,8 +142,8 @@ final class InitSecurityTest {
 
   @Test
   void renewalRemovesHostsOnlyOnRequest() throws IOException {
-    madeFor("a,::1");
-    madeFor("b");
+    initSecurity("a,::1");
+    initSecurity("b");
 
     assertThat(init("certificate", "--hosts", "c,::1").out())
         .contains("hosts: localhost, 127.0.0.1, a, 0:0:0:0:0:0:0:1, b, c" + System.lineSeparator());
@@ -161,10 +161,10 @@ final class InitSecurityTest {
   }
 
   /** Writes a self-signed certificate with a SEC1 key, as another tool would. */
-  private Map<String, String> writeExternalFiles(Duration left) throws Exception {
+  private Map<String, String> writeExternalFiles(Duration remainingValidity) throws Exception {
     KeyPair pair = KeyPairGenerator.getInstance("EC").generateKeyPair();
     X500Principal name = new X500Principal("CN=tallyring-server");
-    Instant end = Instant.now().plus(left);
+    Instant end = Instant.now().plus(remainingValidity);
     X509CertificateHolder certificate =
         new JcaX509v3CertificateBuilder(
                 name,

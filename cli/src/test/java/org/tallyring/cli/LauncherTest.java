@@ -9,10 +9,10 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The script {@code bin/tally}, with a Java that only says that it was started. */
+/** Tests the launcher script {@code bin/tally} with a stub for {@code java}. */
 final class LauncherTest {
 
-  /** Takes ten seconds for a class-data archive, unless nobody waits for it any more. */
+  /** A stub that takes 10 s to dump a class-data archive, unless the test cancels it. */
   private static final String JAVA =
       """
       #!/bin/sh
@@ -30,32 +30,31 @@ final class LauncherTest {
       esac
       """;
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private Path write(String name, String text) throws IOException {
-    Path file = folder.resolve(name);
+    Path file = directory.resolve(name);
     Files.createDirectories(file.getParent());
     return Files.writeString(file, text);
   }
 
   @Test
-  void whoReadsAnAnswerDoesNotWaitForTheArchiveThatIsMadeMeanwhile() throws Exception {
+  void outputEndsWithoutWaitingForTheBackgroundClassDataDump() throws Exception {
     assertThat(write("java/bin/java", JAVA).toFile().setExecutable(true)).isTrue();
     write("java/release", "JAVA_VERSION=\"17.0.1\"\n");
     write("tally.jar", "");
     write("lib/any.jar", "");
     String script = Files.readString(Path.of("../deploy/bin/tally"));
-    ProcessBuilder question =
-        new ProcessBuilder("sh", write("bin/tally", script).toString(), "top");
-    question.environment().put("JAVA_HOME", folder.resolve("java").toString());
-    question.environment().remove("TALLY_CONTAINER");
-    question.environment().remove("TALLY_JAVA_OPTS");
-    Process process = question.redirectErrorStream(true).start();
+    ProcessBuilder command = new ProcessBuilder("sh", write("bin/tally", script).toString(), "top");
+    command.environment().put("JAVA_HOME", directory.resolve("java").toString());
+    command.environment().remove("TALLY_CONTAINER");
+    command.environment().remove("TALLY_JAVA_OPTS");
+    Process process = command.redirectErrorStream(true).start();
     try {
-      // Reads to the end of the stream, which is when nobody has it open any more.
-      String answer = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-      assertThat(answer).isEqualTo("answered\n");
-      assertThat(folder.resolve("java/archived")).doesNotExist();
+      // Reads to EOF, which comes only when no process holds the pipe open.
+      String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+      assertThat(output).isEqualTo("answered\n");
+      assertThat(directory.resolve("java/archived")).doesNotExist();
     } finally {
       write("java/enough", "");
     }
@@ -87,7 +86,7 @@ final class LauncherTest {
     shard.environment().keySet().removeIf(name -> name.startsWith("TALLY_"));
     // No class-data archive is made in a container.
     shard.environment().put("TALLY_CONTAINER", "1");
-    shard.environment().put("JAVA_HOME", folder.resolve("java").toString());
+    shard.environment().put("JAVA_HOME", directory.resolve("java").toString());
     shard.environment().put(variable, value);
     Process process = shard.redirectErrorStream(true).start();
     return new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);

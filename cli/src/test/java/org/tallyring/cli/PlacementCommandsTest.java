@@ -15,7 +15,7 @@ import org.tallyring.proto.v1.RangeMove;
 import org.tallyring.proto.v1.RebalanceResponse;
 import org.tallyring.proto.v1.ShardMember;
 
-/** The commands about which shard has which ranges. */
+/** Tests the commands that show and change the placement of ranges and ledgers. */
 final class PlacementCommandsTest {
 
   private static final RangeMove MOVE =
@@ -40,7 +40,7 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void aDrainWaitsUntilNothingNamesTheShard() {
+  void drainWaitsUntilTheShardHasNoRanges() {
     cluster.moveFrom("shard-2", 3);
     Shell.Outcome drain = run("drain", "shard-2");
     assertThat(drain.exitCode()).isEqualTo(ExitCode.DONE);
@@ -56,7 +56,7 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void aDrainThatIsNotDoneInTimeFailsAndSaysWhatIsLeft() {
+  void drainTimeoutReportsTheRemainingRanges() {
     cluster.moveFrom("shard-2", 1_000);
     Shell.Outcome drain = run("drain", "shard-2", "--timeout", "300ms");
     assertThat(drain.exitCode()).isEqualTo(ExitCode.FAILED);
@@ -65,7 +65,7 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void aDrainThatIsRefusedFailsWithTheReason() {
+  void rejectedDrainFailsWithTheReason() {
     Shell.Outcome drain = run("drain", "shard-9");
     assertThat(drain.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(drain.err()).contains("shard: shard-9 (expected: a live one, of [shard-1])");
@@ -75,7 +75,7 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void bookiesAreListedWithThoseThatHaveGone() {
+  void bookieListIncludesGoneBookies() {
     assertThat(run("bookies").outLines())
         .containsExactly(
             "BOOKIE    ADDRESS        ZONE   STATE",
@@ -84,7 +84,7 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void aBookieIsRemovedWhenNothingHasToBeCopiedAnyMore() {
+  void bookieRemovalWaitsForReReplication() {
     cluster.ledgersToCopy = 1;
     Shell.Outcome removal = run("bookie", "remove", "bookie-2");
     assertThat(removal.exitCode()).as(removal.err()).isEqualTo(ExitCode.DONE);
@@ -94,7 +94,7 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void whoDoesNotWaitForCopiesIsToldOfThem() {
+  void bookieRemovalWithNoWaitReportsTheRemainingLedgers() {
     cluster.ledgersToCopy = 2;
     assertThat(run("bookie", "remove", "bookie-2", "--no-wait").out())
         .isEqualTo("bookie-2 is not removed yet: 2 ledgers need re-replication\n");
@@ -103,8 +103,8 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void aDryRunShowsMovesAndAsksForNothingElse() {
-    cluster.answerRebalance(
+  void rebalanceDryRunOnlyShowsThePlannedMoves() {
+    cluster.enqueueRebalance(
         RebalanceResponse.newBuilder().addMoves(MOVE).setRangesMoving(3).build());
     Shell.Outcome dry = run("rebalance", "--dry-run");
     assertThat(dry.exitCode()).isEqualTo(ExitCode.DONE);
@@ -117,9 +117,9 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void aRebalanceIsAskedForUntilNothingMoves() {
-    cluster.answerRebalance(RebalanceResponse.newBuilder().addMoves(MOVE).build());
-    cluster.answerRebalance(RebalanceResponse.newBuilder().setRangesMoving(1).build());
+  void rebalanceRepeatsUntilNoRangeMoves() {
+    cluster.enqueueRebalance(RebalanceResponse.newBuilder().addMoves(MOVE).build());
+    cluster.enqueueRebalance(RebalanceResponse.newBuilder().setRangesMoving(1).build());
     cluster.moveFrom("shard-2", 2);
     Shell.Outcome done = run("rebalance", "--output", "tsv");
     assertThat(done.exitCode()).isEqualTo(ExitCode.DONE);
@@ -129,8 +129,8 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void decisionsAreShownAndNothingElseIsDone() {
-    cluster.answerRebalance(
+  void rebalanceHistoryOnlyShowsDecisions() {
+    cluster.enqueueRebalance(
         RebalanceResponse.newBuilder()
             .addDecisions(
                 Decision.newBuilder()
@@ -148,8 +148,8 @@ final class PlacementCommandsTest {
   }
 
   @Test
-  void shardsThatAreGoneAreListedWithWhatBecameOfThem() {
-    cluster.lose(
+  void shardListIncludesGoneShardsWithTheirState() {
+    cluster.addGoneShard(
         ShardMember.newBuilder().setId("shard-2").setState(MemberState.MEMBER_STATE_LEFT).build());
     assertThat(run("shards").outLines()).last().asString().startsWith("shard-2").endsWith("LEFT");
   }

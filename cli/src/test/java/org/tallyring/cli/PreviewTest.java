@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.console.failure.ExitCode;
 
-/** What becomes of files as people save them, without a server. */
+/** Tests {@code replay --preview}, which needs no server, on files as real tools save them. */
 final class PreviewTest {
 
   @TempDir Path directory;
@@ -57,7 +57,7 @@ final class PreviewTest {
         "--key product_id              | {\"item\":1,\"productId\":\"a\"}~{\"productId\":\"b\"}~",
         "--format tsv --key k          | k\tn~\"a\"\t1~b\t2~",
       })
-  void theSameKeysAreFoundHoweverAFileIsWritten(String options, String text) throws IOException {
+  void findsTheSameKeysInEveryFileLayout(String options, String text) throws IOException {
     Path file = Files.writeString(directory.resolve("f"), text.replace('~', '\n'));
 
     Shell.Outcome outcome = preview(file, options);
@@ -70,7 +70,7 @@ final class PreviewTest {
 
   @ParameterizedTest
   @CsvSource({"UTF-16LE, encoding UTF-16LE", "windows-1252, encoding windows-1252"})
-  void anotherEncodingIsFoundAndTold(String encoding, String told) throws IOException {
+  void detectsAndReportsTheEncoding(String encoding, String note) throws IOException {
     Path file =
         Files.write(
             directory.resolve("f"),
@@ -81,7 +81,7 @@ final class PreviewTest {
     assertThat(outcome.outLines())
         .extracting(line -> line.split("\t", 2)[0])
         .containsExactly("Café", "XL");
-    assertThat(outcome.err()).contains("f: " + told + "\n");
+    assertThat(outcome.err()).contains("f: " + note + "\n");
   }
 
   @ParameterizedTest
@@ -101,8 +101,8 @@ final class PreviewTest {
         "--key sku        | {\"items\":[{\"sku\":\"a\"}]}~   | one of the columns items.sku",
         "--key k --time t | k,t~a,2026-11-24 05:10 CET~    | f:2: time: 2026-11-24 05:10 CET (expected: --time-zone ",
       })
-  void whatHasSeveralMeaningsIsRefusedWithTheOptionThatHelps(
-      String options, String text, String message) throws IOException {
+  void rejectsAmbiguousInputAndSuggestsAnOption(String options, String text, String message)
+      throws IOException {
     Path file =
         Files.write(
             directory.resolve("f"),
@@ -125,7 +125,7 @@ final class PreviewTest {
         "--key 1 --no-header | ~       | there is no event",
         "--key k             | []      | there is no event",
       })
-  void aFileWithoutAnEventIsToldOf(String options, @Nullable String text, String cause)
+  void reportsAFileWithoutEvents(String options, @Nullable String text, String cause)
       throws IOException {
     Path file =
         Files.writeString(directory.resolve("f"), text == null ? "" : text.replace('~', '\n'));
@@ -138,7 +138,7 @@ final class PreviewTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"[", "[{\"k\":1}", "[{\"k\":1},", "{~\"k\":1"})
-  void jsonThatIsCutOffIsToldInTheSameWayWhereverItEnds(String text) throws IOException {
+  void reportsTruncatedJsonWhereverItEnds(String text) throws IOException {
     Path file = Files.writeString(directory.resolve("f"), text.replace('~', '\n'));
 
     Shell.Outcome outcome = preview(file, "--key k");
@@ -148,7 +148,7 @@ final class PreviewTest {
   }
 
   @Test
-  void linesOfIdsStayKeysIfAColumnIsNamed() throws IOException {
+  void readsALineOfIdsAsOneKeyIfAKeyColumnIsGiven() throws IOException {
     Path file = Files.writeString(directory.resolve("f"), "1 2 3\n4 5\n");
 
     Shell.Outcome outcome = preview(file, "--no-header --key 1");
@@ -158,7 +158,7 @@ final class PreviewTest {
   }
 
   @Test
-  void aTableOfADatabaseHasLinesBetweenItsRows() throws IOException {
+  void skipsTheSeparatorLinesOfAnAsciiTable() throws IOException {
     Path file =
         Files.writeString(
             directory.resolve("f"),
@@ -170,7 +170,7 @@ final class PreviewTest {
   }
 
   @Test
-  void whatASpreadsheetHasMadeOfItsRowsIsToldOf() throws IOException {
+  void reportsKeysInScientificNotationAndTotalRows() throws IOException {
     Path file = Files.writeString(directory.resolve("f"), "id,n\n1.23457E+15,1\nb,2\ntotal:,3\n");
 
     Shell.Outcome outcome = preview(file, "--key id --delta n");
@@ -186,7 +186,7 @@ final class PreviewTest {
   }
 
   @Test
-  void aRowThatIsTakenForHeadingsIsToldOf() throws IOException {
+  void reportsADataRowThatIsReadAsTheHeader() throws IOException {
     Path file = Files.writeString(directory.resolve("f"), "a,2\nb,3\n");
 
     assertThat(preview(file, "--key 1").err())
@@ -194,7 +194,7 @@ final class PreviewTest {
   }
 
   @Test
-  void aDayFarBelowTheHeadSettlesTheOrder() throws IOException {
+  void detectsTheDayMonthOrderFromALateRow() throws IOException {
     String text = "k,t\n" + "a,03/04/2026\n".repeat(10_000) + "a,13/04/2026\n";
     Path file = Files.writeString(directory.resolve("f"), text);
 
@@ -203,7 +203,7 @@ final class PreviewTest {
   }
 
   @Test
-  void aWorkbookIsReadAsASheetIsSeen() throws IOException {
+  void findsTheTableInAWorkbookAndReadsItsDates() throws IOException {
     Path file = directory.resolve("book.xlsx");
     try (OutputStream out = Files.newOutputStream(file);
         Workbook workbook = new Workbook(out, "test", null)) {

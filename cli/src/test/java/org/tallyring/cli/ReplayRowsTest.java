@@ -77,7 +77,7 @@ final class ReplayRowsTest {
   }
 
   @Test
-  void filtersLeaveThePagesThatPeopleRead() throws IOException {
+  void logFiltersSkipBotsStaticFilesAndErrors() throws IOException {
     String log =
         request("a.test 10.0.0.1 -", "/old", 200, "Mozilla/5.0 (compatible; bingbot/2.0)")
             + request("a.test 10.0.0.1 -", "/app.JS?v=2", 200, BROWSER)
@@ -99,7 +99,7 @@ final class ReplayRowsTest {
   }
 
   @Test
-  void aKeyThatMergesSitesIsReportedOnce() throws IOException {
+  void aKeyThatMergesHostsIsReportedOnce() throws IOException {
     String log =
         (request("10.0.0.1 a.test", "/", 200, BROWSER) + request("::1 b.test", "/", 200, BROWSER))
             .repeat(2);
@@ -198,7 +198,7 @@ final class ReplayRowsTest {
         "--time t --time-zone +02:00 | k,t~a,2024-03-01T08:00:00Z~ | a 1 | --time-zone has no effect: no row has a time without an offset",
         "--time t --time-zone +02:00 | k,t~a,2024-03-01T08:00:00~  | a 1 |",
       })
-  void rowsThatAreNoEventsAndIdleOptionsAreReported(
+  void reportsNonEventRowsAndOptionsWithoutEffect(
       String options, String text, String events, @Nullable String note) throws IOException {
     Result result = preview(text.replace('~', '\n'), "--key k " + options);
 

@@ -37,7 +37,7 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.TimeZone;
 
-/** Replays through the client library, against a cluster that counts in a map. */
+/** Tests {@code replay} through the client library, against a fake cluster. */
 final class ReplayTest {
 
   @TempDir Path directory;
@@ -51,7 +51,7 @@ final class ReplayTest {
   }
 
   @Test
-  void aPackedFileIsRecordedAndMetricsAreMadeAsTheyAreSeen() throws IOException {
+  void importsAGzipFileAndCreatesMetricsOnDemand() throws IOException {
     Path file = directory.resolve("events.csv.gz");
     Files.write(
         file,
@@ -73,7 +73,7 @@ final class ReplayTest {
   }
 
   @Test
-  void reactionsThatDifferInAnEmojiAreTwoMetricsAndTheSameOnesInEveryRun() throws IOException {
+  void namesThatDifferInAnEmojiMapToDistinctStableMetrics() throws IOException {
     Path file =
         Files.writeString(
             directory.resolve("f.csv"),
@@ -93,7 +93,7 @@ final class ReplayTest {
   }
 
   @Test
-  void ofNamesThatComeOutAlikeOnlyTheFirstCounts() throws IOException {
+  void rejectsAMetricNameThatCollidesAfterNormalization() throws IOException {
     Path file =
         Files.writeString(directory.resolve("f.csv"), "k,m\na,Get page\na,get.page\na,GET PAGE\n");
 
@@ -106,7 +106,7 @@ final class ReplayTest {
   }
 
   @Test
-  void timesInAnotherUnitAreWrongUsageBeforeAnythingIsSent() throws IOException {
+  void rejectsAWrongEpochUnitBeforeSending() throws IOException {
     Path good = Files.writeString(directory.resolve("good.csv"), "k,t\na,1795497000123\n");
     Path bad = Files.writeString(directory.resolve("bad.csv"), "k,t\na,1795497000\n");
 
@@ -120,7 +120,7 @@ final class ReplayTest {
   }
 
   @Test
-  void eventsThatAllLieDecadesBackAreToldOf() throws IOException {
+  void warnsIfAllEventTimesAreDecadesOld() throws IOException {
     Path old = Files.writeString(directory.resolve("f.csv"), "k,t\na,07:30\nb,08:00\n");
     Path mixed = Files.writeString(directory.resolve("g.csv"), "k,t\na,1970-01-01\nb,2025-01-01\n");
 
@@ -135,9 +135,9 @@ final class ReplayTest {
   }
 
   @Test
-  void aNamespaceThatAnotherReplayMakesMeanwhileIsShared() throws IOException {
+  void usesANamespaceThatWasCreatedConcurrently() throws IOException {
     Path file = Files.writeString(directory.resolve("f.csv"), "k\na\n");
-    cluster.makeAfterListing("shop", "views");
+    cluster.createAfterListing("shop", "views");
 
     Shell.Outcome outcome = replay(file, "--key k --metric clicks --namespace shop --create");
 
@@ -147,7 +147,7 @@ final class ReplayTest {
   }
 
   @Test
-  void totalsAreOverAllFilesAndRejectedLinesAreShownByFile() throws IOException {
+  void sumsTotalsOverFilesAndReportsRejectedLinesByFile() throws IOException {
     Path one = Files.writeString(directory.resolve("one.csv"), "k,n\na,2\nb,0.5\n");
     Path two = Files.writeString(directory.resolve("two.csv"), "n,k\n3,a\n,c\nx,d\n5\n1,\n7,b\n");
 
@@ -163,7 +163,7 @@ final class ReplayTest {
   }
 
   @Test
-  void whatTheClusterRefusesIsRejectedWithItsLine() throws IOException {
+  void reportsTheLineOfARowThatTheClusterRejects() throws IOException {
     Path file =
         Files.writeString(
             directory.resolve("f.tsv"), "a\t1\nfuture\t" + Long.MAX_VALUE / 1_000_000 + "\nb\t2\n");
@@ -178,7 +178,7 @@ final class ReplayTest {
   }
 
   @Test
-  void rowsWithAnEventIdCountOnceHoweverOftenTheFileIsReplayed() throws IOException {
+  void deduplicatesRowsByEventIdAcrossImports() throws IOException {
     Path file = Files.writeString(directory.resolve("f.csv"), "k,id\na,e-1\nb,e-1\na,e-2\na,e-1\n");
 
     assertThat(replay(file, "--key k --event-id id").out())
@@ -190,7 +190,7 @@ final class ReplayTest {
   }
 
   @Test
-  void keysThatLookAlikeAreCountedTogetherUnlessTheyAreExact() throws IOException {
+  void normalizesKeysUnlessExactKeysIsGiven() throws IOException {
     Path file = Files.writeString(directory.resolve("f.csv"), "k;n\na;1\n a\u00A0;1\n");
 
     assertThat(replay(file, "--key k").out())
@@ -212,7 +212,7 @@ final class ReplayTest {
   }
 
   @Test
-  void moreRowsThanFitInFlightAreAllRecorded() throws IOException {
+  void recordsMoreRowsThanTheInFlightLimit() throws IOException {
     int rows = 300_000;
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < rows; i++) {
@@ -244,7 +244,7 @@ final class ReplayTest {
   }
 
   @Test
-  void withoutCreateWhatIsMissingIsAFailureOrARejection() throws IOException {
+  void missingNamespaceOrMetricIsAnErrorWithoutCreate() throws IOException {
     Path file = Files.writeString(directory.resolve("f.csv"), "k,m\na,views\nb,clicks\n");
 
     assertThat(replay(file, "--key k --namespace shop").err()).contains("--create");
@@ -302,7 +302,7 @@ final class ReplayTest {
   }
 
   @Test
-  void aColumnThatIsMissingInOneFileIsWrongUsageBeforeAnythingIsSent() throws IOException {
+  void rejectsAColumnMissingFromOneFileBeforeSending() throws IOException {
     Path good = Files.writeString(directory.resolve("good.csv"), "k\na\n");
     Path bad = Files.writeString(directory.resolve("bad.csv"), "x\na\n");
 
@@ -314,7 +314,7 @@ final class ReplayTest {
   }
 
   @Test
-  void aFileThatIsCutOffIsAFailureThatSaysHowFarItWasRead() throws IOException {
+  void truncatedFileFailsAndReportsTheLastLineRead() throws IOException {
     byte[] whole = gzip("k\n" + "a\n".repeat(100_000));
     Path file = Files.write(directory.resolve("f.gz"), Arrays.copyOf(whole, whole.length - 20));
 
@@ -328,7 +328,7 @@ final class ReplayTest {
   }
 
   @Test
-  void aMessageIsOneEventAlsoIfItHasAList() {
+  void rejectsAKafkaMessageWithSeveralEvents() {
     List<String> notes = new ArrayList<>();
     StringWriter rejected = new StringWriter();
     HostPort server = HostPort.parse("server", cluster.address());

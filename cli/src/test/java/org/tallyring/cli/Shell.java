@@ -15,10 +15,9 @@ import org.tallyring.cli.output.Terminal;
 import org.tallyring.cli.server.Roles;
 import org.tallyring.cli.server.StandaloneOptions;
 
-/** Runs the program in this process, as a shell would. */
+/** Runs {@code tally} in this process and captures its output. Server roles are not started. */
 final class Shell {
 
-  /** What a run left behind. */
   record Outcome(int exitCode, String out, String err) {
     List<String> outLines() {
       return out.lines().toList();
@@ -29,7 +28,7 @@ final class Shell {
     }
   }
 
-  /** What the roles were asked to run. */
+  /** The configurations with which server roles would have been started. */
   final List<Object> started = new ArrayList<>();
 
   Outcome run(String... arguments) {
@@ -45,11 +44,11 @@ final class Shell {
             new PrintWriter(out),
             new PrintWriter(err),
             Terminal.NONE);
-    int exitCode = Tally.commandLine(console, new RememberedRoles()).execute(arguments);
+    int exitCode = Tally.commandLine(console, new RecordingRoles()).execute(arguments);
     return new Outcome(exitCode, out.toString(), err.toString());
   }
 
-  private final class RememberedRoles implements Roles {
+  private final class RecordingRoles implements Roles {
     @Override
     public void standalone(StandaloneOptions options) {
       started.add(options);

@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.ExitCode;
 
-/** The commands about snapshots, and the file between an export and a restore. */
+/** Tests the {@code snapshot} commands and their export file. */
 final class SnapshotCommandsTest {
 
   private final FakeSnapshots cluster = FakeSnapshots.start();
@@ -37,18 +37,18 @@ final class SnapshotCommandsTest {
   }
 
   private Path exported() {
-    cluster.keep("monday", "shop", true, "a", "b");
+    cluster.store("monday", "shop", true, "a", "b");
     Shell.Outcome export = run("export", "monday", "--to", file());
     assertThat(export.exitCode()).as(export.err()).isEqualTo(ExitCode.DONE);
     return Path.of(file());
   }
 
   @Test
-  void aSnapshotIsMadeListedAndDeleted() {
-    Shell.Outcome made = run("create", "monday", "--namespace", "shop", "--output", "tsv");
-    assertThat(made.exitCode()).as(made.err()).isEqualTo(ExitCode.DONE);
-    assertThat(made.out()).isEqualTo("monday\tshop\t2001-09-09T01:46:40Z\t2\t3\t40\ttrue\n");
-    cluster.keep("tuesday", "shop", false);
+  void createsListsAndDeletesASnapshot() {
+    Shell.Outcome created = run("create", "monday", "--namespace", "shop", "--output", "tsv");
+    assertThat(created.exitCode()).as(created.err()).isEqualTo(ExitCode.DONE);
+    assertThat(created.out()).isEqualTo("monday\tshop\t2001-09-09T01:46:40Z\t2\t3\t40\ttrue\n");
+    cluster.store("tuesday", "shop", false);
 
     assertThat(run("list").outLines())
         .containsExactly(
@@ -62,7 +62,7 @@ final class SnapshotCommandsTest {
   }
 
   @Test
-  void aFileIsWhatWasExportedAndLeavesNoSnapshotBehindWhenItIsRestored() throws IOException {
+  void restoresAnExportedFileAndDeletesTheTemporarySnapshot() throws IOException {
     Path file = exported();
     run("delete", "monday");
 
@@ -83,18 +83,18 @@ final class SnapshotCommandsTest {
   }
 
   @Test
-  void aSnapshotIsRestoredIntoWhatItIsOf() {
-    cluster.keep("monday", "shop", true, "a");
+  void restoresIntoTheOriginalNamespaceByDefault() {
+    cluster.store("monday", "shop", true, "a");
     assertThat(run("restore", "monday", "--output", "tsv").out()).isEqualTo("shop\tmonday\t3\n");
     assertThat(cluster.calls()).containsExactly("restore 2 blocks into shop");
   }
 
   @Test
-  void aFileThatIsStoredAlreadyIsNotSentAgain() throws IOException {
+  void skipsTheUploadOfAnAlreadyStoredFile() throws IOException {
     Path file = exported();
     run("restore", file.toString());
     String stored = cluster.calls().get(cluster.calls().size() - 1).replace("delete ", "");
-    cluster.keep(stored, "shop", true, "a", "b");
+    cluster.store(stored, "shop", true, "a", "b");
     int before = cluster.calls().size();
 
     assertThat(run("restore", file.toString()).exitCode()).isEqualTo(ExitCode.DONE);
@@ -104,7 +104,7 @@ final class SnapshotCommandsTest {
   }
 
   @Test
-  void aDamagedFileIsRefusedBeforeAnythingIsSent() throws IOException {
+  void rejectsACorruptFileBeforeUploading() throws IOException {
     Path file = exported();
     byte[] bytes = Files.readAllBytes(file);
     bytes[bytes.length / 2] ^= 1;
@@ -118,7 +118,7 @@ final class SnapshotCommandsTest {
   }
 
   @Test
-  void anExportReplacesNoFileAndOneThatFailsLeavesNone() throws IOException {
+  void exportNeverOverwritesAFileOrLeavesAPartialOne() throws IOException {
     Path file = exported();
     byte[] before = Files.readAllBytes(file);
     Shell.Outcome again = run("export", "monday", "--to", file());
@@ -127,7 +127,7 @@ final class SnapshotCommandsTest {
     assertThat(file).hasBinaryContent(before);
 
     Files.delete(file);
-    cluster.breakOffExports();
+    cluster.failExports();
     Shell.Outcome broken = run("export", "monday", "--to", file());
     assertThat(broken.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(broken.err()).contains("part 1: damaged");
@@ -135,8 +135,8 @@ final class SnapshotCommandsTest {
   }
 
   @Test
-  void whatIsRefusedSaysWhy() {
-    cluster.keep("monday", "shop", true, "a");
+  void reportsTheReasonForRejectedCommands() {
+    cluster.store("monday", "shop", true, "a");
     Shell.Outcome exists = run("create", "monday", "--namespace", "shop");
     assertThat(exists.exitCode()).isEqualTo(ExitCode.FAILED);
     assertThat(exists.err()).contains("snapshot: monday (expected: a new name)");
@@ -144,9 +144,9 @@ final class SnapshotCommandsTest {
         new String[][] {
           {"delete", "sunday"}, {"restore", "sunday"}, {"export", "sunday", "--to", file()}
         }) {
-      Shell.Outcome refused = run(unknown);
-      assertThat(refused.exitCode()).as("%s", (Object) unknown).isEqualTo(ExitCode.FAILED);
-      assertThat(refused.err()).contains("snapshot: sunday (expected: one of [monday])");
+      Shell.Outcome rejected = run(unknown);
+      assertThat(rejected.exitCode()).as("%s", (Object) unknown).isEqualTo(ExitCode.FAILED);
+      assertThat(rejected.err()).contains("snapshot: sunday (expected: one of [monday])");
     }
     assertThat(run("restore", "./none.tally").err()).contains("./none.tally: no such file");
     for (String[] wrong :

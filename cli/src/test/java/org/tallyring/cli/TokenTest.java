@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.console.failure.ExitCode;
 
-/** Tokens as somebody at a terminal makes them and takes them back. */
+/** Tests the {@code token} commands. */
 final class TokenTest {
 
   @TempDir Path directory;
@@ -25,7 +25,7 @@ final class TokenTest {
   }
 
   @Test
-  void aTokenIsShownOnceAndItsOwnerIsListedUntilItIsRevoked() throws IOException {
+  void createsListsAndRevokesTokensWithoutStoringThem() throws IOException {
     Shell.Outcome first = token("create", "--role", "write:shop", "--role", "read:*");
     assertThat(first.exitCode()).as(first.err()).isEqualTo(ExitCode.DONE);
     assertThat(first.outLines()).singleElement().asString().startsWith("tallyring_");

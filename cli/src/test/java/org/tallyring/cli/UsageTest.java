@@ -213,7 +213,7 @@ final class UsageTest {
         "drain",
         "rebalance shard-2",
       })
-  void wrongUsageIsToldInOneLineAndExitsWith2(String commandLine) {
+  void usageErrorPrintsOneLineAndExitsWith2(String commandLine) {
     Shell.Outcome outcome = shell.run(words(commandLine));
 
     assertThat(outcome.exitCode()).as(outcome.err()).isEqualTo(ExitCode.WRONG_USAGE);
@@ -271,7 +271,7 @@ final class UsageTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "top", "namespace", "namespace create"})
-  void helpIsACommandToo(String command) {
+  void helpCommandMatchesTheHelpOption(String command) {
     Shell.Outcome outcome = shell.run(words("help " + command));
 
     assertThat(outcome).isEqualTo(shell.run(words(command + " --help")));
@@ -285,7 +285,7 @@ final class UsageTest {
     "namespace crate, unknown command: crate (did you mean create?); see tally namespace --help",
     "top --windw all, unexpected argument: --windw (did you mean --window?); see tally top --help",
   })
-  void whatIsMisspeltIsGuessed(String commandLine, String message) {
+  void suggestsACorrectionForAMisspeltCommandOrOption(String commandLine, String message) {
     assertThat(shell.run(words(commandLine)).err()).isEqualTo("tally: " + message + "\n");
   }
 
@@ -301,7 +301,7 @@ final class UsageTest {
   }
 
   @Test
-  void anExampleIsOneLineHoweverLong() {
+  void longExamplesAreNotWrapped() {
     assertThat(shell.run("series", "--help").outLines())
         .contains(
             "  tally series sku-17 --metric purchases --step day --start 2012-07-01 --end"
@@ -329,7 +329,7 @@ final class UsageTest {
         "metric describe m",
         "bench",
       })
-  void aServerThatIsNotThereIsToldAtOnce(String commandLine) throws IOException {
+  void failsFastIfTheServerIsUnreachable(String commandLine) throws IOException {
     Shell.Outcome outcome = shell.run(words(commandLine + " --server " + closedPort()));
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
@@ -340,10 +340,10 @@ final class UsageTest {
         .contains("tally standalone");
   }
 
-  /** Its connections are accepted by the system, and no word is said on them. */
+  /** The kernel accepts the connections, but the server never responds. */
   @ParameterizedTest
   @ValueSource(strings = {"top", "shards", "events", "verify"})
-  void aServerThatDoesNotAnswerIsToldFromOneThatIsNotThere(String command) throws IOException {
+  void reportsATimeoutIfTheServerDoesNotRespond(String command) throws IOException {
     try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
       String address = "127.0.0.1:" + silent.getLocalPort();
       Shell.Outcome outcome = shell.run(command, "--timeout", "300ms", "--server", address);
@@ -358,10 +358,10 @@ final class UsageTest {
   }
 
   @Test
-  void somethingElseThanAServerOfTallyringIsToldAtOnce() throws Exception {
+  void failsFastIfTheServerIsNotTallyring() throws Exception {
     try (ServerSocket web = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      Thread answers = new Thread(() -> answerAsWebServer(web), "web-server");
-      answers.start();
+      Thread responder = new Thread(() -> respondWithBadRequest(web), "web-server");
+      responder.start();
 
       Shell.Outcome outcome = shell.run("top", "--server", "127.0.0.1:" + web.getLocalPort());
 
@@ -371,34 +371,35 @@ final class UsageTest {
           .asString()
           .startsWith("tally: cannot connect to 127.0.0.1:");
       web.close();
-      answers.join();
+      responder.join();
     }
   }
 
-  private static void answerAsWebServer(ServerSocket web) {
+  private static void respondWithBadRequest(ServerSocket web) {
     while (!web.isClosed()) {
       try (Socket socket = web.accept()) {
         socket.getOutputStream().write("HTTP/1.1 400 Bad Request\r\n\r\n".getBytes(US_ASCII));
       } catch (IOException e) {
-        // The client has hung up, or the test is over.
+        // The client has disconnected, or the test is over.
       }
     }
   }
 
   @Test
-  void aReplayGivesUpAtItsDeadline() throws IOException {
-    long begun = System.nanoTime();
+  void replayStopsRetryingAtItsDeadline() throws IOException {
+    long startNanos = System.nanoTime();
     Shell.Outcome outcome =
         shell.runWithInput(
             "key\nk\n", words("replay - --key key --deadline 1s --server " + closedPort()));
 
     assertThat(outcome.exitCode()).isEqualTo(ExitCode.FAILED);
-    // However long the first attempt takes on a busy machine.
+    // Holds even if the first attempt is slow on a busy machine.
     assertThat(outcome.errLines())
         .hasSize(2)
         .allSatisfy(line -> assertThat(line).contains("cannot reach"));
     assertThat(outcome.errLines().get(0)).endsWith("(retrying for 1s)");
-    assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofSeconds(1));
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+        .isGreaterThan(Duration.ofSeconds(1));
   }
 
   @Test
@@ -446,7 +447,7 @@ final class UsageTest {
   }
 
   @Test
-  void theDemoNeedsNoHome() throws IOException {
+  void demoRunsWithoutAHomeDirectory() throws IOException {
     String home = System.getProperty("user.home");
     System.setProperty("user.home", "/dev/null");
     try {

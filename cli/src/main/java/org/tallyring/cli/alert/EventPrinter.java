@@ -11,10 +11,10 @@ import org.tallyring.proto.event.EventText;
 import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventGap;
 
-/** Shows events, each on a line as soon as it comes. */
+/** Prints each event on its own line, and flushes after each. */
 final class EventPrinter {
 
-  private static final String NOTHING = "-";
+  private static final String EMPTY_CELL = "-";
 
   private final Console console;
   private final OutputFormat format;
@@ -53,8 +53,8 @@ final class EventPrinter {
                           time,
                           EventText.name(event.getKind()),
                           scope(event),
-                          orNothing(key),
-                          inWords(details))));
+                          orDash(key),
+                          formatDetails(details))));
       case TSV ->
           console
               .out()
@@ -68,7 +68,7 @@ final class EventPrinter {
                       event.getNamespace(),
                       event.getMetric(),
                       key,
-                      inWords(details)));
+                      formatDetails(details)));
       case JSON -> printJson(EventText.fields(event));
     }
     console.out().flush();
@@ -90,13 +90,13 @@ final class EventPrinter {
         : event.getNamespace() + "/" + event.getMetric();
   }
 
-  private static String orNothing(String text) {
-    return text.isEmpty() ? NOTHING : text;
+  private static String orDash(String text) {
+    return text.isEmpty() ? EMPTY_CELL : text;
   }
 
-  private static String inWords(Map<String, Object> details) {
-    List<String> words = new ArrayList<>();
-    details.forEach((name, value) -> words.add(name + "=" + value));
-    return String.join(" ", words);
+  private static String formatDetails(Map<String, Object> details) {
+    List<String> pairs = new ArrayList<>();
+    details.forEach((name, value) -> pairs.add(name + "=" + value));
+    return String.join(" ", pairs);
   }
 }

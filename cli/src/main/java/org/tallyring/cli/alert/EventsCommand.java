@@ -84,7 +84,7 @@ public final class EventsCommand implements Callable<Integer> {
   private double sample;
 
   private volatile String token = "";
-  private boolean told;
+  private boolean tokenPrinted;
 
   public EventsCommand(Console console) {
     this.console = console;
@@ -99,8 +99,8 @@ public final class EventsCommand implements Callable<Integer> {
             .setHitSampleRate(sample)
             .setKept(kept);
     token = resume;
-    Thread onStop = new Thread(this::printToken, "print-token");
-    Runtime.getRuntime().addShutdownHook(onStop);
+    Thread shutdownHook = new Thread(this::printToken, "print-token");
+    Runtime.getRuntime().addShutdownHook(shutdownHook);
     EventPrinter printer = new EventPrinter(console, output.format());
     try (ServerConnection connection = server.connection()) {
       connection.follow(
@@ -124,7 +124,7 @@ public final class EventsCommand implements Callable<Integer> {
   }
 
   private Set<EventKind> checkedKinds() {
-    // The comparison is false of what is not a number.
+    // Negated, so that NaN is rejected too.
     if (!(sample >= 0 && sample <= 1)) {
       throw CliException.usage("--sample", sample, "0 to 1");
     }
@@ -145,10 +145,10 @@ public final class EventsCommand implements Callable<Integer> {
     return checked;
   }
 
-  /** Once, whether the stream ended or the process is asked to stop. */
+  /** Prints the resume token at most once: when the stream ends, or from the shutdown hook. */
   private synchronized void printToken() {
-    if (!told && !token.isEmpty()) {
-      told = true;
+    if (!tokenPrinted && !token.isEmpty()) {
+      tokenPrinted = true;
       console.out().flush();
       console.note("to resume: tally events --resume " + token);
     }

@@ -38,7 +38,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Threshold rules: set, list, delete. */
 @Command(
     name = "threshold",
     description = "Manages threshold rules, which fire when a count reaches a limit.",
@@ -61,7 +60,7 @@ public final class ThresholdCommand {
 
   private static void print(Console console, OutputOption output, NamespaceDefinition namespace) {
     List<ThresholdRule> rules = namespace.getRulesList();
-    // The released columns stay as they are unless a rule has filters.
+    // The where column appears only if a rule has filters, so that existing scripts keep working.
     boolean filtered = rules.stream().anyMatch(rule -> rule.getWhereCount() > 0);
     List<String> columns =
         new ArrayList<>(List.of("name", "metric", "window", "limit", "rearm_below", "key"));
@@ -85,7 +84,7 @@ public final class ThresholdCommand {
     listing.print(output.format(), console.out());
   }
 
-  /** The kind of window, or how long the span is: {@code day}, {@code last 5m}. */
+  /** Formats the rule's window or span: {@code day}, {@code last 5m}. */
   private static String time(ThresholdRule rule) {
     return rule.getSpanMillis() == 0
         ? rule.getWindow().name().substring("WINDOW_".length()).toLowerCase(Locale.ROOT)
@@ -184,12 +183,12 @@ public final class ThresholdCommand {
       ThresholdRule.Builder rule =
           ThresholdRule.newBuilder().setName(NameChecks.checked("name", name));
       setTime(rule);
-      BigDecimal highest = Amounts.number("--limit", limit);
-      if (highest.signum() <= 0) {
+      BigDecimal parsedLimit = Amounts.number("--limit", limit);
+      if (parsedLimit.signum() <= 0) {
         throw CliException.usage("--limit", limit, "above 0");
       }
       if (rearmBelow != null
-          && Amounts.number("--rearm-below", rearmBelow).compareTo(highest) > 0) {
+          && Amounts.number("--rearm-below", rearmBelow).compareTo(parsedLimit) > 0) {
         throw CliException.usage("--rearm-below", rearmBelow, "at most the limit, " + limit);
       }
 

@@ -13,7 +13,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.load.process.StandaloneProcess;
 import picocli.CommandLine.Option;
 
-/** The cluster that a load starts for itself. */
+/** The options of the standalone cluster that {@code bench} starts when there is no --server. */
 final class BenchClusterOptions {
 
   private static final String DEFAULT_HEAP = "4g";
@@ -63,10 +63,9 @@ final class BenchClusterOptions {
       })
   private boolean secure;
 
-  /** How to start it. */
   StandaloneProcess.Settings settings() {
-    int count = ClusterSize.shards(shards == null ? DEFAULT_SHARDS : shards);
-    int parts = ClusterSize.ranges(ranges);
+    int shardCount = ClusterSize.shards(shards == null ? DEFAULT_SHARDS : shards);
+    int rangeCount = ClusterSize.ranges(ranges);
     try {
       return new StandaloneProcess.Settings(
           jar(),
@@ -74,8 +73,8 @@ final class BenchClusterOptions {
           javaOptions == null || javaOptions.isBlank()
               ? List.of()
               : Arrays.asList(javaOptions.strip().split("\\s+")),
-          count,
-          parts,
+          shardCount,
+          rangeCount,
           secure,
           data == null ? null : data.toAbsolutePath());
     } catch (IllegalArgumentException e) {
@@ -83,14 +82,14 @@ final class BenchClusterOptions {
     }
   }
 
-  /** As whom it is loaded, once it has started. */
+  /** Returns the credentials for the started cluster: its admin token with --secure, else none. */
   Login login(StandaloneProcess cluster) {
     SecurityDirectory files = SecurityDirectory.ofStandalone(cluster.data());
     return secure ? Login.asAdmin(files.authority(), files.adminToken()) : Login.NONE;
   }
 
-  /** For a cluster that runs already there is nothing to choose. */
-  void refuse() {
+  /** Fails if any of these options is given, because they do not apply to a running cluster. */
+  void requireUnset() {
     if (heap != null
         || javaOptions != null
         || shards != null
@@ -102,7 +101,7 @@ final class BenchClusterOptions {
     }
   }
 
-  /** This program, to be started once more. */
+  /** Locates this program's jar, from which the standalone process is launched. */
   private static Path jar() {
     try {
       Path jar =

@@ -112,7 +112,7 @@ public final class BenchCommand implements Callable<Integer> {
         throw CliException.usage(option + " requires --server");
       }
     }
-    // Before the cluster is started: what is wrong is told at once.
+    // Validates the options first, so that a usage error does not wait for the cluster to start.
     options.load("127.0.0.1:0", LoadCredentials.NOBODY);
     try (StandaloneProcess cluster = StandaloneProcess.start(own.settings())) {
       Login admin = own.login(cluster);
@@ -127,22 +127,22 @@ public final class BenchCommand implements Callable<Integer> {
 
   private LoadReport runOn(String running) throws InterruptedException {
     HostPort address = HostPort.parse("--server", running);
-    own.refuse();
+    own.requireUnset();
     for (URI url : metricsUrls) {
       if (!SCHEMES.contains(url.getScheme()) || url.getHost() == null) {
         throw CliException.usage("--metrics-url", url, "http://HOST:PORT/metrics, or https://");
       }
     }
-    Login visitor = login.login(running);
-    return run(address, visitor, new MetricsPages(metricsUrls, visitor.credentials()));
+    Login caller = login.login(running);
+    return run(address, caller, new MetricsPages(metricsUrls, caller.credentials()));
   }
 
-  private LoadReport run(HostPort address, Login visitor, Supplier<ServerFigures> accounts)
+  private LoadReport run(HostPort address, Login caller, Supplier<ServerFigures> accounts)
       throws InterruptedException {
     TallyringLoad load =
         options.load(
-            address.toString(), new LoadCredentials(visitor.credentials(), visitor::applyTo));
-    try (ServerConnection connection = ServerConnection.to(address, Timeouts.DEFAULT, visitor)) {
+            address.toString(), new LoadCredentials(caller.credentials(), caller::applyTo));
+    try (ServerConnection connection = ServerConnection.to(address, Timeouts.DEFAULT, caller)) {
       BenchNamespace.ensure(
           connection, options.namespace(), options.allMetrics(), options.labels(), console::note);
     }

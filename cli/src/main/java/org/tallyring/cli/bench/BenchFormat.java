@@ -1,8 +1,8 @@
 package org.tallyring.cli.bench;
 
-/** How the results of a load are written. */
+/** The output format of a benchmark report. */
 enum BenchFormat {
-  /** Lines for people. */
+  /** Human-readable lines. */
   TEXT,
   /** One JSON object on one line. */
   JSON

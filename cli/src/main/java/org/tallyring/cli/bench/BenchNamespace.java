@@ -14,17 +14,17 @@ import org.tallyring.proto.v1.ListNamespacesRequest;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** Makes what a load needs. */
+/** Prepares the namespace that a benchmark writes to. */
 final class BenchNamespace {
 
   private BenchNamespace() {}
 
   /**
-   * Makes the namespace and the metrics that are missing.
+   * Creates the namespace and the metrics if they are missing.
    *
-   * @param labels what a metric that is made can be broken down by
-   * @param notes told what was made
-   * @throws CliException if that cannot be done
+   * @param labels the labels of newly created metrics
+   * @param notes receives a message for each creation
+   * @throws CliException if a request fails
    */
   static void ensure(
       ServerConnection connection,

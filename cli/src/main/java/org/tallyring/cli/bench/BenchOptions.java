@@ -17,7 +17,7 @@ import org.tallyring.load.TallyringLoad;
 import org.tallyring.load.VisibilityProbe;
 import picocli.CommandLine.Option;
 
-/** What a load consists of. */
+/** The workload options of {@code bench}. */
 final class BenchOptions {
 
   @Option(
@@ -170,23 +170,21 @@ final class BenchOptions {
       })
   private boolean verify;
 
-  /** The namespace. */
   String namespace() {
     return NameChecks.checked("--namespace", namespace);
   }
 
-  /** The metrics that the load counts in. */
+  /** The metrics that the workload increments. */
   List<String> metrics() {
     metrics.forEach(metric -> NameChecks.checked("--metrics", metric));
     return metrics;
   }
 
-  /** The labels that the metrics have. */
   List<String> labels() {
     return labels ? Destination.LABELS : List.of();
   }
 
-  /** All metrics that have to be there. */
+  /** The metrics that must exist: those of the workload, and that of the visibility probe. */
   List<String> allMetrics() {
     List<String> all = new ArrayList<>(metrics());
     if (visibility) {
@@ -196,13 +194,11 @@ final class BenchOptions {
   }
 
   /**
-   * The load.
+   * Builds the load generator, without connecting.
    *
-   * @param server where it goes
-   * @param visitor as whom it comes
-   * @throws CliException if an option is out of bounds
+   * @throws CliException if an option is out of bounds or conflicts with another
    */
-  TallyringLoad load(String server, LoadCredentials visitor) {
+  TallyringLoad load(String server, LoadCredentials credentials) {
     if (depth != null && !unary) {
       throw CliException.usage("--depth requires --unary");
     }
@@ -226,7 +222,7 @@ final class BenchOptions {
               sampling),
           new Destination(
               server,
-              visitor,
+              credentials,
               namespace(),
               metrics(),
               connections,

@@ -12,7 +12,7 @@ import org.tallyring.cli.output.JsonLine;
 import org.tallyring.load.LoadReport;
 import org.tallyring.load.Verification;
 
-/** Writes what a load measured. */
+/** Prints a benchmark report as text or JSON. */
 final class BenchPrinter {
 
   private final PrintWriter out;
@@ -23,11 +23,7 @@ final class BenchPrinter {
     this.format = format;
   }
 
-  /**
-   * Writes it.
-   *
-   * @param metrics the names of the metrics
-   */
+  /** Prints the report, whose differences refer to {@code metrics} by index. */
   void print(LoadReport report, List<String> metrics) {
     if (format == BenchFormat.JSON) {
       JsonLine.print(out, json -> write(json, report, metrics));
@@ -106,10 +102,10 @@ final class BenchPrinter {
         latency("p50", report.ackP50Millis())
             + latency(", p99", report.ackP99Millis())
             + latency(", p99.9", report.ackP999Millis()));
-    line("server CPU", each(report.serverCpuNanos(), "ns"));
-    line("driver CPU", each(report.driverCpuNanos(), "ns"));
-    line("wire", each(report.wireBytes(), "B"));
-    line("journal", each(report.journalBytes(), "B"));
+    line("server CPU", perIncrement(report.serverCpuNanos(), "ns"));
+    line("driver CPU", perIncrement(report.driverCpuNanos(), "ns"));
+    line("wire", perIncrement(report.wireBytes(), "B"));
+    line("journal", perIncrement(report.journalBytes(), "B"));
     if (report.reads() > 0) {
       line(
           "reads",
@@ -151,7 +147,7 @@ final class BenchPrinter {
     return name + (millis == null ? " unknown" : String.format(Locale.ROOT, " %.2f ms", millis));
   }
 
-  private static String each(@Nullable Double value, String unit) {
+  private static String perIncrement(@Nullable Double value, String unit) {
     return value == null
         ? "unknown"
         : String.format(Locale.ROOT, "%,.1f %s per increment", value, unit);

@@ -35,7 +35,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class BookieRemoveCommand implements Callable<Integer> {
 
-  /** Each look reads what the cluster knows of every ledger. */
+  /** The poll interval. Each poll reads the metadata of every ledger. */
   private static final Duration POLL = Duration.ofSeconds(1);
 
   private final Console console;
@@ -82,19 +82,19 @@ public final class BookieRemoveCommand implements Callable<Integer> {
     return connection.admin(stub -> stub.removeBookie(request)).getLedgersLeft();
   }
 
-  private void await(ServerConnection connection, int first, Duration limit) {
-    console.note(bookie + ": waiting for " + first + " ledgers to be re-replicated");
-    long giveUpAt = System.nanoTime() + limit.toNanos();
+  private void await(ServerConnection connection, int initial, Duration limit) {
+    console.note(bookie + ": waiting for " + initial + " ledgers to be re-replicated");
+    long deadlineNanos = System.nanoTime() + limit.toNanos();
     try (TaskProgress progress =
         TaskProgress.of("remove " + bookie, "ledgers", console.terminal().err(), System.err)) {
-      for (int left = first; left > 0; left = left(connection)) {
-        if (System.nanoTime() - giveUpAt >= 0) {
+      for (int left = initial; left > 0; left = left(connection)) {
+        if (System.nanoTime() - deadlineNanos >= 0) {
           throw CliException.failed(
               ("cannot remove %s: %d ledgers are not re-replicated after %d s; check"
                       + " with `tally bookies` that enough bookies are writable")
                   .formatted(bookie, left, limit.toSeconds()));
         }
-        progress.at(first - Math.min(left, first), first);
+        progress.at(initial - Math.min(left, initial), initial);
         LockSupport.parkNanos(POLL.toNanos());
         if (Thread.currentThread().isInterrupted()) {
           throw CliException.failed("interrupted");

@@ -65,14 +65,15 @@ public final class DrainCommand implements Callable<Integer> {
       if (noWait) {
         print(0, left);
       } else {
-        int seen = moves.await("drain " + shard, topology -> RangeMoves.naming(topology, shard));
+        int seen =
+            moves.await("drain " + shard, topology -> RangeMoves.countOnShard(topology, shard));
         print(Math.max(left, seen), 0);
       }
     }
     return ExitCode.DONE;
   }
 
-  private void print(int handedOn, int left) {
+  private void print(int handedOff, int left) {
     if (output.format() == OutputFormat.TABLE) {
       console
           .out()
@@ -84,7 +85,7 @@ public final class DrainCommand implements Callable<Integer> {
       return;
     }
     Listing listing = new Listing("drains", "shard", "handed_on", "left");
-    listing.add(shard, handedOn, left);
+    listing.add(shard, handedOff, left);
     listing.print(output.format(), console.out());
   }
 }

@@ -15,62 +15,58 @@ import org.tallyring.proto.v1.ShardMember;
 import org.tallyring.proto.v1.Topology;
 import org.tallyring.proto.v1.TopologyServiceGrpc;
 
-/** Waits while ranges move. Used by one thread. */
+/** Polls the topology until range moves are complete. Not thread-safe. */
 final class RangeMoves {
 
   private static final Duration POLL = Duration.ofMillis(200);
 
-  /** What a look may take that begins just before the time is up. */
-  private static final Duration LAST_LOOK = Duration.ofSeconds(5);
+  /** The minimum timeout of a poll, so that one that starts just before the deadline can finish. */
+  private static final Duration MIN_POLL_TIMEOUT = Duration.ofSeconds(5);
 
   private final Console console;
   private final ServerConnection connection;
-  private final long giveUpAt;
-  private final Duration limit;
+  private final long deadlineNanos;
+  private final Duration timeout;
 
-  /**
-   * Nothing is waited for yet.
-   *
-   * @param limit for how long in all
-   */
-  RangeMoves(Console console, ServerConnection connection, Duration limit) {
+  /** Starts the timeout, which covers all calls of {@link #await} together. */
+  RangeMoves(Console console, ServerConnection connection, Duration timeout) {
     this.console = console;
     this.connection = connection;
-    this.limit = limit;
-    this.giveUpAt = System.nanoTime() + limit.toNanos();
+    this.timeout = timeout;
+    this.deadlineNanos = System.nanoTime() + timeout.toNanos();
   }
 
   /**
-   * Waits until a count of ranges is 0, and shows how far it is.
+   * Waits until no ranges remain, and shows the progress.
    *
-   * @param task what is waited for, for the bar and the failure
-   * @param left counts
-   * @return the highest count
-   * @throws CliException if the time is up, or the server is away for as long
+   * @param task the name in the progress bar and in the error message
+   * @param left counts the remaining ranges
+   * @return the highest count seen
+   * @throws CliException on timeout, also if the server is unreachable until then
    */
   int await(String task, ToIntFunction<Topology> left) {
-    int now = left.applyAsInt(topology());
-    int total = now;
+    int remaining = left.applyAsInt(topology());
+    int total = remaining;
     try (TaskProgress progress =
         TaskProgress.of(task, "ranges", console.terminal().err(), System.err)) {
       progress.at(0, total);
-      while (now > 0) {
-        if (System.nanoTime() - giveUpAt >= 0) {
+      while (remaining > 0) {
+        if (System.nanoTime() - deadlineNanos >= 0) {
           throw CliException.failed(
               task
                   + ": "
-                  + now
+                  + remaining
                   + " ranges left after "
-                  + limit.toSeconds()
+                  + timeout.toSeconds()
                   + " s; the moves continue, see `tally ranges`");
         }
         LockSupport.parkNanos(POLL.toNanos());
         if (Thread.currentThread().isInterrupted()) {
           throw CliException.failed("interrupted");
         }
-        now = left.applyAsInt(topology());
-        total = Math.max(total, now);
-        progress.at(total - now, total);
+        remaining = left.applyAsInt(topology());
+        total = Math.max(total, remaining);
+        progress.at(total - remaining, total);
       }
     }
     return total;
@@ -79,22 +75,23 @@ final class RangeMoves {
   private Topology topology() {
     return connection
         .callWithin(
-            Duration.ofNanos(Math.max(LAST_LOOK.toNanos(), giveUpAt - System.nanoTime())),
+            Duration.ofNanos(
+                Math.max(MIN_POLL_TIMEOUT.toNanos(), deadlineNanos - System.nanoTime())),
             TopologyServiceGrpc.newBlockingStub(connection.channel()),
             stub -> stub.getTopology(GetTopologyRequest.getDefaultInstance()),
             failure -> console.note(failure.getMessage() + "; waiting"))
         .getTopology();
   }
 
-  /** How many ranges a shard owns or should own. */
-  static int naming(Topology topology, String shard) {
+  /** Counts the ranges that a shard owns or is assigned. */
+  static int countOnShard(Topology topology, String shard) {
     return (int)
         topology.getRangesList().stream()
             .filter(range -> range.getOwner().equals(shard) || range.getAssigned().equals(shard))
             .count();
   }
 
-  /** How many ranges have not arrived at the live shard they are assigned to. */
+  /** Counts the ranges that are assigned to a live shard which does not serve them yet. */
   static int moving(Topology topology) {
     Set<String> live =
         topology.getShardsList().stream().map(ShardMember::getId).collect(Collectors.toSet());

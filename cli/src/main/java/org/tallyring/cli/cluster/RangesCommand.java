@@ -56,8 +56,8 @@ public final class RangesCommand implements Callable<Integer> {
   }
 
   private void print(Topology topology, ListRangesResponse response) {
-    Map<Integer, RangeStatus> answered = new HashMap<>();
-    response.getRangesList().forEach(range -> answered.put(range.getRangeId(), range));
+    Map<Integer, RangeStatus> reported = new HashMap<>();
+    response.getRangesList().forEach(range -> reported.put(range.getRangeId(), range));
     Listing listing =
         new Listing(
             "ranges",
@@ -74,7 +74,7 @@ public final class RangesCommand implements Callable<Integer> {
             "bytes");
     for (RangeOwnership ownership : topology.getRangesList()) {
       RangeStatus range =
-          answered.getOrDefault(
+          reported.getOrDefault(
               ownership.getRangeId(),
               RangeStatus.newBuilder()
                   .setRangeId(ownership.getRangeId())

@@ -40,7 +40,7 @@ import picocli.CommandLine.Option;
     })
 public final class RebalanceCommand implements Callable<Integer> {
 
-  /** Each round ends with fewer ranges to move; more than this means that something else moves. */
+  /** Each round leaves fewer ranges to move, so more rounds mean that something else moves them. */
   private static final int MAX_ROUNDS = 1_000;
 
   private final Console console;
@@ -48,7 +48,7 @@ public final class RebalanceCommand implements Callable<Integer> {
   @Mixin private ServerAddressOption server = new ServerAddressOption();
   @Mixin private OutputOption output = new OutputOption();
 
-  @ArgGroup private Only only = new Only();
+  @ArgGroup private ReadOnlyMode only = new ReadOnlyMode();
 
   @Option(
       names = "--timeout",
@@ -57,8 +57,8 @@ public final class RebalanceCommand implements Callable<Integer> {
       description = "The time to wait for the moves. Default: ${DEFAULT-VALUE}.")
   private String timeout = "";
 
-  /** What changes nothing. */
-  private static final class Only {
+  /** The mutually exclusive options that change nothing. */
+  private static final class ReadOnlyMode {
     @Option(
         names = "--dry-run",
         description = "Show the planned moves and their reasons, and change nothing.")
@@ -92,21 +92,21 @@ public final class RebalanceCommand implements Callable<Integer> {
                     : ", " + plan.getRangesMoving() + " are moving now")
                 + (plan.getLoadsKnown() ? "" : "; loads are not known yet"));
       } else {
-        print(done(connection, moves));
+        print(rebalanceUntilStable(connection, moves));
       }
     }
     return ExitCode.DONE;
   }
 
-  private List<RangeMove> done(ServerConnection connection, RangeMoves moves) {
-    List<RangeMove> done = new ArrayList<>();
+  private List<RangeMove> rebalanceUntilStable(ServerConnection connection, RangeMoves moves) {
+    List<RangeMove> moved = new ArrayList<>();
     for (int round = 0; round < MAX_ROUNDS; round++) {
       moves.await("rebalance", RangeMoves::moving);
-      RebalanceResponse begun = rebalance(connection, false);
-      done.addAll(begun.getMovesList());
-      if (begun.getMovesCount() == 0 && begun.getRangesMoving() == 0) {
-        console.note(done.size() + " ranges moved; no further move improves the balance");
-        return done;
+      RebalanceResponse started = rebalance(connection, false);
+      moved.addAll(started.getMovesList());
+      if (started.getMovesCount() == 0 && started.getRangesMoving() == 0) {
+        console.note(moved.size() + " ranges moved; no further move improves the balance");
+        return moved;
       }
     }
     throw CliException.failed(

@@ -61,24 +61,27 @@ public final class ShardsCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** What several shards say is said once. */
+  /** Prints each distinct warning once, with the shards that report it. */
   private void warn(Topology topology) {
-    Map<String, List<String>> warned = new TreeMap<>();
+    Map<String, List<String>> shardsByWarning = new TreeMap<>();
     for (ShardMember shard : topology.getShardsList()) {
       if (!shard.getWarning().isEmpty()) {
-        warned.computeIfAbsent(shard.getWarning(), none -> new ArrayList<>()).add(shard.getId());
+        shardsByWarning
+            .computeIfAbsent(shard.getWarning(), none -> new ArrayList<>())
+            .add(shard.getId());
       }
       if (shard.getCertificateEndMillis() > 0) {
         long days =
             Duration.between(Instant.now(), Instant.ofEpochMilli(shard.getCertificateEndMillis()))
                 .toDays();
-        warned
+        shardsByWarning
             .computeIfAbsent(
                 "the certificate expires in " + days + " days", none -> new ArrayList<>())
             .add(shard.getId());
       }
     }
-    warned.forEach((warning, shards) -> console.note(String.join(", ", shards) + ": " + warning));
+    shardsByWarning.forEach(
+        (warning, shards) -> console.note(String.join(", ", shards) + ": " + warning));
   }
 
   private void print(Topology topology) {

@@ -6,14 +6,11 @@ import org.tallyring.access.ServerLimits;
 import org.tallyring.console.connection.HostPort;
 
 /**
- * An aggregator.
+ * The configuration of an aggregator.
  *
- * @param host where it serves gRPC and REST
- * @param port the port there
- * @param seeds a few shards, through which it finds all of them
- * @param sites whose pages in a browser may use it
- * @param security whom it lets in
- * @param limits how much it takes at a time
+ * @param host the listen address for gRPC and REST
+ * @param seeds the shards from which it discovers the others
+ * @param sites the allowed CORS origins
  */
 public record AggregatorRoleConfig(
     String host,
@@ -33,21 +30,21 @@ public record AggregatorRoleConfig(
       SecurityConfig.with(List.of(HOST, PORT, SEEDS, SITES, SecurityConfig.AUDIT));
 
   /**
-   * Reads it.
+   * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it cannot be read, or something is wrong
+   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
    */
   public static AggregatorRoleConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, AggregatorRoleConfig::of);
   }
 
-  private static AggregatorRoleConfig of(Configuration given) {
+  private static AggregatorRoleConfig of(Configuration settings) {
     return new AggregatorRoleConfig(
-        given.get(HOST),
-        given.get(PORT),
-        given.get(SEEDS),
-        given.get(SITES),
-        SecurityConfig.of(given, given.get(SecurityConfig.AUDIT)),
-        LimitsConfig.of(given));
+        settings.get(HOST),
+        settings.get(PORT),
+        settings.get(SEEDS),
+        settings.get(SITES),
+        SecurityConfig.of(settings, settings.get(SecurityConfig.AUDIT)),
+        LimitsConfig.of(settings));
   }
 }

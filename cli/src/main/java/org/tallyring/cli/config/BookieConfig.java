@@ -7,18 +7,15 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.connection.HostPort;
 
 /**
- * A bookie.
+ * The configuration of a bookie.
  *
- * @param id who it is, whatever its address: data is found by it
- * @param host where it listens, and what it tells others to connect to
- * @param port the port there
+ * @param id its identity, by which its data is located even if its address changes
+ * @param host the address that it listens on and advertises
  * @param zone its failure zone; may be empty
- * @param dataDir where it keeps journal and ledgers
- * @param zookeeper the ZooKeeper servers
- * @param sessionTimeout after how long without a sign of life ZooKeeper takes it for dead
- * @param metricsHost where it shows its metrics
- * @param metricsPort the port there; 0 for nowhere
- * @param tls with what it encrypts; null for nothing
+ * @param dataDir the directory of its journal and ledgers
+ * @param sessionTimeout the ZooKeeper session timeout
+ * @param metricsPort 0 disables the metrics endpoint
+ * @param tls null for plaintext
  */
 public record BookieConfig(
     String id,
@@ -61,25 +58,25 @@ public record BookieConfig(
               METRICS_PORT));
 
   /**
-   * Reads it.
+   * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it cannot be read, or something is wrong
+   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
    */
   public static BookieConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, BookieConfig::of);
   }
 
-  private static BookieConfig of(Configuration given) {
+  private static BookieConfig of(Configuration settings) {
     return new BookieConfig(
-        given.get(ID),
-        given.get(HOST),
-        given.get(PORT),
-        given.get(ZONE),
-        given.get(DATA_DIR),
-        given.get(ZOOKEEPER),
-        given.get(SESSION_TIMEOUT),
-        given.get(METRICS_HOST),
-        given.get(METRICS_PORT),
-        StorageTls.ofServer(given));
+        settings.get(ID),
+        settings.get(HOST),
+        settings.get(PORT),
+        settings.get(ZONE),
+        settings.get(DATA_DIR),
+        settings.get(ZOOKEEPER),
+        settings.get(SESSION_TIMEOUT),
+        settings.get(METRICS_HOST),
+        settings.get(METRICS_PORT),
+        StorageTls.ofServer(settings));
   }
 }

@@ -10,46 +10,46 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Reads settings of the environment: {@code shard.port} is {@code TALLY_SHARD_PORT} there. */
+/** Reads settings from the environment, where {@code shard.port} is {@code TALLY_SHARD_PORT}. */
 final class ConfigEnvironment {
 
   private static final String PREFIX = "TALLY_";
 
   private ConfigEnvironment() {}
 
-  /** What a setting is called in the environment. */
+  /** Returns the name of a setting's environment variable. */
   static String variable(String key) {
     return PREFIX + key.toUpperCase(Locale.ROOT).replace('.', '_').replace('-', '_');
   }
 
   /**
-   * What the environment says, by key. A variable that looks like one of this role and is none is a
-   * mistake; one of another role is not, because processes of all roles may be given the same.
+   * Returns the values by setting key. An unknown variable that resembles a setting of this role is
+   * an error. Variables of other roles are ignored, because all roles may share an environment.
    *
-   * @param known the settings of the role
+   * @param known the settings of this role
    */
-  static Map<String, GivenValue> read(
+  static Map<String, RawValue> read(
       Map<String, String> environment, List<Setting<?>> known, ConfigErrors errors) {
     Map<String, String> keys =
         known.stream().collect(Collectors.toMap(s -> variable(s.key()), Setting::key));
-    Set<String> others = ofAllRoles();
-    Map<String, GivenValue> values = new HashMap<>();
-    // Sorted, so that the same mistakes are always told in the same order.
+    Set<String> others = variablesOfAllRoles();
+    Map<String, RawValue> values = new HashMap<>();
+    // Sorted, so that errors are reported in a stable order.
     new TreeMap<>(environment)
         .forEach(
             (name, text) -> {
               String key = keys.get(name);
-              GivenValue value = new GivenValue(text.strip(), "from the environment");
+              RawValue value = new RawValue(text.strip(), "from the environment");
               if (key != null) {
-                values.put(key, new GivenValue(value.text(), "from " + name));
-              } else if (!others.contains(name) && isMeantFor(name, keys.keySet())) {
+                values.put(key, new RawValue(value.text(), "from " + name));
+              } else if (!others.contains(name) && resemblesAny(name, keys.keySet())) {
                 errors.add(name, value, NearestName.expectation(name, keys.keySet()));
               }
             });
     return values;
   }
 
-  private static Set<String> ofAllRoles() {
+  private static Set<String> variablesOfAllRoles() {
     return Stream.of(
             ZooKeeperConfig.SETTINGS,
             BookieConfig.SETTINGS,
@@ -60,8 +60,8 @@ final class ConfigEnvironment {
         .collect(Collectors.toSet());
   }
 
-  /** Whether it begins as one of them does, up to the second underscore, or is nearly one. */
-  private static boolean isMeantFor(String name, Collection<String> variables) {
+  /** Whether the name shares a prefix such as TALLY_SHARD_ with a variable, or misspells one. */
+  private static boolean resemblesAny(String name, Collection<String> variables) {
     return name.startsWith(PREFIX)
         && (variables.stream().anyMatch(variable -> name.startsWith(group(variable)))
             || NearestName.isMisspelt(name, variables));

@@ -18,13 +18,13 @@ final class ConfigFile {
   private ConfigFile() {}
 
   /**
-   * What a file says, by key. Keys that are there twice are added to the mistakes.
+   * Returns the values by setting key. Duplicate keys are added to {@code errors}.
    *
-   * @throws CliException if it cannot be read
+   * @throws CliException if the file cannot be read
    */
-  static Map<String, GivenValue> read(Path file, ConfigErrors errors) {
+  static Map<String, RawValue> read(Path file, ConfigErrors errors) {
     String origin = "in " + file;
-    OnceOnly properties = new OnceOnly(origin, errors);
+    UniqueKeyProperties properties = new UniqueKeyProperties(origin, errors);
     try (Reader reader = new StringReader(Files.readString(file, StandardCharsets.UTF_8))) {
       properties.load(reader);
     } catch (CharacterCodingException e) {
@@ -37,21 +37,21 @@ final class ConfigFile {
     } catch (IllegalArgumentException e) {
       throw CliException.usage("--config", file, "lines of key = value; " + e.getMessage());
     }
-    Map<String, GivenValue> values = new HashMap<>();
+    Map<String, RawValue> values = new HashMap<>();
     for (String key : properties.stringPropertyNames()) {
-      values.put(key, new GivenValue(properties.getProperty(key).strip(), origin));
+      values.put(key, new RawValue(properties.getProperty(key).strip(), origin));
     }
     return values;
   }
 
-  /** Properties silently keep the last of two values. */
-  private static final class OnceOnly extends Properties {
+  /** Reports duplicate keys, of which {@link Properties} would silently keep the last. */
+  private static final class UniqueKeyProperties extends Properties {
     private static final long serialVersionUID = 1L;
 
     private final String origin;
     private final transient ConfigErrors errors;
 
-    OnceOnly(String origin, ConfigErrors errors) {
+    UniqueKeyProperties(String origin, ConfigErrors errors) {
       this.origin = origin;
       this.errors = errors;
     }
@@ -59,7 +59,7 @@ final class ConfigFile {
     @Override
     public synchronized Object put(Object key, Object value) {
       if (containsKey(key)) {
-        errors.add(key.toString(), new GivenValue(value.toString(), origin), "given once");
+        errors.add(key.toString(), new RawValue(value.toString(), origin), "given once");
       }
       return super.put(key, value);
     }

@@ -6,12 +6,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the configuration of a role comes from. A flag beats the environment, which beats the file;
- * what none of them says has its default.
+ * The sources of a role's configuration. Flags override the environment, which overrides the file,
+ * which overrides the defaults.
  *
- * @param file the file; null if there is none
- * @param flags what {@code --set} was given, {@code NAME=VALUE} each
- * @param environment the variables of the process, also those of others
+ * @param file null if there is none
+ * @param flags the {@code NAME=VALUE} arguments of {@code --set}
+ * @param environment all variables of the process, including unrelated ones
  */
 public record ConfigSources(
     @Nullable Path file, List<String> flags, Map<String, String> environment) {}

@@ -9,17 +9,17 @@ import java.util.function.Function;
 import org.tallyring.console.failure.CliException;
 
 /**
- * What a role was told by its flags, the environment and its file.
+ * The merged settings of a role, from flags, the environment and a file.
  *
- * <p>A name that is not known is an error and not ignored: a misspelt name would otherwise be a
- * default in disguise. Not thread-safe.
+ * <p>An unknown key is an error, because a misspelt key would otherwise silently leave the default
+ * in effect. Not thread-safe.
  */
 final class Configuration {
 
-  private static final GivenValue NOT_GIVEN = new GivenValue("", "");
+  private static final RawValue NOT_GIVEN = new RawValue("", "");
 
-  private final Map<String, GivenValue> values = new HashMap<>();
-  private final Set<Setting<?>> wrong = new HashSet<>();
+  private final Map<String, RawValue> values = new HashMap<>();
+  private final Set<Setting<?>> invalid = new HashSet<>();
   private final ConfigErrors errors = new ConfigErrors();
 
   private Configuration(ConfigSources sources, List<Setting<?>> known) {
@@ -33,9 +33,9 @@ final class Configuration {
   /**
    * Reads the configuration of a role.
    *
-   * @param known every setting that it has
-   * @param role makes it of its settings
-   * @throws CliException if something is wrong; its message says all that is
+   * @param known all settings of the role
+   * @param role builds the role's configuration from the merged settings
+   * @throws CliException with all errors, if there are any
    */
   static <C> C read(
       ConfigSources sources, List<Setting<?>> known, Function<Configuration, C> role) {
@@ -45,7 +45,7 @@ final class Configuration {
     return config;
   }
 
-  private void addKnown(Map<String, GivenValue> given, List<Setting<?>> known) {
+  private void addKnown(Map<String, RawValue> given, List<Setting<?>> known) {
     List<String> keys = known.stream().map(Setting::key).toList();
     given.forEach(
         (key, value) -> {
@@ -57,26 +57,31 @@ final class Configuration {
         });
   }
 
-  /** The value of a setting, or its default. So it is after a mistake, which is told later. */
+  /**
+   * Returns a setting's value or default. An invalid value records an error and yields the default.
+   */
   <T> T get(Setting<T> setting) {
-    GivenValue given = values.get(setting.key());
+    RawValue given = values.get(setting.key());
     if (given != null) {
       try {
         return setting.read(given.text());
       } catch (CliException e) {
-        wrong.add(setting);
+        invalid.add(setting);
         errors.add(e, given.origin());
       }
     }
     return setting.read(setting.defaultText());
   }
 
-  /** Whether all of these are right by themselves, so that they can be compared. */
-  boolean areRight(Setting<?>... settings) {
-    return List.of(settings).stream().noneMatch(wrong::contains);
+  /**
+   * Whether {@link #get} found none of these invalid, so that they can be checked against each
+   * other.
+   */
+  boolean areValid(Setting<?>... settings) {
+    return List.of(settings).stream().noneMatch(invalid::contains);
   }
 
-  /** Refuses a value, or a part of one, that does not go with another setting. */
+  /** Records an error for a value, or a part of one, such as a conflict with another setting. */
   void reject(Setting<?> setting, Object value, String expected) {
     errors.add(
         CliException.usage(setting.key(), value, expected),

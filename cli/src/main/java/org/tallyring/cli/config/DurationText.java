@@ -3,29 +3,31 @@ package org.tallyring.cli.config;
 import java.time.Duration;
 import org.tallyring.console.failure.CliException;
 
-/** Spans of time on the command line and in files. */
+/** Parses and formats the durations in arguments and configuration files. */
 public final class DurationText {
 
-  /** The rule, for messages. */
+  /** The accepted syntax, for error messages. */
   public static final String RULE = org.tallyring.proto.time.DurationText.RULE;
 
   private DurationText() {}
 
   /**
-   * Reads a span.
+   * Parses a duration.
    *
-   * @param name what it is for, for the message
-   * @throws CliException if it is not a span
+   * @param name the option or setting, for the error message
+   * @throws CliException if the text is malformed
    */
   public static Duration parse(String name, String text) {
     try {
       return org.tallyring.proto.time.DurationText.parse(text);
-    } catch (IllegalArgumentException noSpan) {
+    } catch (IllegalArgumentException malformed) {
       throw CliException.usage(name, text, RULE);
     }
   }
 
-  /** The shortest text that {@link #parse} reads as this span; spans are whole milliseconds. */
+  /**
+   * Returns the shortest text that {@link #parse} reads as this duration, in whole milliseconds.
+   */
   public static String format(Duration duration) {
     return org.tallyring.proto.time.DurationText.format(duration);
   }

@@ -3,17 +3,17 @@ package org.tallyring.cli.config;
 import java.util.List;
 import org.tallyring.access.ServerLimits;
 
-/** How much a server takes at a time; the same settings for shards and aggregators. */
+/** The limits on calls, connections and header size, which shards and aggregators share. */
 final class LimitsConfig {
 
-  private static final int MOST = 10_000_000;
+  private static final int MAX_LIMIT = 10_000_000;
 
   private static final Setting<Integer> CALLS =
-      Setting.integer("limits.calls", ServerLimits.DEFAULT.calls(), 1, MOST);
+      Setting.integer("limits.calls", ServerLimits.DEFAULT.calls(), 1, MAX_LIMIT);
   private static final Setting<Integer> CONNECTIONS =
-      Setting.integer("limits.connections", ServerLimits.DEFAULT.connections(), 0, MOST);
+      Setting.integer("limits.connections", ServerLimits.DEFAULT.connections(), 0, MAX_LIMIT);
 
-  /** With less than the least not even the headers of every client fit. */
+  /** Below the minimum of 1 KiB, the ordinary headers of some clients would not fit. */
   private static final Setting<Integer> HEADER_BYTES =
       Setting.integer("limits.header-bytes", ServerLimits.DEFAULT.headerBytes(), 1 << 10, 1 << 20);
 
@@ -21,7 +21,8 @@ final class LimitsConfig {
 
   private LimitsConfig() {}
 
-  static ServerLimits of(Configuration given) {
-    return new ServerLimits(given.get(CALLS), given.get(CONNECTIONS), given.get(HEADER_BYTES));
+  static ServerLimits of(Configuration settings) {
+    return new ServerLimits(
+        settings.get(CALLS), settings.get(CONNECTIONS), settings.get(HEADER_BYTES));
   }
 }

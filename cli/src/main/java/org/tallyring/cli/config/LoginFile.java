@@ -7,7 +7,7 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** The file with the name and the password with which shards log in to ZooKeeper. */
+/** Reads the shards' ZooKeeper credentials from a file that contains {@code NAME:PASSWORD}. */
 final class LoginFile {
 
   static final Setting<Optional<Path>> SETTING = Setting.file("zookeeper.login");
@@ -16,9 +16,9 @@ final class LoginFile {
 
   private LoginFile() {}
 
-  /** What is in it; null if there is none. */
-  static @Nullable String of(Configuration given) {
-    Optional<Path> file = given.get(SETTING);
+  /** Returns the credentials; null if no file is set, or after recording an error. */
+  static @Nullable String of(Configuration settings) {
+    Optional<Path> file = settings.get(SETTING);
     if (file.isEmpty()) {
       return null;
     }
@@ -28,9 +28,9 @@ final class LoginFile {
         return login;
       }
     } catch (IOException unreadable) {
-      // Which is told as any other content is.
+      // Reported below, like malformed content.
     }
-    given.reject(SETTING, file.get(), "a file with NAME:PASSWORD on one line");
+    settings.reject(SETTING, file.get(), "a file with NAME:PASSWORD on one line");
     return null;
   }
 }

@@ -4,23 +4,23 @@ import java.util.Collection;
 import java.util.Comparator;
 import org.apache.commons.text.similarity.LevenshteinDistance;
 
-/** Guesses which name somebody meant. */
+/** Suggests the known name with the smallest edit distance to an unknown one. */
 final class NearestName {
 
-  /** Two letters the wrong way round are two changes. */
-  private static final int CHANGES_OF_A_SLIP = 2;
+  /** Swapping two letters has a Levenshtein distance of 2. */
+  private static final int MAX_TYPO_DISTANCE = 2;
 
   private NearestName() {}
 
-  /** Whether the name differs from one of those that there are as a slip of the hand does. */
+  /** Whether the name is within a typo of a known name. */
   static boolean isMisspelt(String name, Collection<String> names) {
-    return changes(name, nearest(name, names)) <= CHANGES_OF_A_SLIP;
+    return distance(name, nearest(name, names)) <= MAX_TYPO_DISTANCE;
   }
 
-  /** What to give in place of a name that there is not, for messages. */
+  /** Returns the "expected" part of an error: the nearest name if it is close, else all names. */
   static String expectation(String name, Collection<String> names) {
     String nearest = nearest(name, names);
-    return changes(name, nearest) <= nearest.length() / 2
+    return distance(name, nearest) <= nearest.length() / 2
         ? "a known name, such as " + nearest
         : "one of " + String.join(", ", names.stream().sorted().toList());
   }
@@ -28,12 +28,12 @@ final class NearestName {
   private static String nearest(String name, Collection<String> names) {
     return names.stream()
         .min(
-            Comparator.<String>comparingInt(known -> changes(name, known))
+            Comparator.<String>comparingInt(known -> distance(name, known))
                 .thenComparing(Comparator.naturalOrder()))
         .orElseThrow();
   }
 
-  private static int changes(String name, String known) {
+  private static int distance(String name, String known) {
     return LevenshteinDistance.getDefaultInstance().apply(name, known);
   }
 }

@@ -8,46 +8,49 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
-/** Sites as a browser names them: scheme, host, and the port if it is not the usual one. */
+/**
+ * Parses CORS origins, which must be written as browsers send them: scheme, lower-case host, and
+ * the port unless it is the default.
+ */
 public final class OriginText {
 
-  private static final Map<String, Integer> USUAL_PORTS = Map.of("http", 80, "https", 443);
+  private static final Map<String, Integer> DEFAULT_PORTS = Map.of("http", 80, "https", 443);
 
   private OriginText() {}
 
   /**
-   * Reads sites that are separated by commas; an empty text has none.
+   * Parses a comma-separated list, which may be blank.
    *
-   * @param name of the option or setting, for the error
+   * @param name the option or setting, for the error message
    */
   public static Set<String> parse(String name, String text) {
-    Set<String> sites = new LinkedHashSet<>();
+    Set<String> origins = new LinkedHashSet<>();
     if (!text.isBlank()) {
       for (String part : text.split(",", -1)) {
-        String site = part.strip();
-        if (!site.equals(asBrowsersDo(site))) {
+        String origin = part.strip();
+        if (!origin.equals(canonicalOrigin(origin))) {
           throw CliException.usage(
-              name, site, "origins such as https://shop.example, without a path");
+              name, origin, "origins such as https://shop.example, without a path");
         }
-        sites.add(site);
+        origins.add(origin);
       }
     }
-    return sites;
+    return origins;
   }
 
-  private static @Nullable String asBrowsersDo(String text) {
+  private static @Nullable String canonicalOrigin(String text) {
     try {
-      URI site = URI.create(text);
-      Integer usualPort = USUAL_PORTS.get(String.valueOf(site.getScheme()));
-      if (site.getHost() == null || usualPort == null) {
+      URI origin = URI.create(text);
+      Integer defaultPort = DEFAULT_PORTS.get(String.valueOf(origin.getScheme()));
+      if (origin.getHost() == null || defaultPort == null) {
         return null;
       }
-      boolean isUsual = site.getPort() < 0 || site.getPort() == usualPort;
-      return site.getScheme()
+      boolean isDefaultPort = origin.getPort() < 0 || origin.getPort() == defaultPort;
+      return origin.getScheme()
           + "://"
-          + site.getHost().toLowerCase(Locale.ROOT)
-          + (isUsual ? "" : ":" + site.getPort());
-    } catch (IllegalArgumentException notOne) {
+          + origin.getHost().toLowerCase(Locale.ROOT)
+          + (isDefaultPort ? "" : ":" + origin.getPort());
+    } catch (IllegalArgumentException malformed) {
       return null;
     }
   }

@@ -8,11 +8,11 @@ import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.standalone.ZooKeeperPeer;
 
-/** The servers of a ZooKeeper ensemble as people write them: {@code 1@zk1:7190:7191}. */
+/** Parses the members of a ZooKeeper ensemble, such as {@code 1@zk1:7190:7191}. */
 final class PeerText {
 
-  /** The highest number that ZooKeeper gives a server. */
-  static final int MOST_ID = 255;
+  /** The highest server id that ZooKeeper allows. */
+  static final int MAX_ID = 255;
 
   private static final String RULE =
       "NUMBER@HOST:QUORUM-PORT:ELECTION-PORT, separated by commas, for example"
@@ -23,10 +23,10 @@ final class PeerText {
   private PeerText() {}
 
   /**
-   * Reads a list; an empty text has no servers.
+   * Parses a comma-separated list, which may be empty.
    *
-   * @param name what it is for, for the message
-   * @throws CliException if it is not a list of servers
+   * @param name the setting, for the error message
+   * @throws CliException if the list is malformed
    */
   static List<ZooKeeperPeer> parseAll(String name, String text) {
     return text.isEmpty()
@@ -41,7 +41,7 @@ final class PeerText {
     }
     int id = Integer.parseInt(matcher.group(1));
     int electionPort = Integer.parseInt(matcher.group(3));
-    if (id > MOST_ID || electionPort < 1 || electionPort > 65_535) {
+    if (id > MAX_ID || electionPort < 1 || electionPort > 65_535) {
       throw CliException.usage(name, text, RULE);
     }
     try {

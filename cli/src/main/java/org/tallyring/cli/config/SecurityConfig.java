@@ -11,24 +11,25 @@ import org.tallyring.access.JwtSettings;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Whom a server lets in, and how it shows who it is; the same for shards and aggregators.
+ * The TLS, authentication and audit settings, which shards and aggregators share.
  *
- * @param certificate what it shows; nothing is encrypted without
- * @param key its key
- * @param authorities whose certificates it accepts, of callers and of the other servers
- * @param gate by what callers are known; everybody may do everything without
- * @param peerToken the file with what it shows the other servers where it has no certificate
- * @param audit the file that gets a line for each call that changes more than counts
+ * @param certificate the server certificate; empty disables TLS
+ * @param key its private key
+ * @param authorities the CA certificates that verify clients and the other servers
+ * @param auth how callers are authenticated; without any method, every call is allowed
+ * @param peerToken the file with the token for calls to other servers, for a server without a
+ *     certificate
+ * @param audit the log of denied calls and, on a shard, of administrative changes
  */
 public record SecurityConfig(
     Optional<Path> certificate,
     Optional<Path> key,
     Optional<Path> authorities,
-    AuthSettings gate,
+    AuthSettings auth,
     Optional<Path> peerToken,
     Optional<Path> audit) {
 
-  /** Everybody may do everything. */
+  /** No TLS, authentication or audit log. */
   public static final SecurityConfig NONE =
       new SecurityConfig(
           Optional.empty(),
@@ -50,7 +51,6 @@ public record SecurityConfig(
   private static final Setting<String> ROLES = Setting.text("auth.roles-claim", "roles");
   private static final Setting<String> PREFIX = Setting.text("auth.roles-prefix", "");
 
-  /** Of shards only: it is they who change something. */
   static final Setting<Optional<Path>> AUDIT = Setting.file("audit.file");
 
   private static final List<Setting<?>> SETTINGS =
@@ -67,7 +67,7 @@ public record SecurityConfig(
           ROLES,
           PREFIX);
 
-  /** A role's own settings, these, and its limits. */
+  /** Returns a role's own settings, followed by the security and limit settings. */
   static List<Setting<?>> with(List<Setting<?>> own) {
     List<Setting<?>> all = new ArrayList<>(own);
     all.addAll(SETTINGS);
@@ -75,23 +75,18 @@ public record SecurityConfig(
     return List.copyOf(all);
   }
 
-  /**
-   * What is given.
-   *
-   * @param audit where changes are written down
-   */
-  static SecurityConfig of(Configuration given, Optional<Path> audit) {
+  static SecurityConfig of(Configuration settings, Optional<Path> audit) {
     return new SecurityConfig(
-        given.get(CERTIFICATE),
-        given.get(KEY),
-        given.get(AUTHORITIES),
-        new AuthSettings(given.get(CALLERS).orElse(null), signed(given)),
-        given.get(PEER_TOKEN),
+        settings.get(CERTIFICATE),
+        settings.get(KEY),
+        settings.get(AUTHORITIES),
+        new AuthSettings(settings.get(CALLERS).orElse(null), jwtSettings(settings)),
+        settings.get(PEER_TOKEN),
         audit);
   }
 
-  private static @Nullable JwtSettings signed(Configuration given) {
-    String keys = given.get(JWKS);
+  private static @Nullable JwtSettings jwtSettings(Configuration settings) {
+    String keys = settings.get(JWKS);
     if (keys.isEmpty()) {
       return null;
     }
@@ -103,10 +98,10 @@ public record SecurityConfig(
     }
     return new JwtSettings(
         address,
-        given.get(ISSUER),
-        given.get(AUDIENCE),
-        given.get(SUBJECT),
-        given.get(ROLES),
-        given.get(PREFIX));
+        settings.get(ISSUER),
+        settings.get(AUDIENCE),
+        settings.get(SUBJECT),
+        settings.get(ROLES),
+        settings.get(PREFIX));
   }
 }

@@ -14,15 +14,16 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * A key of a configuration file.
+ * A configuration key with its default and parser.
  *
- * @param key its name, {@code prefix.key}
- * @param defaultText what it is when the file does not say, as it would be written there
- * @param reader makes the value of a key's name and its text; throws {@link CliException}
+ * @param key the name, {@code prefix.key}
+ * @param defaultText the default, as it would be written in a file
+ * @param parser converts the key and a text to the value; throws {@link CliException} if the text
+ *     is invalid
  */
-record Setting<T>(String key, String defaultText, BiFunction<String, String, T> reader) {
+record Setting<T>(String key, String defaultText, BiFunction<String, String, T> parser) {
 
-  /** Any text on one line; may be empty. */
+  /** Any string; may be empty. */
   static Setting<String> text(String key, String defaultText) {
     return new Setting<>(key, defaultText, (name, value) -> value);
   }
@@ -40,7 +41,7 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         });
   }
 
-  /** A name by {@link NameRules}. */
+  /** A name that satisfies {@link NameRules}. */
   static Setting<String> name(String key, String defaultText) {
     return new Setting<>(
         key,
@@ -54,12 +55,11 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         });
   }
 
-  /** A TCP port. */
   static Setting<Integer> port(String key, int defaultPort) {
     return integer(key, defaultPort, 1, 65_535);
   }
 
-  /** A whole number within bounds, both inclusive. */
+  /** An integer within inclusive bounds. */
   static Setting<Integer> integer(String key, int defaultValue, int min, int max) {
     return new Setting<>(
         key,
@@ -67,7 +67,6 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         (name, value) -> (int) number(name, value, min, max, min + "-" + max));
   }
 
-  /** Yes or no. */
   static Setting<Boolean> flag(String key, boolean defaultValue) {
     return new Setting<>(
         key,
@@ -80,7 +79,7 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         });
   }
 
-  /** One of the constants of an enum, by what their {@code toString} says. */
+  /** An enum constant, matched by its {@code toString}. */
   static <E extends Enum<E>> Setting<E> choice(String key, E defaultValue) {
     Map<String, E> choices = new LinkedHashMap<>();
     for (E choice : defaultValue.getDeclaringClass().getEnumConstants()) {
@@ -98,7 +97,7 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         });
   }
 
-  /** A power of two within bounds, both inclusive. */
+  /** A power of two from 1 to {@code max}, inclusive. */
   static Setting<Integer> powerOfTwo(String key, int defaultValue, int max) {
     String rule = "a power of two, 1-" + max;
     return new Setting<>(
@@ -121,7 +120,7 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         (name, value) -> number(name, value, min, Long.MAX_VALUE, "bytes, at least " + min));
   }
 
-  /** A span of time of at least {@code min}. */
+  /** A duration of at least {@code min}. */
   static Setting<Duration> duration(String key, Duration defaultValue, Duration min) {
     return new Setting<>(
         key,
@@ -135,7 +134,7 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         });
   }
 
-  /** A directory, made when it is missing. */
+  /** A directory, which need not exist yet. */
   static Setting<Path> directory(String key, String defaultText) {
     return new Setting<>(
         key,
@@ -148,7 +147,7 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
         });
   }
 
-  /** A file or directory; none unless given. */
+  /** An optional file or directory; empty by default. */
   static Setting<Optional<Path>> file(String key) {
     return new Setting<>(
         key,
@@ -168,13 +167,13 @@ record Setting<T>(String key, String defaultText, BiFunction<String, String, T> 
                 .toList());
   }
 
-  /** Any number of sites, separated by commas. */
+  /** Any number of CORS origins, separated by commas. */
   static Setting<Set<String>> sites(String key) {
     return new Setting<>(key, "", OriginText::parse);
   }
 
   T read(String text) {
-    return reader.apply(key, text);
+    return parser.apply(key, text);
   }
 
   private static long number(String name, String value, long min, long max, String rule) {

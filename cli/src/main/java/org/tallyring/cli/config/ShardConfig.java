@@ -11,35 +11,29 @@ import org.tallyring.shardserver.journal.HistoryCacheSettings;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * A shard server.
+ * The configuration of a shard server.
  *
- * @param id who it is in the cluster
- * @param host where it serves gRPC, and what it tells others to connect to
- * @param port the port there
- * @param weight its share of ranges relative to the others
+ * @param id its identity in the cluster
+ * @param host the address that it serves gRPC on and advertises
+ * @param weight its share of the ranges, relative to the other shards
  * @param zone its failure zone; may be empty
- * @param clusterName the cluster it joins
- * @param ranges into how many ranges the ring is cut, if this shard is the one that creates the
- *     cluster; fixed from then on
- * @param zookeeper the ZooKeeper servers
- * @param sessionTimeout after how long without a sign of life ZooKeeper takes it for dead
- * @param journalRollBytes a journal segment is ended when it is larger than this
- * @param journalSnapshotBytes a snapshot is taken after this much journal
- * @param journalRetention for how long at least what is in a journal is kept after snapshots have
- *     made it unnecessary
- * @param engineLoops how many event loops own ranges; 0 means one per core
- * @param inFlightBytes how much may be accepted and not yet durable
- * @param expectedMembers how many shards the controller waits for, within the grace, before it
- *     assigns the ranges of a fresh cluster
- * @param rejoinGrace how long after its start the controller counts a missing shard as on its way
- * @param movesAtOnce how many ranges the controller has on the move between live shards at a time
- * @param drainTimeout how long it hands its ranges on when it is told to stop; 0 for not at all
- * @param metricsHost where it serves {@code /metrics} and {@code /healthz}
- * @param metricsPort the port there; 0 for not at all
- * @param security whom it lets in
- * @param limits how much it takes at a time
- * @param zookeeperLogin as whom it logs in to ZooKeeper; null for nobody
- * @param storageTls with what it reaches ZooKeeper and bookies; null for no encryption there
+ * @param ranges the number of ranges; used only by the shard that creates the cluster, and fixed
+ *     from then on
+ * @param sessionTimeout the ZooKeeper session timeout
+ * @param journalRollBytes the size above which a journal segment is closed
+ * @param journalSnapshotBytes the amount of journal that triggers a snapshot
+ * @param journalRetention the minimum time to retain journal entries that snapshots cover
+ * @param engineLoops the number of event loops that own ranges; 0 for one per core
+ * @param inFlightBytes the limit on bytes that are accepted but not yet durable
+ * @param expectedMembers the number of shards that the controller waits for, at most for {@code
+ *     rejoinGrace}, before it assigns the ranges of a new cluster
+ * @param rejoinGrace how long a newly started controller waits for a missing shard
+ * @param movesAtOnce the limit on concurrent range moves between live shards
+ * @param drainTimeout the time allowed for handing off ranges at shutdown; 0 skips the drain
+ * @param metricsHost the listen address for {@code /metrics} and {@code /healthz}
+ * @param metricsPort 0 disables these endpoints
+ * @param zookeeperLogin the ZooKeeper credentials; null to connect anonymously
+ * @param storageTls the TLS files for connections to ZooKeeper and bookies; null for plaintext
  */
 public record ShardConfig(
     String id,
@@ -84,13 +78,13 @@ public record ShardConfig(
   private static final Setting<Duration> SESSION_TIMEOUT =
       Setting.duration("zookeeper.session-timeout", Duration.ofSeconds(6), Duration.ofSeconds(1));
 
-  /** Far too little for real use, and what a short test needs to see segments and snapshots. */
-  private static final long LEAST_JOURNAL_BYTES = 16 << 10;
+  /** Far too small for production, but lets short tests roll segments and take snapshots. */
+  private static final long MIN_JOURNAL_BYTES = 16 << 10;
 
   private static final Setting<Long> ROLL_BYTES =
-      Setting.bytes("journal.roll-bytes", 64 * MIB, LEAST_JOURNAL_BYTES);
+      Setting.bytes("journal.roll-bytes", 64 * MIB, MIN_JOURNAL_BYTES);
   private static final Setting<Long> SNAPSHOT_BYTES =
-      Setting.bytes("journal.snapshot-bytes", 64 * MIB, LEAST_JOURNAL_BYTES);
+      Setting.bytes("journal.snapshot-bytes", 64 * MIB, MIN_JOURNAL_BYTES);
   private static final Setting<Duration> RETENTION =
       Setting.duration("journal.retention", Duration.ZERO, Duration.ZERO);
 
@@ -141,50 +135,50 @@ public record ShardConfig(
               METRICS_PORT,
               SecurityConfig.AUDIT,
               LoginFile.SETTING,
-              StorageTls.IN_SHARD));
+              StorageTls.SHARD_ENABLED));
 
   /**
-   * Reads it.
+   * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it cannot be read, or something is wrong
+   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
    */
   public static ShardConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, ShardConfig::of);
   }
 
-  private static ShardConfig of(Configuration given) {
+  private static ShardConfig of(Configuration settings) {
     return new ShardConfig(
-        given.get(ID),
-        given.get(HOST),
-        given.get(PORT),
-        given.get(WEIGHT),
-        given.get(ZONE),
-        given.get(CLUSTER_NAME),
-        given.get(RANGES),
-        given.get(ZOOKEEPER),
-        given.get(SESSION_TIMEOUT),
-        given.get(ROLL_BYTES),
-        given.get(SNAPSHOT_BYTES),
-        given.get(RETENTION),
-        given.get(HEAD_BYTES),
-        historyCache(given),
-        given.get(ENGINE_LOOPS),
-        given.get(IN_FLIGHT_BYTES),
-        given.get(EXPECTED_MEMBERS),
-        given.get(REJOIN_GRACE),
-        given.get(MOVES_AT_ONCE),
-        given.get(DRAIN_TIMEOUT),
-        given.get(METRICS_HOST),
-        given.get(METRICS_PORT),
-        SecurityConfig.of(given, given.get(SecurityConfig.AUDIT)),
-        LimitsConfig.of(given),
-        LoginFile.of(given),
-        StorageTls.ofShard(given));
+        settings.get(ID),
+        settings.get(HOST),
+        settings.get(PORT),
+        settings.get(WEIGHT),
+        settings.get(ZONE),
+        settings.get(CLUSTER_NAME),
+        settings.get(RANGES),
+        settings.get(ZOOKEEPER),
+        settings.get(SESSION_TIMEOUT),
+        settings.get(ROLL_BYTES),
+        settings.get(SNAPSHOT_BYTES),
+        settings.get(RETENTION),
+        settings.get(HEAD_BYTES),
+        historyCache(settings),
+        settings.get(ENGINE_LOOPS),
+        settings.get(IN_FLIGHT_BYTES),
+        settings.get(EXPECTED_MEMBERS),
+        settings.get(REJOIN_GRACE),
+        settings.get(MOVES_AT_ONCE),
+        settings.get(DRAIN_TIMEOUT),
+        settings.get(METRICS_HOST),
+        settings.get(METRICS_PORT),
+        SecurityConfig.of(settings, settings.get(SecurityConfig.AUDIT)),
+        LimitsConfig.of(settings),
+        LoginFile.of(settings),
+        StorageTls.ofShard(settings));
   }
 
-  private static HistoryCacheSettings historyCache(Configuration given) {
-    long bytes = given.get(CACHE_BYTES);
-    return given
+  private static HistoryCacheSettings historyCache(Configuration settings) {
+    long bytes = settings.get(CACHE_BYTES);
+    return settings
         .get(CACHE_DIR)
         .map(directory -> new HistoryCacheSettings(directory, bytes))
         .orElseGet(() -> HistoryCacheSettings.inDefaultDirectory(bytes));

@@ -7,25 +7,24 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The files with which ZooKeeper, bookies and their clients encrypt. All three are needed: who has
- * a certificate of the authority is let in, and nobody else.
+ * The mutual TLS files of ZooKeeper, bookies and their clients. All three are required, because a
+ * certificate signed by the CA is what authenticates a peer.
  *
- * @param certificate what is shown
- * @param key its key
- * @param authorities whose certificates are accepted
- * @param plainToo whether a server also takes who does not encrypt
+ * @param key the certificate's private key
+ * @param authorities the trusted CA certificates
+ * @param allowsPlaintext whether a server also accepts plaintext connections
  */
-public record StorageTls(Path certificate, Path key, Path authorities, boolean plainToo) {
+public record StorageTls(Path certificate, Path key, Path authorities, boolean allowsPlaintext) {
 
   private static final Setting<Boolean> OPTIONAL = Setting.flag("tls.optional", false);
 
-  /** Of shards: they had the files before there was anything to encrypt here. */
-  static final Setting<Boolean> IN_SHARD = Setting.flag("tls.storage", false);
+  /** Shards must opt in, because they may have the same files for their gRPC port alone. */
+  static final Setting<Boolean> SHARD_ENABLED = Setting.flag("tls.storage", false);
 
   private static final List<Setting<Optional<Path>>> FILES =
       List.of(SecurityConfig.CERTIFICATE, SecurityConfig.KEY, SecurityConfig.AUTHORITIES);
 
-  /** A storage server's own settings and these. */
+  /** Returns a storage server's own settings, followed by the TLS settings. */
   static List<Setting<?>> with(List<Setting<?>> own) {
     List<Setting<?>> all = new ArrayList<>(own);
     all.addAll(FILES);
@@ -33,33 +32,33 @@ public record StorageTls(Path certificate, Path key, Path authorities, boolean p
     return List.copyOf(all);
   }
 
-  /** What a ZooKeeper server or a bookie is given; null for nothing. */
-  static @Nullable StorageTls ofServer(Configuration given) {
-    boolean plainToo = given.get(OPTIONAL);
-    boolean none = FILES.stream().allMatch(file -> given.get(file).isEmpty());
-    if (none && plainToo) {
-      given.reject(OPTIONAL, true, "with tls.cert, tls.key and tls.ca");
+  /** Returns the files of a ZooKeeper server or a bookie; null for plaintext. */
+  static @Nullable StorageTls ofServer(Configuration settings) {
+    boolean allowsPlaintext = settings.get(OPTIONAL);
+    boolean none = FILES.stream().allMatch(file -> settings.get(file).isEmpty());
+    if (none && allowsPlaintext) {
+      settings.reject(OPTIONAL, true, "with tls.cert, tls.key and tls.ca");
     }
-    return none ? null : files(given, plainToo);
+    return none ? null : files(settings, allowsPlaintext);
   }
 
-  /** With what a shard reaches both; null for nothing. */
-  static @Nullable StorageTls ofShard(Configuration given) {
-    return given.get(IN_SHARD) ? files(given, false) : null;
+  /** Returns the files with which a shard connects to ZooKeeper and bookies; null for plaintext. */
+  static @Nullable StorageTls ofShard(Configuration settings) {
+    return settings.get(SHARD_ENABLED) ? files(settings, false) : null;
   }
 
-  private static @Nullable StorageTls files(Configuration given, boolean plainToo) {
+  private static @Nullable StorageTls files(Configuration settings, boolean allowsPlaintext) {
     for (Setting<Optional<Path>> file : FILES) {
-      if (given.get(file).isEmpty()) {
-        given.reject(
+      if (settings.get(file).isEmpty()) {
+        settings.reject(
             file, "none", "a file, because tls.cert, tls.key and tls.ca are required together");
         return null;
       }
     }
     return new StorageTls(
-        given.get(SecurityConfig.CERTIFICATE).orElseThrow(),
-        given.get(SecurityConfig.KEY).orElseThrow(),
-        given.get(SecurityConfig.AUTHORITIES).orElseThrow(),
-        plainToo);
+        settings.get(SecurityConfig.CERTIFICATE).orElseThrow(),
+        settings.get(SecurityConfig.KEY).orElseThrow(),
+        settings.get(SecurityConfig.AUTHORITIES).orElseThrow(),
+        allowsPlaintext);
   }
 }

@@ -12,19 +12,16 @@ import org.tallyring.standalone.QuorumTls;
 import org.tallyring.standalone.ZooKeeperPeer;
 
 /**
- * A ZooKeeper server.
+ * The configuration of a ZooKeeper server.
  *
- * @param dataDir where it keeps its log and snapshots
- * @param host where it listens
- * @param port the port there
- * @param tick its unit of time; sessions live at least 2 of them, and their end is noticed up to
- *     one late
- * @param id which of the servers it is
- * @param servers all servers of its ensemble; empty if it is alone
- * @param metricsHost where it shows its metrics
- * @param metricsPort the port there; 0 for nowhere
- * @param tls with what it encrypts; null for nothing
- * @param between whether the servers of its ensemble encrypt among themselves
+ * @param dataDir the directory of its transaction log and snapshots
+ * @param tick its tick time; a session lasts at least 2 ticks, and its expiry is detected up to 1
+ *     tick late
+ * @param id its id in {@code servers}
+ * @param servers all members of its ensemble; empty for a single server
+ * @param metricsPort 0 disables the metrics endpoint
+ * @param tls null for plaintext
+ * @param quorumTls whether the members of the ensemble use TLS with each other
  */
 public record ZooKeeperConfig(
     Path dataDir,
@@ -36,7 +33,7 @@ public record ZooKeeperConfig(
     String metricsHost,
     int metricsPort,
     @Nullable StorageTls tls,
-    QuorumTls between) {
+    QuorumTls quorumTls) {
 
   private static final Setting<Path> DATA_DIR =
       Setting.directory("zookeeper.data-dir", "data/zookeeper");
@@ -44,8 +41,7 @@ public record ZooKeeperConfig(
   private static final Setting<Integer> PORT = Setting.port("zookeeper.port", 7090);
   private static final Setting<Integer> TICK_MILLIS =
       Setting.integer("zookeeper.tick-millis", 200, 100, 60_000);
-  private static final Setting<Integer> ID =
-      Setting.integer("zookeeper.id", 1, 1, PeerText.MOST_ID);
+  private static final Setting<Integer> ID = Setting.integer("zookeeper.id", 1, 1, PeerText.MAX_ID);
   private static final Setting<List<ZooKeeperPeer>> SERVERS =
       new Setting<>("zookeeper.servers", "", PeerText::parseAll);
 
@@ -53,65 +49,74 @@ public record ZooKeeperConfig(
   private static final Setting<Integer> METRICS_PORT =
       Setting.integer("metrics.port", 0, 0, 65_535);
 
-  private static final Setting<QuorumTls> BETWEEN = Setting.choice("tls.servers", QuorumTls.PLAIN);
+  private static final Setting<QuorumTls> QUORUM_TLS =
+      Setting.choice("tls.servers", QuorumTls.PLAIN);
 
   static final List<Setting<?>> SETTINGS =
       StorageTls.with(
           List.of(
-              DATA_DIR, HOST, PORT, TICK_MILLIS, ID, SERVERS, METRICS_HOST, METRICS_PORT, BETWEEN));
+              DATA_DIR,
+              HOST,
+              PORT,
+              TICK_MILLIS,
+              ID,
+              SERVERS,
+              METRICS_HOST,
+              METRICS_PORT,
+              QUORUM_TLS));
 
   /**
-   * Reads it.
+   * Reads and validates the configuration.
    *
-   * @throws org.tallyring.console.failure.CliException if it cannot be read, or something is wrong
+   * @throws org.tallyring.console.failure.CliException if it is unreadable or invalid
    */
   public static ZooKeeperConfig read(ConfigSources sources) {
     return Configuration.read(sources, SETTINGS, ZooKeeperConfig::of);
   }
 
-  private static ZooKeeperConfig of(Configuration given) {
+  private static ZooKeeperConfig of(Configuration settings) {
     ZooKeeperConfig config =
         new ZooKeeperConfig(
-            given.get(DATA_DIR),
-            given.get(HOST),
-            given.get(PORT),
-            Duration.ofMillis(given.get(TICK_MILLIS)),
-            given.get(ID),
-            given.get(SERVERS),
-            given.get(METRICS_HOST),
-            given.get(METRICS_PORT),
-            StorageTls.ofServer(given),
-            given.get(BETWEEN));
-    if (given.areRight(PORT, ID, SERVERS)) {
-      config.compare(given);
+            settings.get(DATA_DIR),
+            settings.get(HOST),
+            settings.get(PORT),
+            Duration.ofMillis(settings.get(TICK_MILLIS)),
+            settings.get(ID),
+            settings.get(SERVERS),
+            settings.get(METRICS_HOST),
+            settings.get(METRICS_PORT),
+            StorageTls.ofServer(settings),
+            settings.get(QUORUM_TLS));
+    if (settings.areValid(PORT, ID, SERVERS)) {
+      config.validateEnsemble(settings);
     }
-    if (config.tls == null && config.between != QuorumTls.PLAIN) {
-      given.reject(BETWEEN, config.between, "with tls.cert, tls.key and tls.ca");
+    if (config.tls == null && config.quorumTls != QuorumTls.PLAIN) {
+      settings.reject(QUORUM_TLS, config.quorumTls, "with tls.cert, tls.key and tls.ca");
     }
     return config;
   }
 
-  /** Refuses what is right by itself and does not go together. */
-  private void compare(Configuration given) {
+  /** Rejects duplicate ids, port conflicts, and an own id that is not in the ensemble. */
+  private void validateEnsemble(Configuration settings) {
     Set<Integer> ids = new HashSet<>();
     Set<HostPort> addresses = new HashSet<>();
     for (ZooKeeperPeer server : servers) {
       if (!ids.add(server.id())) {
-        given.reject(SERVERS, server.id(), "unique server numbers");
+        settings.reject(SERVERS, server.id(), "unique server numbers");
       }
-      for (int taken : List.of(server.quorumPort(), server.electionPort())) {
-        HostPort address = new HostPort(server.host(), taken);
+      for (int peerPort : List.of(server.quorumPort(), server.electionPort())) {
+        HostPort address = new HostPort(server.host(), peerPort);
         if (!addresses.add(address)) {
-          given.reject(SERVERS, address, "unique ports on each host");
+          settings.reject(SERVERS, address, "unique ports on each host");
         }
-        if (server.id() == id && taken == port) {
-          given.reject(PORT, port, "a port that is not in " + SERVERS.key());
+        if (server.id() == id && peerPort == port) {
+          settings.reject(PORT, port, "a port that is not in " + SERVERS.key());
         }
       }
     }
     if (!servers.isEmpty() && !ids.contains(id)) {
       String listed = ids.stream().sorted().map(String::valueOf).collect(Collectors.joining(", "));
-      given.reject(ID, id, "one of " + listed + ", as in " + SERVERS.key());
+      settings.reject(ID, id, "one of " + listed + ", as in " + SERVERS.key());
     }
   }
 }

@@ -59,12 +59,11 @@ public final class ExportCommand implements Callable<Integer> {
   private static final String TIME_RULE =
       "a time in the years 1 to 9999, in UTC, such as 2012-07-04 or 2012-07-04T07:15:00Z";
 
-  /** How long the window that is being written may take when the process is asked to stop. */
-  private static final long WINDOW_END_MILLIS = 10_000;
+  /** The time that the current window gets to finish at shutdown. */
+  private static final long SHUTDOWN_GRACE_MILLIS = 10_000;
 
   private final Console console;
 
-  /** How the rows are written. */
   enum Format {
     CSV,
     JSONL,
@@ -189,12 +188,11 @@ public final class ExportCommand implements Callable<Integer> {
                 end.complete(null);
               } catch (CliException e) {
                 end.completeExceptionally(e);
-              } catch (RuntimeException defect) {
+              } catch (RuntimeException bug) {
                 end.completeExceptionally(
                     CliException.failed(
-                        "the export failed with an internal error; please report this bug: "
-                            + defect,
-                        defect));
+                        "the export failed with an internal error; please report this bug: " + bug,
+                        bug));
               }
             },
             "export");
@@ -202,8 +200,8 @@ public final class ExportCommand implements Callable<Integer> {
     Foreground.run(
         () -> {
           run.stop();
-          thread.join(WINDOW_END_MILLIS);
-          // It may wait for a server that is away.
+          thread.join(SHUTDOWN_GRACE_MILLIS);
+          // The thread may be blocked on an unreachable server.
           thread.interrupt();
           thread.join();
         },

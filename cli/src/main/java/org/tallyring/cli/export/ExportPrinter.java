@@ -12,7 +12,7 @@ import org.tallyring.export.ExportListener;
 import org.tallyring.export.MetricWindow;
 import org.tallyring.export.Series;
 
-/** Says how an export goes on, and what came of it. */
+/** Prints the progress and the summary of an export. */
 final class ExportPrinter implements ExportListener, AutoCloseable {
 
   private final Console console;
@@ -22,9 +22,9 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   private boolean caughtUp;
 
   /**
-   * Nothing said yet.
+   * Creates a printer.
    *
-   * @param timeGiven whether somebody expects windows of some time
+   * @param timeGiven whether --start or --end is given, in which case expired windows are reported
    */
   ExportPrinter(Console console, OutputFormat format, boolean timeGiven) {
     this.console = console;
@@ -40,7 +40,7 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
     }
   }
 
-  /** What comes while somebody follows; before that the numbers of the table say it. */
+  /** Prints a window only after --follow has caught up. The summary table covers earlier ones. */
   @Override
   public void written(MetricWindow window, long revision, long keys) {
     if (!caughtUp) {
@@ -71,12 +71,17 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   }
 
   @Override
-  public void retired(MetricWindow kept, boolean missed) {
-    String what = kept.kind() + "s of " + kept.metric() + " before " + kept.start();
+  public void retired(MetricWindow oldestRetained, boolean missed) {
+    String windows =
+        oldestRetained.kind()
+            + "s of "
+            + oldestRetained.metric()
+            + " before "
+            + oldestRetained.start();
     if (missed) {
-      console.note(what + " expired before all of them were exported; export more often");
+      console.note(windows + " expired before all of them were exported; export more often");
     } else if (timeGiven) {
-      console.note(what + " have expired");
+      console.note(windows + " have expired");
     }
   }
 
@@ -86,8 +91,8 @@ final class ExportPrinter implements ExportListener, AutoCloseable {
   }
 
   @Override
-  public void waiting(CliException why) {
-    console.note(why.getMessage() + "; reconnecting");
+  public void waiting(CliException cause) {
+    console.note(cause.getMessage() + "; reconnecting");
   }
 
   @Override

@@ -23,8 +23,8 @@ import org.tallyring.files.follow.LogPart;
 import org.tallyring.files.follow.RotatedFiles;
 
 /**
- * Replays a log while it is written: first what was left of its earlier files, then the file itself
- * as it grows, then the one that takes its place, until this is closed.
+ * Imports a live log until it is closed: first the unread part of its rotated files, then the
+ * current file as it grows, then its successor after each rotation.
  */
 final class FollowedReplay implements AutoCloseable {
 
@@ -34,37 +34,37 @@ final class FollowedReplay implements AutoCloseable {
   private final Path log;
   private final ReplayTarget target;
   private final Supplier<Replay> replays;
-  private final Consumer<Replay.Totals> done;
+  private final Consumer<Replay.Totals> onFileDone;
   private final CompletableFuture<Void> end = new CompletableFuture<>();
   private final Thread thread = new Thread(this::run, "follow");
 
-  /** What was read of the log, which a snapshot that is restored may know nothing of. */
-  private final Set<String> begun = new HashSet<>();
+  /** The log parts whose import has begun. A restored snapshot may not have their positions. */
+  private final Set<String> begunParts = new HashSet<>();
 
   /** The rotated files that were read to their ends, or that predate the source. */
   private final Set<RotatedFiles.Version> finished = new HashSet<>();
 
-  /** Whether the files from before the start are dealt with. Any others belong to the source. */
+  /** Whether the initial catch-up is complete. All files rotated after it belong to the source. */
   private boolean started;
 
   private volatile boolean stopped;
 
   /**
-   * Begins.
+   * Starts the import on a new thread.
    *
-   * @param replays makes a replay for each file
-   * @param done told what became of each
+   * @param replays creates a replay for each file
+   * @param onFileDone receives the totals of each file
    */
   FollowedReplay(
-      Path log, ReplayTarget target, Supplier<Replay> replays, Consumer<Replay.Totals> done) {
+      Path log, ReplayTarget target, Supplier<Replay> replays, Consumer<Replay.Totals> onFileDone) {
     this.log = log;
     this.target = target;
     this.replays = replays;
-    this.done = done;
+    this.onFileDone = onFileDone;
     thread.start();
   }
 
-  /** Completes when there is no more to do; exceptionally with what went wrong. */
+  /** Completes when the import has stopped, exceptionally if it has failed. */
   CompletableFuture<Void> end() {
     return end;
   }
@@ -72,7 +72,7 @@ final class FollowedReplay implements AutoCloseable {
   private void run() {
     try {
       while (!stopped) {
-        readOn();
+        readUntilRotation();
       }
       end.complete(null);
     } catch (IOException e) {
@@ -87,39 +87,39 @@ final class FollowedReplay implements AutoCloseable {
    * Reads what is left of the rotated files, then the log until it is rotated. With copytruncate,
    * the last lines before a rotation exist only in the copy.
    */
-  private void readOn() throws IOException {
+  private void readUntilRotation() throws IOException {
     Map<RotatedFiles.Version, Path> rotated = RotatedFiles.of(log);
     if (!catchUp(rotated)) {
       return;
     }
-    AtomicBoolean givenUp = new AtomicBoolean();
+    AtomicBoolean aborted = new AtomicBoolean();
     try (FollowedFile file =
-        FollowedFile.open(log, () -> stopped || givenUp.get(), this::hasUnfinishedFiles)) {
+        FollowedFile.open(log, () -> stopped || aborted.get(), this::hasUnfinishedFiles)) {
       if (file != null) {
-        replay(InputFile.growing(log.toString(), file), () -> givenUp.set(true));
+        replay(InputFile.growing(log.toString(), file), () -> aborted.set(true));
         byte[] head = file.head();
         int length = LogPart.wholeLines(head);
         if (length > 0) {
-          begun.add(LogPart.name(head, length));
+          begunParts.add(LogPart.name(head, length));
         }
       }
     }
   }
 
-  /** Returns false if the counts were replaced meanwhile. */
+  /** Imports the unfinished rotated files. Returns false if a restore replaced the counts. */
   private boolean catchUp(Map<RotatedFiles.Version, Path> rotated) throws IOException {
     finished.retainAll(rotated.keySet());
     try {
-      Path first = started ? null : target.firstBegun(List.copyOf(rotated.values()), begun);
-      boolean ofSource = started;
+      Path first = started ? null : target.firstBegun(List.copyOf(rotated.values()), begunParts);
+      boolean belongsToSource = started;
       for (Map.Entry<RotatedFiles.Version, Path> file : rotated.entrySet()) {
-        ofSource |= file.getValue().equals(first);
-        if (ofSource && !stopped && !finished.contains(file.getKey())) {
+        belongsToSource |= file.getValue().equals(first);
+        if (belongsToSource && !stopped && !finished.contains(file.getKey())) {
           if (!replay(
               InputFile.of(file.getValue().toString(), InputStream.nullInputStream()), () -> {})) {
             return false;
           }
-          // If a rotation renamed the files meanwhile, this may have been another one.
+          // If a rotation renamed the files meanwhile, the path may have named another file.
           if (!RotatedFiles.of(log).equals(rotated)) {
             return true;
           }
@@ -149,12 +149,12 @@ final class FollowedReplay implements AutoCloseable {
     }
   }
 
-  /** Returns false if the counts were replaced, so that earlier lines may be missing in them. */
-  private boolean replay(InputFile file, Runnable givenUp) {
+  /** Returns false if a restore replaced the counts, which may then lack earlier lines. */
+  private boolean replay(InputFile file, Runnable aborted) {
     Replay replay = replays.get();
     replay.check(List.of(file));
-    Replay.Totals totals = target.replay(replay, givenUp);
-    done.accept(totals.replaced() ? totals.withoutFailure() : totals);
+    Replay.Totals totals = target.replay(replay, aborted);
+    onFileDone.accept(totals.replaced() ? totals.withoutFailure() : totals);
     if (totals.replaced()) {
       finished.clear();
       started = false;
@@ -168,7 +168,7 @@ final class FollowedReplay implements AutoCloseable {
     return !totals.replaced();
   }
 
-  /** Waits until what was read counts. */
+  /** Stops reading, and waits until the lines that were read are counted. */
   @Override
   public void close() throws InterruptedException {
     stopped = true;

@@ -58,7 +58,7 @@ public final class KafkaCommand implements Callable<Integer> {
 
   private static final String FROM_RULE = "beginning, end, or a time such as 2026-12-01T00:00:00Z";
 
-  /** The default group of releases in which all readers shared one. */
+  /** The default group of earlier releases, which all readers shared. */
   private static final String FORMER_GROUP = "tallyring";
 
   private final Console console;
@@ -208,17 +208,17 @@ public final class KafkaCommand implements Callable<Integer> {
       run(reader, settings.group(), parts);
       return rejections.count() > 0 ? ExitCode.INPUT_REJECTED : ExitCode.DONE;
     } catch (KafkaException | TallyringException | IOException failure) {
-      CliException told =
+      CliException error =
           CliException.failed("cannot read " + topic + ": " + failure.getMessage(), failure);
-      parts.closeAfter(told);
-      throw told;
+      parts.closeAfter(error);
+      throw error;
     } catch (RuntimeException failure) {
       parts.closeAfter(failure);
       throw failure;
     }
   }
 
-  private void run(TopicReader reader, String member, StartedParts parts) throws IOException {
+  private void run(TopicReader reader, String groupId, StartedParts parts) throws IOException {
     if (metricsPort != 0) {
       parts.push(
           MetricsServer.start(
@@ -242,7 +242,7 @@ public final class KafkaCommand implements Callable<Integer> {
               }
             },
             "read-topic");
-    console.note("reading " + topic + " as " + member + "; press Ctrl-C to stop");
+    console.note("reading " + topic + " as " + groupId + "; press Ctrl-C to stop");
     thread.start();
     Foreground.run(
         () -> {
@@ -276,7 +276,7 @@ public final class KafkaCommand implements Callable<Integer> {
       default -> {
         try {
           yield TopicStart.at(OffsetDateTime.parse(from).toInstant());
-        } catch (DateTimeException noTime) {
+        } catch (DateTimeException malformed) {
           throw CliException.usage("--from", from, FROM_RULE);
         }
       }

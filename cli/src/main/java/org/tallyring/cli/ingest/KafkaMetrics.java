@@ -10,19 +10,21 @@ import java.util.function.ToDoubleFunction;
 import org.tallyring.kafka.PartitionProgress;
 import org.tallyring.kafka.TopicReader;
 
-/** How far a topic is read, for Prometheus. */
+/** Exposes a topic reader's position, lag and record counts to Prometheus. */
 final class KafkaMetrics {
 
   private final TopicReader reader;
   private final String topic;
   private final PrometheusMeterRegistry registry =
       new PrometheusMeterRegistry(PrometheusConfig.DEFAULT) {
-        /** Which partitions there are to tell of changes with the members of the group. */
+        /**
+         * Rebuilds the gauges on each scrape, because a rebalance changes the assigned partitions.
+         */
         @Override
         public String scrape() {
           List<PartitionProgress> partitions = reader.progress();
-          show(position, partitions, PartitionProgress::position);
-          show(lag, partitions, PartitionProgress::lag);
+          updateGauge(position, partitions, PartitionProgress::position);
+          updateGauge(lag, partitions, PartitionProgress::lag);
           return super.scrape();
         }
       };
@@ -62,7 +64,7 @@ final class KafkaMetrics {
     return registry;
   }
 
-  private void show(
+  private void updateGauge(
       MultiGauge gauge,
       List<PartitionProgress> partitions,
       ToDoubleFunction<PartitionProgress> value) {

@@ -48,8 +48,8 @@ import picocli.CommandLine.Parameters;
     })
 public final class RecordCommand implements Callable<Integer> {
 
-  /** Longer than it takes the cluster to move a range from a dead shard. */
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  /** The retry timeout. It exceeds the time that the cluster needs to fail over a range. */
+  private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(30);
 
   private static final String TIME_RULE = "a time in UTC such as 2012-07-04T07:15:00Z";
 
@@ -140,12 +140,12 @@ public final class RecordCommand implements Callable<Integer> {
               .addIncrements(increment)
               .setRequestId(requestId())
               .setMajorUnits(true)
-              // The time is given as a text, which has no unit to mistake.
+              // The time is parsed from a date, so seconds cannot be mistaken for milliseconds.
               .setAllowEarly1970(true)
               .build();
       RecordResponse response =
           connection.callWithin(
-              LIMIT,
+              RETRY_TIMEOUT,
               CounterServiceGrpc.newBlockingStub(connection.channel()),
               stub -> stub.record(request),
               failure -> console.note(failure.getMessage() + " (retrying)"));

@@ -13,7 +13,7 @@ import org.tallyring.files.ColumnRef;
 import org.tallyring.files.Columns;
 import picocli.CommandLine.Option;
 
-/** Which columns of the files of a replay matter. */
+/** The options that map input columns to the fields of an increment. */
 final class ReplayColumns {
 
   @Option(
@@ -75,9 +75,9 @@ final class ReplayColumns {
   private Map<String, @Nullable String> labels = new TreeMap<>();
 
   /**
-   * The columns that are given.
+   * Returns the column mapping.
    *
-   * @throws CliException if they do not go together
+   * @throws CliException if the options are invalid
    */
   Columns columns() {
     if (times.size() > 2) {
@@ -117,17 +117,15 @@ final class ReplayColumns {
     return new ColumnRef(option, text);
   }
 
-  /** Whether there is a column of times. */
   boolean hasTime() {
     return !times.isEmpty();
   }
 
-  /** Whether there is a column of metrics. */
   boolean hasMetric() {
     return metricColumn != null;
   }
 
-  /** The first option that is given; null if none is. */
+  /** Returns the name of the first column option that is set, or null. */
   @Nullable String firstGiven() {
     Columns given = columns();
     return Stream.concat(

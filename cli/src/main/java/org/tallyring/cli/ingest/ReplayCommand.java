@@ -62,7 +62,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class ReplayCommand implements Callable<Integer> {
 
-  /** Takes the cursor to the start of the line and clears it, so that a progress bar makes room. */
+  /** Moves the cursor to the start of the line and clears it, which erases the progress bar. */
   private static final String CLEAR_LINE = "\r\u001b[K";
 
   private final Console console;
@@ -136,8 +136,8 @@ public final class ReplayCommand implements Callable<Integer> {
     }
     String namespaceName = namespace.name();
     List<InputFile> inputs = files.stream().map(name -> InputFile.of(name, console.in())).toList();
-    boolean bar = console.terminal().err();
-    Rejections rejections = new Rejections(console.err(), bar ? CLEAR_LINE : "");
+    boolean showsProgress = console.terminal().err();
+    Rejections rejections = new Rejections(console.err(), showsProgress ? CLEAR_LINE : "");
     ReplayTarget target =
         new ReplayTarget(
             server.address(),
@@ -163,14 +163,15 @@ public final class ReplayCommand implements Callable<Integer> {
       note(
           "--source recognizes a pipe only by its first lines. If it joins several logs, lines that an earlier import had are counted twice. Give the files one by one, as arguments");
     }
-    Preview shown = preview ? new Preview(source, rejections, InstantSource.system()) : null;
+    Preview previewResult =
+        preview ? new Preview(source, rejections, InstantSource.system()) : null;
     Replay.Totals totals;
-    try (Progress progress = bar ? Progress.bar(inputs, System.err) : Progress.SILENT) {
+    try (Progress progress = showsProgress ? Progress.bar(inputs, System.err) : Progress.SILENT) {
       Replay replay = new Replay(plan, rejections, progress, Instant.now(), this::note);
       replay.check(inputs);
-      totals = shown == null ? target.replay(replay) : shown.of(replay);
+      totals = previewResult == null ? target.replay(replay) : previewResult.of(replay);
     }
-    return report(shown, totals, rejections);
+    return report(previewResult, totals, rejections);
   }
 
   private int follow(ReplayPlan plan, Rejections rejections, ReplayTarget target) {
@@ -237,12 +238,12 @@ public final class ReplayCommand implements Callable<Integer> {
     }
   }
 
-  private int report(@Nullable Preview shown, Replay.Totals totals, Rejections rejections) {
+  private int report(@Nullable Preview previewResult, Replay.Totals totals, Rejections rejections) {
     @Nullable String doubt = totals.doubt();
     if (doubt != null) {
       console.note(doubt);
     }
-    new ReplayPrinter(output.format(), console).print(shown, totals, rejections.count());
+    new ReplayPrinter(output.format(), console).print(previewResult, totals, rejections.count());
     @Nullable String failure = totals.failure();
     if (failure != null) {
       console.note(TerminalText.of(failure));

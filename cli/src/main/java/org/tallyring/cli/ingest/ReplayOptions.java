@@ -12,7 +12,7 @@ import org.tallyring.files.RowOptions;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** How the files of a replay are written. What is not given is found out from each file. */
+/** The options that describe the input files of an import. Omitted ones are detected per file. */
 final class ReplayOptions {
 
   @Mixin private ReplayColumns columns = new ReplayColumns();
@@ -97,9 +97,9 @@ final class ReplayOptions {
   private boolean exactKeys;
 
   /**
-   * How to read.
+   * Builds the import plan.
    *
-   * @throws CliException if the options do not go together
+   * @throws CliException if the options conflict
    */
   ReplayPlan plan() {
     if (metric != null && columns.hasMetric()) {

@@ -21,10 +21,10 @@ import org.tallyring.files.Preview;
 import org.tallyring.files.Preview.Event;
 import org.tallyring.files.Replay;
 
-/** Writes what a replay recorded, or what it would count. */
+/** Prints the totals of an import, or its preview. */
 final class ReplayPrinter {
 
-  /** A person reads no longer list of days; months are shown instead. */
+  /** A preview with more days than this is grouped by month, to stay readable. */
   private static final int MAX_DAYS = 62;
 
   private static final String NOW = "when recorded";
@@ -38,10 +38,10 @@ final class ReplayPrinter {
   }
 
   /**
-   * Writes the answer.
+   * Prints the result.
    *
-   * @param preview what would be counted; null if it was
-   * @param rejected how many rows were not
+   * @param preview null for a real import
+   * @param rejected the number of rejected rows
    */
   void print(@Nullable Preview preview, Replay.Totals totals, long rejected) {
     PrintWriter out = console.out();
@@ -67,8 +67,8 @@ final class ReplayPrinter {
             + totals.duplicate()
             + ", rejected "
             + rejected
-            + unlessNone(", left out ", totals.leftOut())
-            + unlessNone(", keys changed ", totals.changedKeys());
+            + unlessZero(", left out ", totals.leftOut())
+            + unlessZero(", keys changed ", totals.changedKeys());
     if (preview == null) {
       out.println(line);
     } else if (format == OutputFormat.TSV) {
@@ -78,23 +78,23 @@ final class ReplayPrinter {
     }
     out.flush();
     if (preview != null) {
-      // Apart from the answer, which a script may read.
+      // Goes to standard error, because a script may parse standard output.
       console.note("nothing was sent; without --preview: " + line);
     }
   }
 
-  private static String unlessNone(String what, long count) {
-    return count == 0 ? "" : what + count;
+  private static String unlessZero(String prefix, long count) {
+    return count == 0 ? "" : prefix + count;
   }
 
   private static void printTables(Preview preview, PrintWriter out) {
     boolean labelled = preview.first().stream().anyMatch(event -> !event.labels().isEmpty());
-    List<String> headings =
+    List<String> headers =
         new ArrayList<>(List.of("KEY", "METRIC", "TIME", "DELTA", "USER", "READ AT"));
     if (labelled) {
-      headings.add("LABELS");
+      headers.add("LABELS");
     }
-    TextTable events = new TextTable(headings.toArray(String[]::new));
+    TextTable events = new TextTable(headers.toArray(String[]::new));
     for (Event event : preview.first()) {
       List<Object> cells =
           new ArrayList<>(

@@ -14,10 +14,10 @@ import org.tallyring.cli.output.TextTable;
 import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.failure.CliException;
 
-/** The files of a new cluster, and what to do with them. */
+/** Writes the configuration files of a new cluster, and the instructions for starting it. */
 final class ClusterFiles {
 
-  /** How the script that started this program was called, so that its lines can be copied. */
+  /** The command by which the launcher was called, so that printed commands can be copied. */
   private static final String TALLY = System.getProperty("tally.command", "tally");
 
   private final Path directory;
@@ -25,10 +25,10 @@ final class ClusterFiles {
   private final @Nullable SecurityDirectory security;
 
   /**
-   * Files that are not written yet.
+   * Prepares the files, without writing them.
    *
-   * @param processes in the order in which they are started
-   * @param security what they are to know callers by; null for nothing
+   * @param processes in start order
+   * @param security the directory for certificates and tokens; null for an unsecured cluster
    */
   ClusterFiles(
       Path directory, List<PlannedProcess> processes, @Nullable SecurityDirectory security) {
@@ -38,9 +38,9 @@ final class ClusterFiles {
   }
 
   /**
-   * Writes them, with the instructions beside them.
+   * Writes the files, and a README with the instructions.
    *
-   * @throws CliException if the directory has something in it, or cannot be written to
+   * @throws CliException if the directory is not empty or not writable
    */
   void write() {
     try {
@@ -65,7 +65,7 @@ final class ClusterFiles {
     }
   }
 
-  /** As their certificate names them; on each host they are reached by its own name, too. */
+  /** The names for the server certificate: loopback, and the host of every process. */
   private List<String> hosts() {
     return Stream.concat(
             Stream.of("localhost", "127.0.0.1"),
@@ -74,7 +74,7 @@ final class ClusterFiles {
         .toList();
   }
 
-  /** Which host runs what, and how. */
+  /** Returns the start commands, with their hosts if there are several. */
   String instructions() {
     StringWriter text = new StringWriter();
     PrintWriter out = new PrintWriter(text);

@@ -9,17 +9,14 @@ import org.tallyring.cli.security.SecurityDirectory;
 import org.tallyring.console.connection.HostPort;
 import org.tallyring.standalone.QuorumTls;
 
-/**
- * Spreads the processes of a new cluster over its hosts, one after the other. Pure: it writes
- * nothing and connects to nothing.
- */
+/** Assigns the processes of a new cluster to its hosts, round-robin. Does no I/O. */
 public final class ClusterLayout {
 
-  /** The most shards that a layout has ports for. */
-  public static final int MOST_SHARDS = HostPorts.MOST_SHARDS;
+  /** The number of shards for which the layout has ports. */
+  public static final int MAX_SHARDS = HostPorts.MAX_SHARDS;
 
-  /** The highest port from which a cluster can be laid out. */
-  public static final int HIGHEST_PORT = 65_535 - HostPorts.SPAN;
+  /** The highest base port that leaves room for all derived ports. */
+  public static final int MAX_BASE_PORT = 65_535 - HostPorts.SPAN;
 
   private final ClusterSpec spec;
   private final HostPorts ports;
@@ -31,9 +28,9 @@ public final class ClusterLayout {
   }
 
   /**
-   * All processes, in the order in which they are to be started.
+   * Returns all processes in start order.
    *
-   * @throws org.tallyring.console.failure.CliException if the hosts are too few for them
+   * @throws org.tallyring.console.failure.CliException if there are too few hosts
    */
   public static List<PlannedProcess> of(ClusterSpec spec) {
     ClusterLayout layout = new ClusterLayout(spec);
@@ -43,16 +40,16 @@ public final class ClusterLayout {
     return List.copyOf(layout.processes);
   }
 
-  /** Returns where they serve. */
+  /** Returns the servers' client addresses, comma-separated. */
   private String addZookeepers() {
     List<String> peers = new ArrayList<>();
     for (int i = 0; i < spec.zookeepers(); i++) {
-      HostPort quorum = new HostPort(host(i), ports.zookeeperQuorum(host(i), place(i)));
-      peers.add((i + 1) + "@" + quorum + ":" + ports.zookeeperElection(host(i), place(i)));
+      HostPort quorum = new HostPort(host(i), ports.zookeeperQuorum(host(i), indexOnHost(i)));
+      peers.add((i + 1) + "@" + quorum + ":" + ports.zookeeperElection(host(i), indexOnHost(i)));
     }
     List<HostPort> addresses = new ArrayList<>();
     for (int i = 0; i < spec.zookeepers(); i++) {
-      HostPort address = new HostPort(host(i), ports.zookeeper(host(i), place(i)));
+      HostPort address = new HostPort(host(i), ports.zookeeper(host(i), indexOnHost(i)));
       Map<String, Object> settings = new LinkedHashMap<>();
       settings.put("zookeeper.data-dir", data("zookeeper", i));
       settings.put("zookeeper.host", address.host());
@@ -62,10 +59,10 @@ public final class ClusterLayout {
         settings.put("zookeeper.servers", String.join(", ", peers));
       }
       settings.put("metrics.host", address.host());
-      settings.put("metrics.port", ports.zookeeperMetrics(host(i), place(i)));
-      encrypt(settings);
+      settings.put("metrics.port", ports.zookeeperMetrics(host(i), indexOnHost(i)));
+      addTls(settings);
       if (spec.security() != null) {
-        // Of one server as well: it may become one of three.
+        // Also for a single server, which may later join an ensemble.
         settings.put("tls.servers", QuorumTls.REQUIRED);
       }
       add("zookeeper", "zookeeper", i, address, settings);
@@ -76,25 +73,25 @@ public final class ClusterLayout {
 
   private void addBookies(String zookeepers) {
     for (int i = 0; i < spec.bookies(); i++) {
-      HostPort address = new HostPort(host(i), ports.bookie(host(i), place(i)));
+      HostPort address = new HostPort(host(i), ports.bookie(host(i), indexOnHost(i)));
       Map<String, Object> settings = new LinkedHashMap<>();
       settings.put("bookie.id", name("bookie", i));
       settings.put("bookie.host", address.host());
       settings.put("bookie.port", address.port());
       if (spec.hosts().size() > 1) {
-        // No two copies of an entry on one host, also when it has several bookies.
+        // Keeps two replicas of an entry off the same host, even if it runs several bookies.
         settings.put("bookie.zone", address.host());
       }
       settings.put("bookie.data-dir", data("bookie", i));
       settings.put("zookeeper.connect", zookeepers);
       settings.put("metrics.host", address.host());
-      settings.put("metrics.port", ports.bookieMetrics(host(i), place(i)));
-      encrypt(settings);
+      settings.put("metrics.port", ports.bookieMetrics(host(i), indexOnHost(i)));
+      addTls(settings);
       add("bookie", "bookie", i, address, settings);
     }
   }
 
-  /** Returns where they serve. */
+  /** Returns the shards' addresses, comma-separated. */
   private String addShards(String zookeepers) {
     List<HostPort> addresses = new ArrayList<>();
     for (int i = 0; i < spec.shards(); i++) {
@@ -107,12 +104,12 @@ public final class ClusterLayout {
       settings.put("controller.expected-members", spec.shards());
       settings.put("metrics.host", address.host());
       settings.put("metrics.port", ports.shardMetrics(host(i), i + 1));
-      secure(settings);
+      addTlsAndAuth(settings);
       SecurityDirectory security = spec.security();
       if (security != null) {
         settings.put("tls.storage", true);
         settings.put("zookeeper.login", security.zookeeperLogin());
-        // Changes are written down where they are made, which is in shards.
+        // Shards apply the changes, so they write the audit log.
         settings.put("audit.file", data("shard", i) + "-audit.log");
       }
       add("shard-server", "shard", i, address, settings);
@@ -123,17 +120,17 @@ public final class ClusterLayout {
 
   private void addAggregators(String shards) {
     for (int i = 0; i < spec.aggregators(); i++) {
-      HostPort address = new HostPort(host(i), ports.aggregator(host(i), place(i)));
+      HostPort address = new HostPort(host(i), ports.aggregator(host(i), indexOnHost(i)));
       Map<String, Object> settings = new LinkedHashMap<>();
       settings.put("aggregator.host", address.host());
       settings.put("aggregator.port", address.port());
       settings.put("aggregator.seeds", shards);
-      secure(settings);
+      addTlsAndAuth(settings);
       add("aggregator", "aggregator", i, address, settings);
     }
   }
 
-  private void encrypt(Map<String, Object> settings) {
+  private void addTls(Map<String, Object> settings) {
     SecurityDirectory security = spec.security();
     if (security != null) {
       settings.put("tls.cert", security.certificate());
@@ -142,8 +139,8 @@ public final class ClusterLayout {
     }
   }
 
-  private void secure(Map<String, Object> settings) {
-    encrypt(settings);
+  private void addTlsAndAuth(Map<String, Object> settings) {
+    addTls(settings);
     SecurityDirectory security = spec.security();
     if (security != null) {
       settings.put("auth.callers", security.callers());
@@ -151,25 +148,25 @@ public final class ClusterLayout {
   }
 
   private void add(
-      String role, String noun, int index, HostPort address, Map<String, Object> settings) {
-    processes.add(new PlannedProcess(role, name(noun, index), address, settings));
+      String role, String prefix, int index, HostPort address, Map<String, Object> settings) {
+    processes.add(new PlannedProcess(role, name(prefix, index), address, settings));
   }
 
   private String host(int index) {
     return spec.hosts().get(index % spec.hosts().size());
   }
 
-  /** Its place among those of the same role on its host, from 0. */
-  private int place(int index) {
+  /** Returns a process's 0-based index among those of the same role on its host. */
+  private int indexOnHost(int index) {
     return index / spec.hosts().size();
   }
 
-  private String data(String noun, int index) {
-    return spec.data().resolve(name(noun, index)).toString();
+  private String data(String prefix, int index) {
+    return spec.data().resolve(name(prefix, index)).toString();
   }
 
-  private static String name(String noun, int index) {
-    return noun + "-" + (index + 1);
+  private static String name(String prefix, int index) {
+    return prefix + "-" + (index + 1);
   }
 
   private static String joined(List<HostPort> addresses) {

@@ -6,16 +6,13 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.security.SecurityDirectory;
 
 /**
- * What a new cluster is to consist of.
+ * The hosts and process counts of a new cluster.
  *
- * @param hosts its machines, by the names or addresses under which they reach each other
- * @param port where the aggregators listen; all other ports follow from it
- * @param zookeepers how many ZooKeeper servers; an odd number
- * @param bookies how many bookies
- * @param shards how many shards
- * @param aggregators how many aggregators
- * @param data where each process keeps its data, in a directory of its name
- * @param security the directory of certificates and callers; null for a cluster that is open to all
+ * @param hosts the names or addresses by which the hosts reach each other
+ * @param port the aggregators' port, from which all other ports are derived
+ * @param zookeepers an odd number
+ * @param data the parent of the data directories, which are named after their processes
+ * @param security the directory for certificates and tokens; null for an unsecured cluster
  */
 public record ClusterSpec(
     List<String> hosts,

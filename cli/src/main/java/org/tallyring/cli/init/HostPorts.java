@@ -6,16 +6,16 @@ import org.tallyring.console.connection.HostPort;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Gives processes their ports, counted from the port of the aggregators. A shard has its own number
- * everywhere, so that its port says which one it is; of the others the first of each host has the
- * same port as on all hosts. Not thread-safe.
+ * Allocates ports as offsets from the aggregators' port. A shard's offset is its cluster-wide
+ * number, so its port identifies it. Other roles use their 0-based index on the host, so the first
+ * process of a role has the same port on every host. Not thread-safe.
  */
 final class HostPorts {
 
-  /** The highest number that a shard may have: others listen from the port after that on. */
-  static final int MOST_SHARDS = 99;
+  /** The highest shard number. The following offsets belong to other roles. */
+  static final int MAX_SHARDS = 99;
 
-  /** How far the highest port that may be needed is from the base. */
+  /** An upper bound of all offsets. */
   static final int SPAN = 500;
 
   private static final int ZOOKEEPER = 20;
@@ -34,49 +34,40 @@ final class HostPorts {
     this.base = base;
   }
 
-  /** Where an aggregator serves; {@code place} is its place among those of its host, from 0. */
-  int aggregator(String host, int place) {
-    return take(host, place == 0 ? 0 : MORE_AGGREGATORS + place);
+  int aggregator(String host, int indexOnHost) {
+    return take(host, indexOnHost == 0 ? 0 : MORE_AGGREGATORS + indexOnHost);
   }
 
-  /** Where the shard of this number serves. */
   int shard(String host, int number) {
     return take(host, number);
   }
 
-  /** Where the shard of this number shows its metrics. */
   int shardMetrics(String host, int number) {
     return take(host, SHARD_METRICS + number);
   }
 
-  /** Where a ZooKeeper server serves, by its place on its host. */
-  int zookeeper(String host, int place) {
-    return take(host, ZOOKEEPER + place);
+  int zookeeper(String host, int indexOnHost) {
+    return take(host, ZOOKEEPER + indexOnHost);
   }
 
-  /** Where a ZooKeeper server takes followers. */
-  int zookeeperQuorum(String host, int place) {
-    return take(host, ZOOKEEPER_QUORUM + place);
+  int zookeeperQuorum(String host, int indexOnHost) {
+    return take(host, ZOOKEEPER_QUORUM + indexOnHost);
   }
 
-  /** Where a ZooKeeper server takes votes. */
-  int zookeeperElection(String host, int place) {
-    return take(host, ZOOKEEPER_ELECTION + place);
+  int zookeeperElection(String host, int indexOnHost) {
+    return take(host, ZOOKEEPER_ELECTION + indexOnHost);
   }
 
-  /** Where a ZooKeeper server shows its metrics. */
-  int zookeeperMetrics(String host, int place) {
-    return take(host, ZOOKEEPER_METRICS + place);
+  int zookeeperMetrics(String host, int indexOnHost) {
+    return take(host, ZOOKEEPER_METRICS + indexOnHost);
   }
 
-  /** Where a bookie shows its metrics. */
-  int bookieMetrics(String host, int place) {
-    return take(host, BOOKIE_METRICS + place);
+  int bookieMetrics(String host, int indexOnHost) {
+    return take(host, BOOKIE_METRICS + indexOnHost);
   }
 
-  /** Where a bookie serves, by its place on its host. */
-  int bookie(String host, int place) {
-    return take(host, BOOKIE + place);
+  int bookie(String host, int indexOnHost) {
+    return take(host, BOOKIE + indexOnHost);
   }
 
   private int take(String host, int offset) {

@@ -31,13 +31,13 @@ import picocli.CommandLine.Parameters;
     })
 final class InitClusterCommand implements Callable<Integer> {
 
-  private static final int MOST_OTHERS = 99;
-  private static final int MOST_ZOOKEEPERS = 7;
+  private static final int MAX_PROCESSES_PER_ROLE = 99;
+  private static final int MAX_ZOOKEEPERS = 7;
 
-  /** Every entry has two copies at least, on different bookies. */
-  private static final int FEWEST_BOOKIES = 2;
+  /** Every entry needs at least two replicas, on different bookies. */
+  private static final int MIN_BOOKIES = 2;
 
-  /** A name, an address, or an IPv6 address without its brackets. */
+  /** A host name, an IPv4 address, or an IPv6 address without brackets. */
   private static final Pattern HOST =
       Pattern.compile("[A-Za-z0-9][A-Za-z0-9._-]*|[0-9a-fA-F]*:[0-9a-fA-F]*:[0-9a-fA-F:.]*");
 
@@ -134,16 +134,16 @@ final class InitClusterCommand implements Callable<Integer> {
   private ClusterSpec spec() {
     checkHosts();
     int servers = zookeepers == null ? (hosts.size() < 3 ? 1 : 3) : zookeepers;
-    if (servers < 1 || servers > MOST_ZOOKEEPERS || servers % 2 == 0) {
+    if (servers < 1 || servers > MAX_ZOOKEEPERS || servers % 2 == 0) {
       throw CliException.usage("--zookeepers", servers, "1, 3, 5 or 7");
     }
     return new ClusterSpec(
         hosts,
-        within("--port", port, 1, ClusterLayout.HIGHEST_PORT),
+        within("--port", port, 1, ClusterLayout.MAX_BASE_PORT),
         servers,
-        within("--bookies", bookies, FEWEST_BOOKIES, MOST_OTHERS),
-        within("--shards", shards, 1, ClusterLayout.MOST_SHARDS),
-        within("--aggregators", aggregators, 1, MOST_OTHERS),
+        within("--bookies", bookies, MIN_BOOKIES, MAX_PROCESSES_PER_ROLE),
+        within("--shards", shards, 1, ClusterLayout.MAX_SHARDS),
+        within("--aggregators", aggregators, 1, MAX_PROCESSES_PER_ROLE),
         (data == null ? directory.resolve("data") : data).toAbsolutePath().normalize(),
         isSecure()
             ? new SecurityDirectory(directory.resolve("security").toAbsolutePath().normalize())

@@ -4,7 +4,6 @@ import org.tallyring.cli.output.Console;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** What begins something new: a cluster, what it knows its callers by, a certificate. */
 @Command(
     name = "init",
     description = "Generates the configuration and certificates of a cluster.",

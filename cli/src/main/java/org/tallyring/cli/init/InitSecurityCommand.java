@@ -66,10 +66,10 @@ final class InitSecurityCommand implements Callable<Integer> {
   public Integer call() {
     List<String> warnings;
     try {
-      KubernetesSecret kept =
+      KubernetesSecret secretStore =
           secret == null ? null : KubernetesSecret.ofThisPod(secret, System.getenv());
-      if (kept != null) {
-        kept.readInto(directory);
+      if (secretStore != null) {
+        secretStore.readInto(directory);
       }
       SecurityDirectory files = new SecurityDirectory(directory);
       files.complete(
@@ -77,8 +77,8 @@ final class InitSecurityCommand implements Callable<Integer> {
           Instant.now());
       files.addZookeeperLogin();
       warnings = files.warnings(hosts, Instant.now());
-      if (kept != null) {
-        kept.writeFrom(directory);
+      if (secretStore != null) {
+        secretStore.writeFrom(directory);
       }
     } catch (IOException e) {
       throw CliException.failed("cannot set up " + directory + ": " + e, e);

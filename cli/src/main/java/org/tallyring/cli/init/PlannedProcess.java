@@ -7,20 +7,19 @@ import org.tallyring.console.connection.HostPort;
 /**
  * A process of a new cluster.
  *
- * @param role the command that runs it
- * @param name what it and its file are called
- * @param address where it listens
- * @param settings what it is told, in the order in which to write it
+ * @param role the subcommand that runs it
+ * @param name the name of the process and of its configuration file
+ * @param address its listen address
+ * @param settings its configuration, in file order
  */
 public record PlannedProcess(
     String role, String name, HostPort address, Map<String, Object> settings) {
 
-  /** The name of its configuration file. */
   public String fileName() {
     return name + ".conf";
   }
 
-  /** The text of that file. */
+  /** Returns the content of the configuration file. */
   public String fileText() {
     return "# "
         + name

@@ -12,39 +12,37 @@ import java.util.regex.Pattern;
 import org.slf4j.event.KeyValuePair;
 
 /**
- * Lets a warning through once a minute, however often it is given: a library that cannot reach a
- * peer says so several times a second, for each connection. The next one that is let through says
- * how many were not.
+ * Rate-limits each distinct warning or error to once a minute, because a library that cannot reach
+ * a peer logs it several times a second per connection. The next message that passes reports how
+ * many were dropped.
  *
- * <p>Our own messages are alike if all of their text is. Those of libraries are alike if they
- * differ in numbers and values only. Thread-safe.
+ * <p>Tallyring's messages are duplicates if their text is equal. Those of libraries are duplicates
+ * if they differ only in numbers and arguments. Thread-safe.
  */
 public final class Repeats extends Filter<ILoggingEvent> {
 
-  private static final long PAUSE_MILLIS = 60_000;
+  private static final long INTERVAL_MILLIS = 60_000;
 
-  /**
-   * As many different messages are known at a time; more than all that we have seen in a bad hour.
-   */
-  private static final int MOST_KNOWN = 1000;
+  /** The limit on tracked messages, which is more than we have seen in an hour of failures. */
+  private static final int MAX_TRACKED = 1000;
 
-  /** A number, or an identifier in hexadecimal figures. */
+  /** A number or a hexadecimal id. */
   private static final Pattern VALUE = Pattern.compile("[0-9a-f]*[0-9][0-9a-f]*");
 
-  private static final class Heard {
+  private static final class LastLogged {
     private final long sinceMillis;
     private int dropped;
 
-    Heard(long sinceMillis) {
+    LastLogged(long sinceMillis) {
       this.sinceMillis = sinceMillis;
     }
   }
 
-  private final Map<String, Heard> known =
+  private final Map<String, LastLogged> tracked =
       new LinkedHashMap<>() {
         @Override
-        protected boolean removeEldestEntry(Map.Entry<String, Heard> eldest) {
-          return size() > MOST_KNOWN;
+        protected boolean removeEldestEntry(Map.Entry<String, LastLogged> eldest) {
+          return size() > MAX_TRACKED;
         }
       };
 
@@ -53,7 +51,7 @@ public final class Repeats extends Filter<ILoggingEvent> {
     if (!event.getLevel().isGreaterOrEqual(Level.WARN)) {
       return FilterReply.NEUTRAL;
     }
-    int dropped = droppedBefore(what(event), event.getTimeStamp());
+    int dropped = droppedBefore(fingerprint(event), event.getTimeStamp());
     if (dropped < 0) {
       return FilterReply.DENY;
     }
@@ -63,24 +61,22 @@ public final class Repeats extends Filter<ILoggingEvent> {
     return FilterReply.NEUTRAL;
   }
 
-  /**
-   * Returns how many like it were dropped since the last one that was not, or -1 to drop it too.
-   */
-  private synchronized int droppedBefore(String what, long nowMillis) {
-    Heard last = known.get(what);
-    // A clock that was set back must not silence a message until it has caught up.
-    if (last != null && Math.abs(nowMillis - last.sinceMillis) < PAUSE_MILLIS) {
+  /** Returns the number of duplicates dropped since the last logged one, or -1 to drop this one. */
+  private synchronized int droppedBefore(String fingerprint, long nowMillis) {
+    LastLogged last = tracked.get(fingerprint);
+    // The absolute value keeps a clock that was set back from suppressing a message for longer.
+    if (last != null && Math.abs(nowMillis - last.sinceMillis) < INTERVAL_MILLIS) {
       last.dropped++;
       return -1;
     }
-    // Removed first, so that it is the newest of the map.
-    known.remove(what);
-    known.put(what, new Heard(nowMillis));
+    // Removed first, so that it moves to the end of the eviction order.
+    tracked.remove(fingerprint);
+    tracked.put(fingerprint, new LastLogged(nowMillis));
     return last == null ? 0 : last.dropped;
   }
 
-  private static String what(ILoggingEvent event) {
-    if (!Engines.said(event)) {
+  private static String fingerprint(ILoggingEvent event) {
+    if (!LibraryEvents.isFromLibrary(event)) {
       return event.getLoggerName() + ' ' + event.getFormattedMessage();
     }
     IThrowableProxy failure = event.getThrowableProxy();

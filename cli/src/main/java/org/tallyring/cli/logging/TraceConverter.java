@@ -3,11 +3,11 @@ package org.tallyring.cli.logging;
 import ch.qos.logback.classic.pattern.ExtendedThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 
-/** Writes the trace of a failure, unless {@link ReasonConverter} has said all there is to say. */
+/** Prints an exception's stack trace, unless {@link ReasonConverter} has summarized it. */
 public final class TraceConverter extends ExtendedThrowableProxyConverter {
 
   @Override
   public String convert(ILoggingEvent event) {
-    return Engines.reason(event) == null ? super.convert(event) : "";
+    return LibraryEvents.environmentalFailure(event) == null ? super.convert(event) : "";
   }
 }

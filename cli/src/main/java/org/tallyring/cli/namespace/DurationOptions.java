@@ -45,7 +45,7 @@ final class DurationOptions {
               + " Initially none.")
   private @Nullable String keyTtl;
 
-  /** The durations that were given. */
+  /** Returns an update that sets only the given durations. */
   UpdateNamespaceRequest.Builder update() {
     UpdateNamespaceRequest.Builder update = UpdateNamespaceRequest.newBuilder();
     if (lateness != null) {
@@ -69,7 +69,7 @@ final class DurationOptions {
     return update;
   }
 
-  /** A sentence on what a change of durations deletes; null if it deletes nothing. */
+  /** Describes the data that a change of durations deletes; null if it deletes nothing. */
   static @Nullable String loss(NamespaceDefinition before, NamespaceDefinition after) {
     List<String> lost = new ArrayList<>();
     if (Namespaces.minuteRetentionMillis(after) < Namespaces.minuteRetentionMillis(before)) {

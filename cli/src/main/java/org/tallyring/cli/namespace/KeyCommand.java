@@ -22,7 +22,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Keys: delete. */
 @Command(
     name = "key",
     description = "Deletes keys with all their counts.",
@@ -31,7 +30,6 @@ public final class KeyCommand {
 
   private KeyCommand() {}
 
-  /** The command with its subcommands. */
   public static CommandLine commandLine(Console console) {
     return new CommandLine(new KeyCommand()).addSubcommand(new Delete(console));
   }

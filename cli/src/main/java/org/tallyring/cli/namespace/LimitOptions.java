@@ -10,7 +10,7 @@ import org.tallyring.proto.namespace.NamespaceLimit;
 import org.tallyring.proto.v1.NamespaceLimits;
 import picocli.CommandLine.Option;
 
-/** What a namespace may ask for and hold. */
+/** The options that set a namespace's rate limit and quotas. */
 final class LimitOptions {
 
   private static final String NONE = "none";
@@ -51,7 +51,7 @@ final class LimitOptions {
           "The maximum size of unacknowledged increments in bytes, or none. Initially none.")
   private @Nullable String maxBytesInFlight;
 
-  /** Those that are given as numbers. */
+  /** Returns the limits that are set to a number. */
   NamespaceLimits limits() {
     NamespaceLimits.Builder limits = NamespaceLimits.newBuilder();
     given()
@@ -64,7 +64,7 @@ final class LimitOptions {
     return limits.build();
   }
 
-  /** The names of those that are to be none. */
+  /** Returns the names of the limits that are set to {@code none}. */
   List<String> removed() {
     List<String> removed = new ArrayList<>();
     given()
@@ -83,8 +83,8 @@ final class LimitOptions {
       if (number > 0) {
         return number;
       }
-    } catch (NumberFormatException noNumber) {
-      // Told as any other wrong value.
+    } catch (NumberFormatException malformed) {
+      // Reported below, like any other invalid value.
     }
     throw CliException.usage(
         "--" + limit.text().replace('_', '-'), value, "a positive integer, or none");

@@ -24,7 +24,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Metrics: create, swap, add-label, list, describe, delete. */
 @Command(
     name = "metric",
     description = "Creates, changes, shows and deletes metrics.",

@@ -87,7 +87,7 @@ final class MetricEdits {
       return ask(stub -> stub.deleteMetric(request)).getNamespace();
     }
 
-    /** Fails as the deletion would. */
+    /** Describes what the deletion would remove. Its dry run fails wherever the deletion would. */
     private String loss() {
       String name = delete(true).getName();
       long increments =

@@ -37,7 +37,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Namespaces: create, set, list, describe, delete. */
 @Command(
     name = "namespace",
     description = "Creates, changes, shows and deletes namespaces.",
@@ -66,7 +65,7 @@ public final class NamespaceCommand {
   }
 
   /**
-   * Time zones and TTLs have a column only where there are any: scripts read columns by position.
+   * Adds the time zone and TTL columns only if they are in use: scripts read columns by position.
    */
   private static Listing listing(List<NamespaceDefinition> namespaces) {
     boolean isZoned = namespaces.stream().anyMatch(NamespaceDefinition::hasTimeZone);
@@ -104,7 +103,7 @@ public final class NamespaceCommand {
     return listing;
   }
 
-  /** Shows a namespace, and its limits with what is used of them. */
+  /** Prints a namespace, with its limits and their usage. */
   private static void show(
       AdminCommand command, OutputOption output, NamespaceDefinition namespace) {
     Listing definition = listing(List.of(namespace));
@@ -256,21 +255,21 @@ public final class NamespaceCommand {
     }
 
     private NamespaceDefinition update(UpdateNamespaceRequest.Builder update) {
-      UpdateNamespaceRequest trial = update.clone().setDryRun(true).build();
+      UpdateNamespaceRequest dryRun = update.clone().setDryRun(true).build();
       if (confirmation.isDryRun()) {
         console.note(
-            "dry run. " + Objects.requireNonNullElse(loss(trial), "The change deletes nothing."));
+            "dry run. " + Objects.requireNonNullElse(loss(dryRun), "The change deletes nothing."));
       }
-      confirmation.require(console, () -> loss(trial));
+      confirmation.require(console, () -> loss(dryRun));
       update.setDryRun(confirmation.isDryRun());
       return ask(stub -> stub.updateNamespace(update.build())).getNamespace();
     }
 
-    private @Nullable String loss(UpdateNamespaceRequest trial) {
-      GetNamespaceRequest present = GetNamespaceRequest.newBuilder().setName(name).build();
+    private @Nullable String loss(UpdateNamespaceRequest dryRun) {
+      GetNamespaceRequest lookup = GetNamespaceRequest.newBuilder().setName(name).build();
       return DurationOptions.loss(
-          ask(stub -> stub.getNamespace(present)).getNamespace(),
-          ask(stub -> stub.updateNamespace(trial)).getNamespace());
+          ask(stub -> stub.getNamespace(lookup)).getNamespace(),
+          ask(stub -> stub.updateNamespace(dryRun)).getNamespace());
     }
   }
 

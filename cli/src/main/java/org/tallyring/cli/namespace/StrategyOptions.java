@@ -15,7 +15,7 @@ import org.tallyring.proto.v1.Morris;
 import org.tallyring.proto.v1.SlidingWindow;
 import picocli.CommandLine.Option;
 
-/** How a metric counts. What the bounds of parameters are, the cluster says. */
+/** The options that select a metric's counting strategy. The cluster validates parameter bounds. */
 final class StrategyOptions {
 
   private static final String STRATEGIES =
@@ -74,9 +74,9 @@ final class StrategyOptions {
   private @Nullable Integer log2Registers;
 
   /**
-   * The definition of a metric.
+   * Builds the definition of a metric.
    *
-   * @throws CliException if the options do not go together
+   * @throws CliException if the options conflict
    */
   MetricDefinition definition(String name) {
     MetricDefinition.Builder metric =
@@ -99,7 +99,7 @@ final class StrategyOptions {
     };
   }
 
-  /** The same, where a strategy must be given. */
+  /** As {@link #definition}, but requires --strategy. */
   MetricDefinition definitionWithStrategy(String name) {
     if (strategy == null) {
       throw CliException.usage("--strategy: missing (expected: " + STRATEGIES + ")");
@@ -140,15 +140,13 @@ final class StrategyOptions {
         : Distinct.newBuilder().setLog2Registers(log2Registers).build();
   }
 
-  private void rejectUnless(String wanted, String option, @Nullable Object given) {
-    if (given != null && !wanted.equals(strategy)) {
-      throw CliException.usage(option + " needs --strategy " + wanted);
+  private void rejectUnless(String requiredStrategy, String option, @Nullable Object given) {
+    if (given != null && !requiredStrategy.equals(strategy)) {
+      throw CliException.usage(option + " needs --strategy " + requiredStrategy);
     }
   }
 
-  /**
-   * How a metric counts, for example "morris 1.02" or "fixed_window scale 2 by country, device".
-   */
+  /** Formats a definition, such as "morris 1.02" or "fixed_window scale 2 by country, device". */
   static String text(MetricDefinition metric) {
     return strategy(metric)
         + (metric.getScale() == 0 ? "" : " scale " + metric.getScale())
@@ -183,7 +181,7 @@ final class StrategyOptions {
     };
   }
 
-  /** The metrics of a namespace; one that does not count exactly, by the minute, says how. */
+  /** Lists metric names, each with its definition unless that is the default. */
   static String text(List<MetricDefinition> metrics) {
     return String.join(
         ",",

@@ -1,4 +1,4 @@
-/** The {@code namespace} and {@code metric} commands. */
+/** The {@code namespace}, {@code metric} and {@code key} commands. */
 @NullMarked
 package org.tallyring.cli.namespace;
 

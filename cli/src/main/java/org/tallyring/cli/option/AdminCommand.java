@@ -28,14 +28,13 @@ public abstract class AdminCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** Makes one call, over a connection of its own. */
+  /** Makes one admin call on a new connection. */
   public final <T> T ask(Function<AdminServiceBlockingStub, T> rpc) {
     try (ServerConnection connection = server.connection()) {
       return connection.admin(rpc);
     }
   }
 
-  /** Says that something is gone. */
   public final void sayDeleted(String name) {
     console.out().println("deleted " + name);
     console.out().flush();

@@ -21,20 +21,19 @@ public final class Confirmation {
   @Option(names = "--yes", description = "Do not prompt for confirmation on a terminal.")
   private boolean yes;
 
-  /** Whether either option is given. */
+  /** Whether --dry-run or --yes is given. */
   public boolean isGiven() {
     return dryRun || yes;
   }
 
-  /** Whether nothing is to be changed. */
   public boolean isDryRun() {
     return dryRun;
   }
 
   /**
-   * Prompts on a terminal. Scripts are never prompted.
+   * Prompts for confirmation on a terminal. Scripts are never prompted.
    *
-   * @param prompt called only if there is a prompt; null if nothing would be lost
+   * @param prompt called only if a prompt is due; returns null if nothing would be lost
    * @throws CliException unless the reply is yes
    */
   public void require(Console console, Supplier<@Nullable String> prompt) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
 
-/** In which encoding a file is. */
+/** The {@code --encoding} option. */
 public final class EncodingOption {
 
   @Option(
@@ -19,9 +19,9 @@ public final class EncodingOption {
   private @Nullable String encoding;
 
   /**
-   * The encoding; null if it is to be found out.
+   * Returns the charset, or null to detect it.
    *
-   * @throws CliException if there is none of this name
+   * @throws CliException if the name is unknown
    */
   public @Nullable Charset charset() {
     if (encoding == null) {

@@ -46,9 +46,9 @@ public final class LoginOptions {
   private String key = "";
 
   /**
-   * What they come to.
+   * Builds the login from these options and TALLY_TOKEN.
    *
-   * @param server the server as it was named, which may say that it encrypts
+   * @param server the address as it was given, whose scheme may require TLS
    */
   public Login login(String server) {
     return new Login(

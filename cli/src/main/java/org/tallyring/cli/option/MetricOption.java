@@ -6,7 +6,7 @@ import org.tallyring.proto.v1.GetNamespaceRequest;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import picocli.CommandLine.Option;
 
-/** Which metric is meant. */
+/** The {@code --metric} option. */
 public final class MetricOption {
 
   @Option(
@@ -18,10 +18,9 @@ public final class MetricOption {
   private @Nullable String metric;
 
   /**
-   * Its name; the first metric of the namespace when it was not given.
+   * Returns the given metric, or else looks up the first metric of the namespace.
    *
-   * @throws org.tallyring.console.failure.CliException if the name breaks the rule for names, or
-   *     the namespace cannot be read
+   * @throws org.tallyring.console.failure.CliException if the name is invalid or the lookup fails
    */
   public String name(ServerConnection connection, String namespace) {
     if (metric != null) {

@@ -5,16 +5,16 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.NameRules;
 
-/** Checks names and keys of the command line before anything is sent. */
+/** Validates the names and keys in arguments before any request is sent. */
 public final class NameChecks {
 
   private NameChecks() {}
 
   /**
-   * The name itself.
+   * Returns the name.
    *
-   * @param parameter what it was given as, for the message
-   * @throws CliException if it breaks the rule for names
+   * @param parameter the option or parameter, for the error message
+   * @throws CliException if it violates {@link NameRules}
    */
   public static String checked(String parameter, String name) {
     String violation = NameRules.violation(parameter, name);
@@ -25,9 +25,9 @@ public final class NameChecks {
   }
 
   /**
-   * The key's bytes.
+   * Encodes a key as UTF-8.
    *
-   * @throws CliException if it breaks the rule for keys
+   * @throws CliException if it violates {@link KeyRules}
    */
   public static byte[] key(String key) {
     byte[] bytes = key.getBytes(StandardCharsets.UTF_8);
@@ -35,9 +35,9 @@ public final class NameChecks {
   }
 
   /**
-   * A user's bytes.
+   * Encodes a user id as UTF-8.
    *
-   * @throws CliException if it breaks the rule for users, which is that for keys
+   * @throws CliException if it violates {@link KeyRules}, which also apply to user ids
    */
   public static byte[] user(String user) {
     return checked("user", user.getBytes(StandardCharsets.UTF_8));

@@ -2,7 +2,7 @@ package org.tallyring.cli.option;
 
 import picocli.CommandLine.Option;
 
-/** Which namespace is meant. */
+/** The {@code --namespace} option. */
 public final class NamespaceOption {
 
   @Option(
@@ -13,9 +13,9 @@ public final class NamespaceOption {
   private String namespace = "";
 
   /**
-   * Its name.
+   * Returns the namespace name.
    *
-   * @throws org.tallyring.console.failure.CliException if that breaks the rule for names
+   * @throws org.tallyring.console.failure.CliException if it is invalid
    */
   public String name() {
     return NameChecks.checked("--namespace", namespace);

@@ -3,7 +3,7 @@ package org.tallyring.cli.option;
 import org.tallyring.cli.output.OutputFormat;
 import picocli.CommandLine.Option;
 
-/** How to write the answer. */
+/** The {@code --output} option. */
 public final class OutputOption {
 
   @Option(

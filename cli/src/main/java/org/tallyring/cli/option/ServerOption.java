@@ -7,7 +7,7 @@ import org.tallyring.console.connection.Timeouts;
 import org.tallyring.console.failure.CliException;
 import picocli.CommandLine.Option;
 
-/** Which server to ask, and how long to wait for it. */
+/** The server address, credentials and {@code --timeout} of a client command. */
 public final class ServerOption extends ServerAddressOption {
 
   @Option(

@@ -10,9 +10,9 @@ public final class WindowOptions {
   private WindowOptions() {}
 
   /**
-   * The length of a span.
+   * Parses the value of {@code --last}.
    *
-   * @throws CliException if no span can be so long
+   * @throws CliException if it is not a valid span length
    */
   public static Duration span(String last) {
     Duration length = DurationText.parse("--last", last);

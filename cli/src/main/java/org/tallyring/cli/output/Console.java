@@ -6,16 +6,14 @@ import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
 
 /**
- * The streams of the process. Text is UTF-8 whatever the locale, because keys are.
+ * The standard streams of the process. Text is UTF-8 in every locale, because keys are.
  *
- * @param in standard input
- * @param out where answers go
- * @param err where everything else goes
- * @param terminal which of them a person is looking at
+ * @param out for results
+ * @param err for all other messages
+ * @param terminal which of the streams are terminals
  */
 public record Console(InputStream in, PrintWriter out, PrintWriter err, Terminal terminal) {
 
-  /** Those of this process. */
   public static Console ofProcess() {
     return new Console(
         System.in, writer(System.out, false), writer(System.err, true), Terminal.detect());
@@ -25,7 +23,7 @@ public record Console(InputStream in, PrintWriter out, PrintWriter err, Terminal
     return new PrintWriter(stream, autoFlush, StandardCharsets.UTF_8);
   }
 
-  /** Tells the person at the terminal something that is not part of the answer. */
+  /** Prints a message that is not part of the result to standard error. */
   public void note(String message) {
     err.println("tally: " + message);
     err.flush();

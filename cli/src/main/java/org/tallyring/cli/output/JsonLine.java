@@ -16,9 +16,8 @@ public final class JsonLine {
 
   private JsonLine() {}
 
-  /** What the document holds. */
+  /** Writes the fields of the document's root object. */
   public interface Content {
-    /** Writes it. */
     void write(JsonGenerator json) throws IOException;
   }
 
@@ -30,7 +29,7 @@ public final class JsonLine {
       fields.write(json);
       json.writeEndObject();
     } catch (IOException e) {
-      // A PrintWriter keeps its failures to itself; there is no other cause.
+      // Not expected, because a PrintWriter swallows I/O errors.
       throw new UncheckedIOException(e);
     }
     out.println();

@@ -8,20 +8,20 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Rows of the same fields, written in any format. A field is a text, a number or a boolean. */
+/** Rows that can be printed in any {@link OutputFormat}. A value is a string, number or boolean. */
 public final class Listing {
 
-  private static final String NOTHING = "-";
+  private static final String EMPTY_CELL = "-";
 
   private final String name;
   private final List<String> fields;
   private final List<List<Object>> rows = new ArrayList<>();
 
   /**
-   * A list without rows.
+   * Creates an empty listing.
    *
-   * @param name what it is a list of, in JSON
-   * @param fields the names of the fields
+   * @param name the name of the array in JSON
+   * @param fields the column names
    */
   public Listing(String name, String... fields) {
     this.name = name;
@@ -56,7 +56,7 @@ public final class Listing {
     out.flush();
   }
 
-  /** Writes the rows as a field of a document. */
+  /** Writes the rows as an array field of the open JSON object. */
   public void writeTo(JsonGenerator json) throws IOException {
     json.writeArrayFieldStart(name);
     for (List<Object> row : rows) {
@@ -84,8 +84,8 @@ public final class Listing {
 
   private static Object cell(Object value) {
     if (value instanceof Boolean bool) {
-      return bool ? "yes" : NOTHING;
+      return bool ? "yes" : EMPTY_CELL;
     }
-    return value.toString().isEmpty() ? NOTHING : value;
+    return value.toString().isEmpty() ? EMPTY_CELL : value;
   }
 }

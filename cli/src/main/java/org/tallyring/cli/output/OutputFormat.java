@@ -1,10 +1,10 @@
 package org.tallyring.cli.output;
 
-/** How an answer is written. */
+/** The output format of a command's result. */
 public enum OutputFormat {
-  /** Columns in line, for people. */
+  /** Aligned columns, for people. */
   TABLE,
-  /** Fields separated by tabs, one row a line, no headings: for scripts. */
+  /** Tab-separated fields, one row per line and no header, for scripts. */
   TSV,
   /** One JSON document on one line. */
   JSON

@@ -1,26 +1,26 @@
 package org.tallyring.cli.output;
 
 /**
- * Which streams of the process go to a terminal. Java 17 can only tell whether standard input and
- * output both do, so the launcher looks and says so in two system properties.
+ * Which output streams are terminals. Java 17 can only tell whether standard input and output both
+ * are, so the launcher tests each stream and sets two system properties.
  *
- * @param out whether standard output does
- * @param err whether standard error does
+ * @param out whether standard output is a terminal
+ * @param err whether standard error is a terminal
  */
 public record Terminal(boolean out, boolean err) {
 
   /** No terminal at all, as in a pipe. */
   public static final Terminal NONE = new Terminal(false, false);
 
-  /** What the launcher said; without a launcher, a guess. */
+  /** Reads the launcher's properties, or falls back to {@link System#console}. */
   public static Terminal detect() {
-    boolean guess = System.console() != null;
+    boolean hasConsole = System.console() != null;
     return new Terminal(
-        property("tally.terminal.out", guess), property("tally.terminal.err", guess));
+        property("tally.terminal.out", hasConsole), property("tally.terminal.err", hasConsole));
   }
 
-  private static boolean property(String name, boolean otherwise) {
+  private static boolean property(String name, boolean fallback) {
     String value = System.getProperty(name);
-    return value == null ? otherwise : Boolean.parseBoolean(value);
+    return value == null ? fallback : Boolean.parseBoolean(value);
   }
 }

@@ -6,24 +6,25 @@ import java.util.Arrays;
 import java.util.List;
 import org.tallyring.console.terminal.TerminalText;
 
-/** Rows under headings, columns in line. Columns of numbers stand right. Not thread-safe. */
+/**
+ * A table with a header and aligned columns. Integer columns are right-aligned. Not thread-safe.
+ */
 public final class TextTable {
 
   private static final String GAP = "  ";
 
-  private final List<String> headings;
+  private final List<String> headers;
   private final List<List<String>> rows = new ArrayList<>();
 
-  /** A table without rows. */
-  public TextTable(String... headings) {
-    this.headings = Arrays.stream(headings).map(TerminalText::of).toList();
+  public TextTable(String... headers) {
+    this.headers = Arrays.stream(headers).map(TerminalText::of).toList();
   }
 
-  /** Adds a row, one value for each heading. */
+  /** Adds a row, with one value per column. */
   public TextTable add(Object... values) {
-    if (values.length != headings.size()) {
+    if (values.length != headers.size()) {
       throw new IllegalArgumentException(
-          "values: " + values.length + " (expected: " + headings.size() + ")");
+          "values: " + values.length + " (expected: " + headers.size() + ")");
     }
     List<String> row = new ArrayList<>(values.length);
     for (Object value : values) {
@@ -33,12 +34,11 @@ public final class TextTable {
     return this;
   }
 
-  /** Writes the table. */
   public void print(PrintWriter out) {
-    int[] widths = new int[headings.size()];
-    boolean[] numbers = new boolean[headings.size()];
+    int[] widths = new int[headers.size()];
+    boolean[] numbers = new boolean[headers.size()];
     for (int column = 0; column < widths.length; column++) {
-      widths[column] = headings.get(column).length();
+      widths[column] = headers.get(column).length();
       numbers[column] = !rows.isEmpty();
       for (List<String> row : rows) {
         String value = row.get(column);
@@ -46,7 +46,7 @@ public final class TextTable {
         numbers[column] &= isNumber(value);
       }
     }
-    print(out, headings, widths, numbers);
+    print(out, headers, widths, numbers);
     for (List<String> row : rows) {
       print(out, row, widths, numbers);
     }

@@ -9,61 +9,60 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.console.failure.ExitCode;
 
 /**
- * A server in the foreground of its process: it runs until the process is asked to stop (Ctrl-C,
- * SIGTERM), and the process lives on until the server has stopped in good order.
+ * Runs a server until the process is signalled (Ctrl-C, SIGTERM), and keeps the process alive until
+ * the server has shut down cleanly.
  *
- * <p>The virtual machine ends when its shutdown hooks return, whatever other threads do. So the
- * hook only passes the wish on and waits, and the main thread does the stopping. A machine that was
- * told to end by a signal ends with that signal's exit code, whatever came of it; since a stop in
- * good order is what was asked for, the hook ends the process with 0 then.
+ * <p>The JVM exits when its shutdown hooks return, regardless of other threads. So the hook only
+ * wakes the main thread, which closes the server, and waits for it. After a signal the JVM would
+ * exit with that signal's code, so the hook halts it with 0 if the shutdown was clean.
  */
 public final class Foreground {
 
-  /** A stop that takes longer is cut off; the data is safe, the next start takes a moment more. */
-  private static final Duration STOP = Duration.ofSeconds(20);
+  /** A longer shutdown is aborted. No data is lost, but the next start takes a little longer. */
+  private static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(20);
 
-  private final CountDownLatch stopAsked = new CountDownLatch(1);
+  private final CountDownLatch stopRequested = new CountDownLatch(1);
   private final CountDownLatch stopped = new CountDownLatch(1);
 
-  private final Duration stopWithin;
-  private volatile boolean inGoodOrder;
+  private final Duration shutdownTimeout;
+  private volatile boolean stoppedCleanly;
 
-  private Foreground(Duration stopWithin) {
-    this.stopWithin = stopWithin;
+  private Foreground(Duration shutdownTimeout) {
+    this.shutdownTimeout = shutdownTimeout;
   }
 
-  /** Waits until the process is asked to stop, then closes the server. */
+  /** Waits for a shutdown signal, then closes the server. */
   public static void run(AutoCloseable server) {
     run(server, Duration.ZERO);
   }
 
   /**
-   * As {@link #run(AutoCloseable)}, for a server that has something to do before it stops.
+   * As {@link #run(AutoCloseable)}, for a server that has work to finish before it stops.
    *
-   * @param before how long that may take
+   * @param drainTimeout the time for that work, which is added to the shutdown timeout
    */
-  public static void run(AutoCloseable server, Duration before) {
-    run(server, before, new CompletableFuture<>());
+  public static void run(AutoCloseable server, Duration drainTimeout) {
+    run(server, drainTimeout, new CompletableFuture<>());
   }
 
   /**
-   * As {@link #run(AutoCloseable)}, for a server that can fail by itself. Then the process ends,
-   * too, so that whoever looks after it starts it again.
+   * As {@link #run(AutoCloseable)}, for a server that can fail. A failure ends the process, so that
+   * its supervisor restarts it.
    *
    * @param end completes exceptionally when the server has failed
-   * @throws CliException if it has
+   * @throws CliException if the server has failed
    */
   public static void run(AutoCloseable server, CompletableFuture<Void> end) {
     run(server, Duration.ZERO, end);
   }
 
   /** As {@link #run(AutoCloseable, Duration)}, for a server that can also fail. */
-  public static void run(AutoCloseable server, Duration before, CompletableFuture<Void> end) {
-    Foreground foreground = new Foreground(STOP.plus(before));
-    Runtime.getRuntime().addShutdownHook(new Thread(foreground::passOn, "stop"));
-    end.whenComplete((done, failure) -> foreground.stopAsked.countDown());
+  public static void run(AutoCloseable server, Duration drainTimeout, CompletableFuture<Void> end) {
+    Foreground foreground = new Foreground(SHUTDOWN_TIMEOUT.plus(drainTimeout));
+    Runtime.getRuntime().addShutdownHook(new Thread(foreground::onShutdown, "stop"));
+    end.whenComplete((done, failure) -> foreground.stopRequested.countDown());
     try {
-      foreground.stopAsked.await();
+      foreground.stopRequested.await();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -73,7 +72,7 @@ public final class Foreground {
     }
     try {
       server.close();
-      foreground.inGoodOrder = true;
+      foreground.stoppedCleanly = true;
     } catch (Exception e) {
       throw new IllegalStateException("the server did not stop cleanly", e);
     } finally {
@@ -86,19 +85,19 @@ public final class Foreground {
     if (cause instanceof CompletionException && cause.getCause() != null) {
       cause = cause.getCause();
     }
-    return cause instanceof CliException told
-        ? told
+    return cause instanceof CliException error
+        ? error
         : CliException.failed(
             "stopped after a failure: " + cause + ". Check the log, then start it again", cause);
   }
 
-  private void passOn() {
-    stopAsked.countDown();
+  private void onShutdown() {
+    stopRequested.countDown();
     try {
-      if (!stopped.await(stopWithin.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!stopped.await(shutdownTimeout.toMillis(), TimeUnit.MILLISECONDS)) {
         System.err.println(
-            "tally: did not stop within " + stopWithin.toSeconds() + " s; exiting anyway");
-      } else if (inGoodOrder) {
+            "tally: did not stop within " + shutdownTimeout.toSeconds() + " s; exiting anyway");
+      } else if (stoppedCleanly) {
         System.out.flush();
         System.err.flush();
         Runtime.getRuntime().halt(ExitCode.DONE);

@@ -3,7 +3,7 @@ package org.tallyring.cli.process;
 import java.util.ArrayDeque;
 import java.util.Deque;
 
-/** What was started, closed in reverse: every part, also when one fails to close. */
+/** Closes started components in reverse order, and continues if one fails to close. */
 public final class StartedParts implements AutoCloseable {
 
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
@@ -12,7 +12,7 @@ public final class StartedParts implements AutoCloseable {
     parts.push(part);
   }
 
-  /** Closes all parts because of a failure, which stays what is reported. */
+  /** Closes all parts after a failure, to which any errors from closing are added as suppressed. */
   public void closeAfter(Exception failure) {
     try {
       close();
@@ -24,8 +24,8 @@ public final class StartedParts implements AutoCloseable {
   /**
    * Closes all parts.
    *
-   * @throws IllegalStateException if one did not close; caused by the first that did not, which has
-   *     the others with it
+   * @throws IllegalStateException if any failed to close; its cause is the first failure, which has
+   *     the others as suppressed exceptions
    */
   @Override
   public void close() {

@@ -21,14 +21,14 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
 
 /**
- * A secret of Kubernetes in which the files of a directory are kept. It is reached as the service
- * account of the pod that this process is in. Of all that Kubernetes can be asked this needs three
- * calls, for which its client would bring 20 MB of libraries. Not thread-safe.
+ * Stores the files of a directory in a Kubernetes secret, using the pod's service account. It makes
+ * its three API calls directly, because the Kubernetes client would add 20 MB of libraries. Not
+ * thread-safe.
  */
 public final class KubernetesSecret {
 
-  /** Where a pod finds its service account. */
-  private static final String ACCOUNT = "/var/run/secrets/kubernetes.io/serviceaccount";
+  /** The mount point of a pod's service account. */
+  private static final String SERVICE_ACCOUNT_DIR = "/var/run/secrets/kubernetes.io/serviceaccount";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final int OK = 200;
@@ -38,28 +38,28 @@ public final class KubernetesSecret {
   private static final JsonMapper JSON = new JsonMapper();
 
   private final HttpClient http;
-  private final URI all;
+  private final URI secretsUri;
   private final String token;
   private final String name;
 
-  /** As it was read; null if there is none. */
+  /** The secret as it was last read; null if it did not exist. */
   private @Nullable ObjectNode stored;
 
-  private KubernetesSecret(HttpClient http, URI all, String token, String name) {
+  private KubernetesSecret(HttpClient http, URI secretsUri, String token, String name) {
     this.http = http;
-    this.all = all;
+    this.secretsUri = secretsUri;
     this.token = token;
     this.name = name;
   }
 
   /**
-   * One in the namespace of the pod.
+   * Refers to a secret in this pod's namespace.
    *
-   * @param environment the variables of the process, which say where Kubernetes answers
-   * @throws CliException if this is no pod with a service account
+   * @param environment the process's variables, which locate the API server
+   * @throws CliException if this is not a pod with a service account
    */
   public static KubernetesSecret ofThisPod(String name, Map<String, String> environment) {
-    return of(name, environment, Path.of(ACCOUNT));
+    return of(name, environment, Path.of(SERVICE_ACCOUNT_DIR));
   }
 
   static KubernetesSecret of(String name, Map<String, String> environment, Path account) {
@@ -87,16 +87,16 @@ public final class KubernetesSecret {
   }
 
   /**
-   * Writes the files that are in it to a directory; none if there is no such secret.
+   * Writes the secret's files to a directory. Does nothing if the secret does not exist.
    *
-   * @throws IOException if it cannot be read or they cannot be written
+   * @throws IOException if the secret cannot be read or a file cannot be written
    */
   public void readInto(Path directory) throws IOException {
-    HttpResponse<String> answer = call("GET", URI.create(all + "/" + name), null);
-    if (answer.statusCode() == NOT_FOUND) {
+    HttpResponse<String> response = call("GET", URI.create(secretsUri + "/" + name), null);
+    if (response.statusCode() == NOT_FOUND) {
       return;
     }
-    stored = (ObjectNode) JSON.readTree(require(answer, OK).body());
+    stored = (ObjectNode) JSON.readTree(require(response, OK).body());
     Files.createDirectories(directory);
     for (Map.Entry<String, JsonNode> file : stored.path("data").properties()) {
       Files.write(directory.resolve(file.getKey()), file.getValue().binaryValue());
@@ -104,10 +104,11 @@ public final class KubernetesSecret {
   }
 
   /**
-   * Puts the files of a directory into it, if they are others than it has. It is made if there was
-   * none when it was read.
+   * Stores the files of a directory in the secret, if they differ from what {@link #readInto} read.
+   * Creates the secret if that found none.
    *
-   * @throws IOException if they cannot be read, or it cannot be written or was changed meanwhile
+   * @throws IOException if a file cannot be read, or the secret cannot be written or was modified
+   *     concurrently
    */
   public void writeFrom(Path directory) throws IOException {
     ObjectNode data = JSON.createObjectNode();
@@ -116,17 +117,18 @@ public final class KubernetesSecret {
         data.put(file.getFileName().toString(), Files.readAllBytes(file));
       }
     }
-    // As it comes back, so that both can be compared.
+    // Round-trips to Base64 strings, as the API returns them, so that the two can be compared.
     ObjectNode written = (ObjectNode) JSON.readTree(JSON.writeValueAsString(data));
     if (stored == null) {
-      ObjectNode made = JSON.createObjectNode().put("apiVersion", "v1").put("kind", "Secret");
-      made.putObject("metadata").put("name", name);
-      made.set("data", written);
-      require(call("POST", all, made), CREATED);
+      ObjectNode created = JSON.createObjectNode().put("apiVersion", "v1").put("kind", "Secret");
+      created.putObject("metadata").put("name", name);
+      created.set("data", written);
+      require(call("POST", secretsUri, created), CREATED);
     } else if (!stored.path("data").equals(written)) {
-      // With the version that was read, so that what somebody changed since is not lost.
+      // Sends the resourceVersion that was read, so that a concurrent change is not overwritten.
       require(
-          call("PUT", URI.create(all + "/" + name), stored.deepCopy().set("data", written)), OK);
+          call("PUT", URI.create(secretsUri + "/" + name), stored.deepCopy().set("data", written)),
+          OK);
     }
   }
 
@@ -151,17 +153,17 @@ public final class KubernetesSecret {
     }
   }
 
-  private HttpResponse<String> require(HttpResponse<String> answer, int expected)
+  private HttpResponse<String> require(HttpResponse<String> response, int expected)
       throws IOException {
-    if (answer.statusCode() != expected) {
+    if (response.statusCode() != expected) {
       throw new IOException(
           "cannot access secret "
               + name
               + ": Kubernetes returned "
-              + answer.statusCode()
+              + response.statusCode()
               + " "
-              + answer.body());
+              + response.body());
     }
-    return answer;
+    return response;
   }
 }

@@ -20,70 +20,70 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
 
 /**
- * What a cluster needs to know its callers and itself: an authority, one certificate for all its
- * servers, the callers, a token for whoever runs it and one for what watches it.
- *
- * @param path the directory
+ * The directory with a cluster's security files: a CA, one certificate for all servers, the callers
+ * file, an admin token and a metrics token.
  */
 public record SecurityDirectory(Path path) {
 
-  /** What servers are called in their certificate, by which they know each other. */
+  /** The name in the server certificate, by which servers authenticate each other. */
   private static final String SERVER = "tallyring-server";
 
   private static final String ADMIN = "admin";
 
-  /** Prometheus, for example. */
-  private static final String WATCHER = "metrics";
+  /** The caller that scrapes metrics, such as Prometheus. */
+  private static final String METRICS_CALLER = "metrics";
 
-  private static final String FOR_OWNER = "rw-------";
+  private static final String OWNER_ONLY = "rw-------";
 
-  /** As keys and callers: servers may run as another user of the same group. */
-  private static final String FOR_SERVERS = "rw-r-----";
+  /**
+   * Group-readable, like keys and the callers file: servers may run as another user in the group.
+   */
+  private static final String GROUP_READABLE = "rw-r-----";
 
   private static final int PASSWORD_BYTES = 16;
 
   /** Starts every token that {@link CallerFile} generates. */
   private static final String TOKEN_PREFIX = "tallyring_";
 
-  /** A certificate that ends sooner is replaced. */
-  private static final Duration LEFT_AT_LEAST = Duration.ofDays(30);
+  /** A certificate that expires within this time is renewed. */
+  private static final Duration RENEWAL_MARGIN = Duration.ofDays(30);
 
-  /** The one in the data of a standalone cluster. */
+  /** Returns the security directory inside a standalone cluster's data directory. */
   public static SecurityDirectory ofStandalone(Path data) {
     return new SecurityDirectory(data.resolve("security"));
   }
 
-  /** The certificate by which clients know the servers. */
+  /** The CA certificate, with which clients verify the servers. */
   public Path authority() {
     return path.resolve(CertificateAuthority.CERTIFICATE);
   }
 
-  /** What the servers show. */
+  /** The certificate that all servers share. */
   public Path certificate() {
     return path.resolve("server.pem");
   }
 
-  /** The key of that. */
+  /** The private key of the server certificate. */
   public Path key() {
     return path.resolve("server.key");
   }
 
-  /** Who may do what. */
+  /** The file that lists the callers and their roles. */
   public Path callers() {
     return path.resolve("callers");
   }
 
-  /** With what the shards log in to ZooKeeper. */
+  /** The shards' ZooKeeper credentials. */
   public Path zookeeperLogin() {
     return path.resolve("zookeeper.login");
   }
 
-  /** A token that may do everything. */
+  /** A token with the admin role in all namespaces. */
   public Path adminToken() {
     return path.resolve("admin.token");
   }
 
-  /** A token that may read everything, metrics among it. */
+  /** A token with the read role in all namespaces, which also allows scraping metrics. */
   public Path metricsToken() {
     return path.resolve("metrics.token");
   }
@@ -108,9 +108,11 @@ public record SecurityDirectory(Path path) {
         CallerFile file = new CallerFile(callers());
         file.addCertificate(SERVER, Grant.parse("roles", "peer"), SERVER);
         writeSecret(
-            adminToken(), file.add(ADMIN, Grant.parse("roles", "admin:*"), null), FOR_OWNER);
+            adminToken(), file.add(ADMIN, Grant.parse("roles", "admin:*"), null), OWNER_ONLY);
         writeSecret(
-            metricsToken(), file.add(WATCHER, Grant.parse("roles", "read:*"), null), FOR_OWNER);
+            metricsToken(),
+            file.add(METRICS_CALLER, Grant.parse("roles", "read:*"), null),
+            OWNER_ONLY);
       }
     } catch (IOException | IllegalArgumentException e) {
       throw CliException.failed("cannot set up " + path + ": " + e.getMessage(), e);
@@ -205,7 +207,7 @@ public record SecurityDirectory(Path path) {
   }
 
   /**
-   * Makes up with what shards log in to ZooKeeper, if nothing is there.
+   * Generates the shards' ZooKeeper credentials, unless the file exists.
    *
    * @throws IOException if it cannot be written
    */
@@ -215,7 +217,8 @@ public record SecurityDirectory(Path path) {
     }
     byte[] password = new byte[PASSWORD_BYTES];
     new SecureRandom().nextBytes(password);
-    writeSecret(zookeeperLogin(), "tallyring:" + HexFormat.of().formatHex(password), FOR_SERVERS);
+    writeSecret(
+        zookeeperLogin(), "tallyring:" + HexFormat.of().formatHex(password), GROUP_READABLE);
   }
 
   /**
@@ -254,7 +257,7 @@ public record SecurityDirectory(Path path) {
   }
 
   private static boolean expiresSoon(X509Certificate certificate, Instant now) {
-    return !certificate.getNotAfter().toInstant().minus(LEFT_AT_LEAST).isAfter(now);
+    return !certificate.getNotAfter().toInstant().minus(RENEWAL_MARGIN).isAfter(now);
   }
 
   private static void writeSecret(Path file, String secret, String permissions) throws IOException {

@@ -25,7 +25,6 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Tokens of callers: create, list, revoke. They are in a file that servers read again. */
 @Command(
     name = "token",
     description = {
@@ -50,8 +49,8 @@ public final class TokenCommand {
         .addSubcommand(new Revoke(console));
   }
 
-  /** What is wrong with the file or a name is the user's to mend. */
-  private static <T> T told(Supplier<T> step) {
+  /** Runs a step, and reports an invalid file, name or role as a usage error. */
+  private static <T> T orUsageError(Supplier<T> step) {
     try {
       return step.get();
     } catch (IllegalArgumentException e) {
@@ -59,7 +58,6 @@ public final class TokenCommand {
     }
   }
 
-  /** Which file. */
   private static final class FileOption {
     @Option(
         names = "--file",
@@ -118,9 +116,9 @@ public final class TokenCommand {
 
     @Override
     public Integer call() {
-      List<Grant> grants = told(() -> Grant.parse("--role", String.join(",", roles)));
+      List<Grant> grants = orUsageError(() -> Grant.parse("--role", String.join(",", roles)));
       String caller = name == null ? freeName() : name;
-      String token = told(() -> file.callers().add(caller, grants, day()));
+      String token = orUsageError(() -> file.callers().add(caller, grants, day()));
       console.out().println(token);
       console.out().flush();
       console.note(
@@ -139,7 +137,7 @@ public final class TokenCommand {
     private String freeName() {
       Set<String> taken = new HashSet<>();
       if (Files.exists(file.path)) {
-        told(() -> file.callers().read()).forEach(each -> taken.add(each.name()));
+        orUsageError(() -> file.callers().read()).forEach(each -> taken.add(each.name()));
       }
       int number = 1;
       while (taken.contains("token-" + number)) {
@@ -165,7 +163,7 @@ public final class TokenCommand {
     @Override
     public Integer call() {
       Listing listing = new Listing("callers", "name", "may", "shows", "until");
-      for (CallerLine caller : told(() -> file.callers().read())) {
+      for (CallerLine caller : orUsageError(() -> file.callers().read())) {
         listing.add(
             caller.name(),
             Grant.text(caller.grants()),
@@ -194,7 +192,7 @@ public final class TokenCommand {
 
     @Override
     public Integer call() {
-      told(
+      orUsageError(
           () -> {
             file.callers().remove(name);
             return name;

@@ -4,15 +4,15 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.standalone.StandaloneSettings;
 
-/** Checks how large a cluster in one process is to be, as options say it. */
+/** Validates the --shards and --ranges options of a standalone cluster. */
 public final class ClusterSize {
 
   private ClusterSize() {}
 
   /**
-   * The number of shards itself.
+   * Returns the shard count.
    *
-   * @throws CliException if a process does not take so many
+   * @throws CliException if it is out of bounds
    */
   public static int shards(int shards) {
     if (shards < 1 || shards > StandaloneSettings.MAX_SHARDS) {
@@ -22,9 +22,9 @@ public final class ClusterSize {
   }
 
   /**
-   * The number of ranges itself, or what suits this machine if none was given.
+   * Returns the range count, or for null a default that depends on the number of cores.
    *
-   * @throws CliException if a ring is not cut into so many
+   * @throws CliException if it is not a supported power of two
    */
   public static int ranges(@Nullable Integer ranges) {
     if (ranges == null) {

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.cli.config.ConfigSources;
 import picocli.CommandLine.Option;
 
-/** Where the configuration of a role is. */
+/** The {@code --config} and {@code --set} options of a server role. */
 final class ConfigOption {
 
   @Option(

@@ -6,14 +6,12 @@ import java.net.ServerSocket;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a server is to listen, by the setting that says so. A server that cannot listen gives the
- * reason without the port, and a process has several.
- *
- * @param setting the name of the setting
+ * A listen address and the setting that configures it. It identifies which of a process's ports
+ * failed to bind, which the servers' own errors omit.
  */
 record ListeningPort(String setting, String host, int port) {
 
-  /** Why nobody can listen here now; null if somebody can. */
+  /** Tries to bind the address, and returns the error message, or null on success. */
   @Nullable String problem() {
     try (ServerSocket socket = new ServerSocket()) {
       socket.setReuseAddress(true);

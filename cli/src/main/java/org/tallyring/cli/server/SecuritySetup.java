@@ -20,7 +20,7 @@ import org.tallyring.proto.credential.CertificateFiles;
 import org.tallyring.proto.credential.Credentials;
 import org.tallyring.proto.credential.ShownToken;
 
-/** Makes of a configuration what a server goes by. */
+/** Builds a server's TLS, authentication and audit logging from its configuration. */
 final class SecuritySetup {
 
   private static final int PEER_TOKEN_BYTES = 32;
@@ -30,46 +30,44 @@ final class SecuritySetup {
   private SecuritySetup() {}
 
   /**
-   * Reads all files that it names.
+   * Loads the configured files.
    *
-   * @throws IllegalArgumentException if one cannot be used
+   * @throws IllegalArgumentException if one is unusable
    */
   static ServerSecurity of(SecurityConfig config) {
     Optional<Path> certificate = config.certificate();
-    CertificateFiles shown =
+    CertificateFiles certificates =
         certificate.isEmpty()
             ? null
             : CertificateFiles.open(
                 certificate.get(), config.key().orElse(null), config.authorities().orElse(null));
     return new ServerSecurity(
-        shown,
-        Authenticator.of(config.gate(), InstantSource.system()),
-        Credentials.of(shown, config.peerToken().map(ShownToken::in).orElse(null)),
-        config.audit().map(SecuritySetup::auditIn).orElse(null));
+        certificates,
+        Authenticator.of(config.auth(), InstantSource.system()),
+        Credentials.of(certificates, config.peerToken().map(ShownToken::in).orElse(null)),
+        config.audit().map(SecuritySetup::auditLog).orElse(null));
   }
 
   /**
-   * For servers in one process. What they show each other is made up anew each time, and nobody
-   * else knows it.
+   * Builds the security of a standalone cluster. Its servers authenticate each other with a random
+   * token, which is generated at each start and is not stored.
    */
   static ServerSecurity standalone(SecurityDirectory directory, Path audit) {
     byte[] secret = new byte[PEER_TOKEN_BYTES];
     new SecureRandom().nextBytes(secret);
     String token = HexFormat.of().formatHex(secret);
-    CertificateFiles shown =
+    CertificateFiles certificates =
         CertificateFiles.open(directory.certificate(), directory.key(), directory.authority());
     return new ServerSecurity(
-        shown,
+        certificates,
         Authenticator.of(
             new AuthSettings(directory.callers(), null), InstantSource.system(), token),
-        Credentials.of(shown, ShownToken.of(token)),
-        auditIn(audit));
+        Credentials.of(certificates, ShownToken.of(token)),
+        auditLog(audit));
   }
 
-  /**
-   * Appends lines to a file, which may be moved away by who rotates logs if it is copied and cut.
-   */
-  static Consumer<String> auditIn(Path file) {
+  /** Returns a sink that appends lines to a file. The file must be rotated with copytruncate. */
+  static Consumer<String> auditLog(Path file) {
     Logger logger = (Logger) LoggerFactory.getLogger(AUDIT_LOGGER);
     PatternLayoutEncoder encoder = new PatternLayoutEncoder();
     encoder.setContext(logger.getLoggerContext());

@@ -48,7 +48,7 @@ import org.tallyring.standalone.StandaloneSettings;
 /** Starts the servers from their configuration. */
 public final class ServerRoles implements Roles {
 
-  /** Under which names a cluster is reached that listens on loopback only. */
+  /** The certificate names of a cluster that listens only on loopback. */
   private static final List<String> LOOPBACK = List.of("localhost", "127.0.0.1", "::1");
 
   private final Console console;
@@ -59,8 +59,8 @@ public final class ServerRoles implements Roles {
 
   @Override
   public void standalone(StandaloneOptions options) {
-    say("data: " + options.data().toAbsolutePath().normalize());
-    say(
+    println("data: " + options.data().toAbsolutePath().normalize());
+    println(
         "replicas: 1; acknowledged counts survive a process or system crash, but not the"
             + " loss of the disk");
     StartedParts started = new StartedParts();
@@ -74,8 +74,8 @@ public final class ServerRoles implements Roles {
         directory.warnings(LOOPBACK, Instant.now()).forEach(console::note);
         security = SecuritySetup.standalone(directory, options.data().resolve("audit.log"));
         login = Login.asAdmin(directory.authority(), directory.adminToken());
-        say("export TALLY_CA=" + directory.authority().toAbsolutePath().normalize());
-        say("export TALLY_TOKEN_FILE=" + directory.adminToken().toAbsolutePath().normalize());
+        println("export TALLY_CA=" + directory.authority().toAbsolutePath().normalize());
+        println("export TALLY_TOKEN_FILE=" + directory.adminToken().toAbsolutePath().normalize());
       }
       StandaloneCluster cluster =
           StandaloneCluster.start(
@@ -90,9 +90,9 @@ public final class ServerRoles implements Roles {
       started.push(cluster);
       failure = cluster.failure();
       if (options.ranges() != null && cluster.ranges() != options.ranges()) {
-        say("ranges: " + cluster.ranges() + ", fixed when the data was created");
+        println("ranges: " + cluster.ranges() + ", fixed when the data was created");
       }
-      say("tallyring is ready: " + scheme(security) + cluster.server());
+      println("tallyring is ready: " + scheme(security) + cluster.server());
       if (options.demo()) {
         started.push(Demo.start(console, cluster.server(), login));
       }
@@ -104,9 +104,8 @@ public final class ServerRoles implements Roles {
   }
 
   /**
-   * ZooKeeper does not look: a second server on the directory of a first starts, and both write
-   * over each other's log. The file is its own, since a bookie that shares the directory locks
-   * another.
+   * Locks the data directory, which ZooKeeper does not do: two servers would overwrite each other's
+   * log. The lock file is separate from that of a bookie that shares the directory.
    */
   private static DirectoryLock lock(ZooKeeperConfig config) throws IOException {
     return DirectoryLock.take("zookeeper.data-dir", config.dataDir(), "zookeeper.lock");
@@ -126,15 +125,15 @@ public final class ServerRoles implements Roles {
               config.port(),
               Math.toIntExact(config.tick().toMillis()),
               StorageTlsSetup.ofZooKeeper(config.tls()));
-      AutoCloseable shown =
+      AutoCloseable running =
           withMetrics(
               server,
               config.metricsHost(),
               config.metricsPort(),
               config.dataDir(),
               () -> StorageHealth.of(server));
-      say("zookeeper is ready: " + config.host() + ":" + server.port());
-      Foreground.run(shown, explained(server.failure()));
+      println("zookeeper is ready: " + config.host() + ":" + server.port());
+      Foreground.run(running, explained(server.failure()));
     } catch (CliException e) {
       throw e;
     } catch (IOException | RuntimeException e) {
@@ -148,14 +147,14 @@ public final class ServerRoles implements Roles {
 
   private void zooKeeperOfEnsemble(ZooKeeperConfig config) {
     int servers = config.servers().size();
-    int needed = servers / 2 + 1;
+    int quorum = servers / 2 + 1;
     if (servers % 2 == 0) {
       console.note(
           ("zookeeper.servers: %d servers (expected: an odd number; one fewer tolerates"
                   + " as many failures)")
               .formatted(servers));
     }
-    if (config.tls() != null && config.between() == QuorumTls.PLAIN) {
+    if (config.tls() != null && config.quorumTls() == QuorumTls.PLAIN) {
       console.note(
           "tls.servers is plain, so the ZooKeeper servers do not use TLS with each"
               + " other; set it to optional on all of them, then to required");
@@ -170,21 +169,21 @@ public final class ServerRoles implements Roles {
               config.id(),
               config.servers(),
               StorageTlsSetup.ofZooKeeper(config.tls()),
-              config.between());
-      say(
+              config.quorumTls());
+      println(
           "zookeeper %d is started; waiting for a quorum of %d of %d servers"
-              .formatted(config.id(), needed, servers));
+              .formatted(config.id(), quorum, servers));
       server
           .serving()
-          .thenRun(() -> say("zookeeper is ready: " + config.host() + ":" + config.port()));
-      AutoCloseable shown =
+          .thenRun(() -> println("zookeeper is ready: " + config.host() + ":" + config.port()));
+      AutoCloseable running =
           withMetrics(
               server,
               config.metricsHost(),
               config.metricsPort(),
               config.dataDir(),
               () -> StorageHealth.of(server));
-      Foreground.run(shown, server.stopped());
+      Foreground.run(running, server.stopped());
     } catch (CliException e) {
       throw e;
     } catch (IOException | RuntimeException e) {
@@ -211,15 +210,15 @@ public final class ServerRoles implements Roles {
                   true,
                   true,
                   config.zone()));
-      AutoCloseable shown =
+      AutoCloseable running =
           withMetrics(
               bookie,
               config.metricsHost(),
               config.metricsPort(),
               config.dataDir(),
               () -> StorageHealth.of(bookie.status()));
-      say("bookie " + config.id() + " is ready: " + config.host() + ":" + config.port());
-      Foreground.run(shown, explained(bookie.stopped()));
+      println("bookie " + config.id() + " is ready: " + config.host() + ":" + config.port());
+      Foreground.run(running, explained(bookie.stopped()));
     } catch (CliException e) {
       throw e;
     } catch (IOException | RuntimeException e) {
@@ -232,8 +231,8 @@ public final class ServerRoles implements Roles {
   }
 
   /**
-   * Shows what a server's process and disk do, beside the server, if there is a port for that. The
-   * server is closed if that fails.
+   * Starts an endpoint for health and for process and disk metrics, unless the port is 0. The
+   * result closes both it and the server. If the endpoint fails to start, the server is closed.
    */
   private static AutoCloseable withMetrics(
       AutoCloseable server, String host, int port, Path data, Supplier<Health> health)
@@ -317,10 +316,10 @@ public final class ServerRoles implements Roles {
                 security));
       }
       if (!config.drainTimeout().isZero()) {
-        // Closed first: while it hands its ranges on it is as it was.
+        // Closed first, so that the shard is fully functional while it drains.
         started.push(() -> shard.drain(config.drainTimeout()));
       }
-      say(config.id() + " is ready: " + config.host() + ":" + shard.port());
+      println(config.id() + " is ready: " + config.host() + ":" + shard.port());
     } catch (IOException | RuntimeException e) {
       started.closeAfter(e);
       throw notStarted(
@@ -347,7 +346,7 @@ public final class ServerRoles implements Roles {
                   config.sites(),
                   security,
                   config.limits()));
-      say("aggregator is ready: " + scheme(security) + config.host() + ":" + aggregator.port());
+      println("aggregator is ready: " + scheme(security) + config.host() + ":" + aggregator.port());
       Foreground.run(aggregator::closeGracefully);
     } catch (RuntimeException e) {
       throw notStarted(
@@ -371,7 +370,7 @@ public final class ServerRoles implements Roles {
     return security.certificates() == null ? "http://" : "https://";
   }
 
-  private void say(String line) {
+  private void println(String line) {
     console.out().println(line);
     console.out().flush();
   }
@@ -380,8 +379,8 @@ public final class ServerRoles implements Roles {
     return servers.stream().map(HostPort::toString).collect(Collectors.joining(","));
   }
 
-  private static CliException notStarted(String what, Exception cause, ListeningPort... ports) {
+  private static CliException notStarted(String role, Exception cause, ListeningPort... ports) {
     return CliException.failed(
-        what + ": not started: " + StartFailure.reason(cause, List.of(ports)), cause);
+        role + ": not started: " + StartFailure.reason(cause, List.of(ports)), cause);
   }
 }

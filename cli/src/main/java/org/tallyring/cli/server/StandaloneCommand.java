@@ -122,13 +122,13 @@ public final class StandaloneCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  /** Some users of a system have no home; for a look at the demo they need none. */
+  /** Falls back to a temporary directory for the demo, so that it runs without a writable home. */
   private Path usableData() {
     if (canBeWritten(data)) {
       return data;
     }
-    boolean chosen = spec.commandLine().getParseResult().hasMatchedOption("--data");
-    if (chosen || !demo) {
+    boolean explicit = spec.commandLine().getParseResult().hasMatchedOption("--data");
+    if (explicit || !demo) {
       throw CliException.usage("--data", data, "a directory that can be created and written to");
     }
     try {
@@ -140,10 +140,10 @@ public final class StandaloneCommand implements Callable<Integer> {
   }
 
   private static boolean canBeWritten(Path directory) {
-    Path present = directory.toAbsolutePath().normalize();
-    while (!Files.exists(present) && present.getParent() != null) {
-      present = present.getParent();
+    Path ancestor = directory.toAbsolutePath().normalize();
+    while (!Files.exists(ancestor) && ancestor.getParent() != null) {
+      ancestor = ancestor.getParent();
     }
-    return Files.isDirectory(present) && Files.isWritable(present);
+    return Files.isDirectory(ancestor) && Files.isWritable(ancestor);
   }
 }

@@ -6,18 +6,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole cluster in one process.
+ * The options of a standalone cluster, which runs in one process.
  *
- * @param data where everything is kept
- * @param shards how many shards
- * @param ranges into how many ranges the ring of a new cluster is cut; null for what suits the
- *     machine
- * @param port the aggregator's; shard i listens on {@code port + i}, ZooKeeper on {@code port + 20}
- * @param journalRetention for how long at least what is in a journal is kept after snapshots have
- *     made it unnecessary
- * @param sites whose pages in a browser may use it
- * @param secure whether to encrypt connections and to ask callers who they are
- * @param demo whether to make up traffic
+ * @param data the data directory
+ * @param ranges the number of ranges of a new cluster; null to derive it from the number of cores
+ * @param port the aggregator's port; shard i listens on {@code port + i}, ZooKeeper on {@code port
+ *     + 20}
+ * @param journalRetention the minimum time to retain journal entries that snapshots cover
+ * @param sites the allowed CORS origins
+ * @param secure whether to use TLS and require authentication
+ * @param demo whether to generate demo traffic
  */
 public record StandaloneOptions(
     Path data,

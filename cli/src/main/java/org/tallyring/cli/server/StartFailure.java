@@ -5,15 +5,15 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
 import java.util.List;
 
-/** Why a server did not start, in words that say what to change. */
+/** Turns a server's start-up failure into a message that says what to change. */
 final class StartFailure {
 
   private StartFailure() {}
 
   /**
-   * The reason.
+   * Describes the root cause.
    *
-   * @param ports where the server was to listen; it must not do so any more
+   * @param ports the server's listen addresses, which it must have released
    */
   static String reason(Throwable failure, List<ListeningPort> ports) {
     Throwable root = failure;
@@ -24,7 +24,7 @@ final class StartFailure {
     if (root instanceof FileSystemException file) {
       return message + ": " + problem(file);
     }
-    // Of some libraries this is no BindException.
+    // Matches the message, because some libraries do not throw a BindException.
     if (message.contains("Address already in use")
         || message.contains("assign requested address")) {
       for (ListeningPort port : ports) {
@@ -37,7 +37,7 @@ final class StartFailure {
     return message;
   }
 
-  /** Java has only the path in the message, unless the system gave a reason of its own. */
+  /** The JDK's message has only the path, unless the operating system gave a reason. */
   private static String problem(FileSystemException failure) {
     if (failure instanceof AccessDeniedException) {
       return "permission denied (expected: a directory that this user can write to)";

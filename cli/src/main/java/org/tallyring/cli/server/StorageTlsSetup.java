@@ -12,41 +12,41 @@ import org.tallyring.shardserver.journal.transport.BookieTls;
 import org.tallyring.standalone.ZooKeeperPort;
 
 /**
- * Has ZooKeeper and BookKeeper encrypt in this process. Both are told for the process as a whole,
- * before anything of theirs begins.
+ * Enables TLS for ZooKeeper and BookKeeper. The settings are process-wide, and must be applied
+ * before any of their servers or clients start.
  */
 final class StorageTlsSetup {
 
   private StorageTlsSetup() {}
 
   /**
-   * For a ZooKeeper server.
+   * Configures a ZooKeeper server.
    *
-   * @return whom its port takes
-   * @throws IllegalArgumentException if a file cannot be used
+   * @return which connections its client port accepts
+   * @throws IllegalArgumentException if a file is unusable
    */
   static ZooKeeperPort ofZooKeeper(@Nullable StorageTls tls) {
     if (tls == null) {
       return ZooKeeperPort.PLAIN;
     }
-    ZooKeeperTls.use(followed(tls));
-    return tls.plainToo() ? ZooKeeperPort.EITHER : ZooKeeperPort.ENCRYPTED;
+    ZooKeeperTls.use(reloading(tls));
+    return tls.allowsPlaintext() ? ZooKeeperPort.EITHER : ZooKeeperPort.ENCRYPTED;
   }
 
   /**
-   * For a bookie or a shard, which are clients of ZooKeeper and of bookies.
+   * Configures a bookie or a shard. Both are clients of ZooKeeper and of bookies.
    *
-   * @throws IllegalArgumentException if a file cannot be used
+   * @throws IllegalArgumentException if a file is unusable
    */
   static void ofClients(@Nullable StorageTls tls) {
     if (tls != null) {
-      ZooKeeperTls.useInClients(followed(tls));
-      BookieTls.use(tls.certificate(), tls.key(), tls.authorities(), tls.plainToo());
+      ZooKeeperTls.useInClients(reloading(tls));
+      BookieTls.use(tls.certificate(), tls.key(), tls.authorities(), tls.allowsPlaintext());
     }
   }
 
-  /** New files are used without a restart, as those of the other ports are. */
-  private static CertificateFiles followed(StorageTls tls) {
+  /** Opens the files and reloads them periodically, so that a renewal needs no restart. */
+  private static CertificateFiles reloading(StorageTls tls) {
     CertificateFiles files = CertificateFiles.open(tls.certificate(), tls.key(), tls.authorities());
     ScheduledExecutorService timer =
         Executors.newSingleThreadScheduledExecutor(

@@ -55,7 +55,7 @@ final class BenchPrinterTest {
   }
 
   @Test
-  void textIsForPeople() {
+  void printsAllMeasurementsAsText() {
     assertThat(printed(BenchFormat.TEXT, full(new Verification(1_000, 0, List.of()))))
         .isEqualTo(
             """
@@ -75,7 +75,7 @@ final class BenchPrinterTest {
   }
 
   @Test
-  void aFigureThatNobodyToldIsUnknown() {
+  void missingMeasurementIsUnknownInText() {
     assertThat(printed(BenchFormat.TEXT, bare()))
         .isEqualTo(
             """
@@ -111,7 +111,7 @@ final class BenchPrinterTest {
   }
 
   @Test
-  void aFigureThatNobodyToldIsNullInJson() throws IOException {
+  void missingMeasurementIsNullInJson() throws IOException {
     JsonNode json = new ObjectMapper().readTree(printed(BenchFormat.JSON, bare()));
 
     for (String figure :

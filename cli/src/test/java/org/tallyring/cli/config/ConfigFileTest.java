@@ -22,7 +22,7 @@ final class ConfigFileTest {
   @TempDir Path directory;
 
   @Test
-  void valuesAreReadAndWhatIsLeftOutHasItsDefault() throws IOException {
+  void readsValuesAndDefaultsOmittedSettings() throws IOException {
     ShardConfig config =
         shard(
             """
@@ -44,7 +44,7 @@ final class ConfigFileTest {
   }
 
   @Test
-  void anUnknownKeyIsRefusedWithTheOneThatWasMeantOrAll() throws IOException {
+  void unknownKeyErrorSuggestsTheNearestKeyOrListsAll() throws IOException {
     ConfigSources misspelt = file("aggregator.prot = 1");
     assertThatThrownBy(() -> AggregatorRoleConfig.read(misspelt))
         .isInstanceOf(CliException.class)
@@ -66,7 +66,7 @@ final class ConfigFileTest {
   }
 
   @Test
-  void aKeyGivenTwiceIsRefused() {
+  void rejectsADuplicateKey() {
     assertThatThrownBy(() -> shard("shard.port = 1\nshard.port = 2"))
         .hasMessageStartingWith("shard.port: 2 (expected: given once) in ");
   }
@@ -92,7 +92,7 @@ final class ConfigFileTest {
     "metrics.port, 65536",
     "metrics.host, ''",
   })
-  void aValueThatBreaksItsRuleIsRefusedByName(String key, String value) {
+  void invalidValueErrorNamesTheSetting(String key, String value) {
     assertThatThrownBy(() -> shard(key + " = " + value))
         .isInstanceOf(CliException.class)
         .hasMessageStartingWith(key + ": ")
@@ -100,7 +100,7 @@ final class ConfigFileTest {
   }
 
   @Test
-  void aFileThatCannotBeReadIsWrongUsage() throws IOException {
+  void rejectsAnUnreadableFile() throws IOException {
     Path absent = directory.resolve("absent.conf");
     assertThatThrownBy(() -> ShardConfig.read(sources(absent)))
         .hasMessageStartingWith("--config: " + absent);
@@ -115,7 +115,7 @@ final class ConfigFileTest {
 
   @ParameterizedTest
   @CsvSource({"0s, 0s", "1500ms, 1500ms", "60s, 1m", "90s, 90s", "3600s, 1h", "48h, 2d"})
-  void spansAreWrittenAsTheyAreRead(String text, String shortest) {
+  void durationsRoundTripInTheirShortestForm(String text, String shortest) {
     Duration span = DurationText.parse("span", text);
 
     assertThat(DurationText.format(span)).isEqualTo(shortest);
@@ -129,7 +129,7 @@ final class ConfigFileTest {
     "http://localhost:7070/, localhost:7070",
     "[::1]:80, [::1]:80",
   })
-  void addressesAreReadAsPeopleWriteThem(String text, String address) {
+  void parsesAddressesWithOrWithoutAScheme(String text, String address) {
     assertThat(HostPort.parse("--server", text)).hasToString(address);
   }
 
@@ -147,7 +147,7 @@ final class ConfigFileTest {
     "[a]:1",
     "''"
   })
-  void whatIsNoAddressIsRefused(String text) {
+  void rejectsAMalformedAddress(String text) {
     assertThatThrownBy(() -> HostPort.parse("--server", text))
         .hasMessage("--server: " + text + " (expected: " + HostPort.RULE + ")");
   }

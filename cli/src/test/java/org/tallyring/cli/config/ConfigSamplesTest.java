@@ -45,7 +45,7 @@ final class ConfigSamplesTest {
 
   @ParameterizedTest
   @MethodSource("samples")
-  void aSampleIsTheSameAsNone(
+  void aSampleYieldsTheDefaultConfiguration(
       String name, List<Setting<?>> settings, Function<ConfigSources, Object> role) {
     ConfigSources sample = new ConfigSources(SAMPLES.resolve(name), List.of(), Map.of());
 

@@ -11,13 +11,13 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Flags, the environment and a file, beside each other. */
+/** Tests how flags, the environment and a file are merged. */
 final class ConfigSourcesTest {
 
   @TempDir Path directory;
 
   @Test
-  void aFlagBeatsTheEnvironmentAndThatBeatsTheFile() throws IOException {
+  void flagsOverrideTheEnvironmentWhichOverridesTheFile() throws IOException {
     Path file = directory.resolve("shard.conf");
     Files.writeString(file, "shard.id = file\nshard.zone = file\nshard.weight = 2");
 
@@ -35,7 +35,7 @@ final class ConfigSourcesTest {
   }
 
   @Test
-  void everySettingHasAVariable() {
+  void readsSettingsFromEnvironmentVariables() {
     ShardConfig config =
         ShardConfig.read(
             new ConfigSources(
@@ -48,7 +48,7 @@ final class ConfigSourcesTest {
   }
 
   @Test
-  void allMistakesAreToldAtOnceAndWhereTheyCameFrom() throws IOException {
+  void reportsAllErrorsTogetherWithTheirOrigins() throws IOException {
     Path file = directory.resolve("shard.conf");
     Files.writeString(file, "shard.weight = heavy\nshard.port = 0\n");
     ConfigSources sources =
@@ -70,7 +70,7 @@ final class ConfigSourcesTest {
   }
 
   @Test
-  void aFlagIsGivenOnce() {
+  void rejectsADuplicateFlag() {
     ConfigSources sources =
         new ConfigSources(null, List.of("shard.port=1", "shard.port=2"), Map.of());
 
@@ -79,7 +79,7 @@ final class ConfigSourcesTest {
   }
 
   @Test
-  void aVariableWithTheFirstWordMisspeltIsNoticed() {
+  void rejectsAVariableWithAMisspeltPrefix() {
     ConfigSources sources = new ConfigSources(null, List.of(), Map.of("TALLY_SHRAD_PORT", "1"));
 
     assertThatThrownBy(() -> ShardConfig.read(sources))
@@ -87,7 +87,7 @@ final class ConfigSourcesTest {
   }
 
   @Test
-  void variablesOfOtherRolesAndPurposesAreLeftAlone() {
+  void ignoresUnrelatedVariablesAndThoseOfOtherRoles() {
     Map<String, String> environment =
         Map.of(
             "TALLY_ZOOKEEPER_DATA_DIR", "/data",

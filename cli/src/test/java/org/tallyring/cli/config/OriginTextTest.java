@@ -11,13 +11,13 @@ import org.tallyring.console.failure.CliException;
 final class OriginTextTest {
 
   @Test
-  void sitesAreSeparatedByCommas() {
+  void parsesCommaSeparatedOrigins() {
     assertThat(OriginText.parse("--sites", "https://shop.example, http://localhost:3000"))
         .containsExactly("https://shop.example", "http://localhost:3000");
     assertThat(OriginText.parse("--sites", " ")).isEmpty();
   }
 
-  /** A browser would never send these, so whoever writes them would wonder why nothing works. */
+  /** No browser sends these as an Origin header, so they would silently never match. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -31,7 +31,7 @@ final class OriginTextTest {
         "https://shop.example:443",
         "https://Shop.example",
       })
-  void whatNoBrowserSendsIsRefused(String text) {
+  void rejectsANonCanonicalOrigin(String text) {
     assertThatThrownBy(() -> OriginText.parse("--sites", text))
         .isInstanceOf(CliException.class)
         .hasMessageStartingWith("--sites: ")

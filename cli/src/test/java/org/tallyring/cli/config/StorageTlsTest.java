@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.standalone.QuorumTls;
 
-/** With what ZooKeeper and bookies are reached, and what is no way to reach them. */
+/** Tests the TLS and login settings for ZooKeeper and bookies. */
 final class StorageTlsTest {
 
   private static final List<String> FILES =
@@ -29,7 +29,7 @@ final class StorageTlsTest {
   }
 
   @Test
-  void aShardThatHadCertificatesBeforeReachesBothAsItDid() {
+  void shardUsesStorageTlsOnlyIfEnabled() {
     assertThat(ShardConfig.read(filesAnd("tls.storage=false")).storageTls()).isNull();
     assertThat(ShardConfig.read(filesAnd("tls.storage=true")).storageTls())
         .isEqualTo(
@@ -37,26 +37,26 @@ final class StorageTlsTest {
   }
 
   @Test
-  void aServerTakesOnlyWhoEncryptsUnlessItIsToldOtherwise() {
+  void serverRequiresTlsUnlessItIsOptional() {
     assertThat(BookieConfig.read(flags()).tls()).isNull();
     assertThat(BookieConfig.read(filesAnd("tls.optional=false")).tls())
-        .matches(tls -> !tls.plainToo());
+        .matches(tls -> !tls.allowsPlaintext());
     assertThat(ZooKeeperConfig.read(filesAnd("tls.optional=true")).tls())
-        .matches(StorageTls::plainToo);
+        .matches(StorageTls::allowsPlaintext);
   }
 
   @Test
-  void zooKeeperServersThatHadCertificatesBeforeTalkAsTheyDid() {
-    assertThat(ZooKeeperConfig.read(filesAnd("tls.optional=false")).between())
+  void quorumTlsIsOffUnlessEnabled() {
+    assertThat(ZooKeeperConfig.read(filesAnd("tls.optional=false")).quorumTls())
         .isEqualTo(QuorumTls.PLAIN);
-    assertThat(ZooKeeperConfig.read(filesAnd("tls.servers=optional")).between())
+    assertThat(ZooKeeperConfig.read(filesAnd("tls.servers=optional")).quorumTls())
         .isEqualTo(QuorumTls.OPTIONAL);
-    assertThat(ZooKeeperConfig.read(filesAnd("tls.servers=required")).between())
+    assertThat(ZooKeeperConfig.read(filesAnd("tls.servers=required")).quorumTls())
         .isEqualTo(QuorumTls.REQUIRED);
   }
 
   @Test
-  void halfOfItIsRefused() {
+  void rejectsIncompleteOrInvalidTlsSettings() {
     assertThatThrownBy(() -> BookieConfig.read(flags(FILES.get(0), FILES.get(1))))
         .hasMessageStartingWith(
             "tls.ca: none (expected: a file, because tls.cert, tls.key and tls.ca");
@@ -75,7 +75,7 @@ final class StorageTlsTest {
   }
 
   @Test
-  void aLoginIsANameAndAPassword() throws IOException {
+  void loginFileMustContainANameAndAPassword() throws IOException {
     Path file = directory.resolve("login");
     ConfigSources sources = flags("zookeeper.login=" + file);
     for (String wrong : List.of("", "secret", "name:", ":secret", "name: secret")) {

@@ -16,7 +16,7 @@ final class ZooKeeperConfigTest {
       "zookeeper.servers = 1@zk1:7190:7191, 2@zk2:7190:7191,3@[::1]:7190:7191\n";
 
   @Test
-  void aConfigurationFromBeforeEnsemblesIsOfAServerThatIsAlone() {
+  void defaultsToASingleServer() {
     ZooKeeperConfig config = zookeeper("zookeeper.port = 2181");
 
     assertThat(config.port()).isEqualTo(2181);
@@ -24,7 +24,7 @@ final class ZooKeeperConfigTest {
   }
 
   @Test
-  void aServerKnowsTheOthersAndItself() {
+  void parsesTheEnsembleAndTheOwnId() {
     ZooKeeperConfig config = zookeeper(THREE + "zookeeper.id = 3");
 
     assertThat(config.id()).isEqualTo(3);
@@ -36,7 +36,7 @@ final class ZooKeeperConfigTest {
   }
 
   @Test
-  void aNumberThatIsNotInTheListIsRefused() {
+  void rejectsAnIdThatIsNotInTheEnsemble() {
     assertThatThrownBy(() -> zookeeper(THREE + "zookeeper.id = 4"))
         .isInstanceOf(CliException.class)
         .hasMessage(
@@ -44,7 +44,7 @@ final class ZooKeeperConfigTest {
   }
 
   @Test
-  void aNumberAndAPortAreGivenOnce() {
+  void rejectsDuplicateIdsAndPorts() {
     assertThatThrownBy(() -> zookeeper("zookeeper.servers = 1@a:1:2, 1@b:1:2"))
         .hasMessage("zookeeper.servers: 1 (expected: unique server numbers) from --set");
     assertThatThrownBy(() -> zookeeper("zookeeper.servers = 1@a:1:2, 2@a:2:3"))
@@ -70,7 +70,7 @@ final class ZooKeeperConfigTest {
         "1@zk1:7190:7191,",
         "1=zk1:7190:7191",
       })
-  void whatIsNoListOfServersIsRefused(String text) {
+  void rejectsAMalformedServerList(String text) {
     assertThatThrownBy(() -> zookeeper("zookeeper.servers = " + text))
         .isInstanceOf(CliException.class)
         .hasMessageStartingWith("zookeeper.servers: ")

@@ -35,7 +35,7 @@ final class ClusterLayoutTest {
   }
 
   @Test
-  void onOneHostNoTwoListenOnTheSamePort() {
+  void portsOnOneHostAreDistinct() {
     List<PlannedProcess> processes = layout(List.of("127.0.0.1"), 7, 10, 19, 9);
 
     List<Object> ports =
@@ -44,19 +44,17 @@ final class ClusterLayoutTest {
             .filter(setting -> setting.getKey().endsWith(".port"))
             .<Object>map(setting -> setting.getValue())
             .toList();
-    Stream<Object> betweenZookeepers =
+    Stream<Object> ensemblePorts =
         Stream.of(String.valueOf(processes.get(0).settings().get("zookeeper.servers")).split(", "))
             .map(peer -> peer.split(":"))
             .flatMap(peer -> Stream.of(Integer.valueOf(peer[1]), Integer.valueOf(peer[2])));
 
     assertThat(ports).hasSize(2 * 7 + 2 * 10 + 2 * 19 + 9);
-    assertThat(Stream.concat(ports.stream(), betweenZookeepers))
-        .hasSize(95)
-        .doesNotHaveDuplicates();
+    assertThat(Stream.concat(ports.stream(), ensemblePorts)).hasSize(95).doesNotHaveDuplicates();
   }
 
   @Test
-  void portsAreThoseOfACluster() {
+  void derivesPortsFromTheBasePort() {
     List<PlannedProcess> processes = layout(THREE, 3, 3, 4, 2);
 
     assertThat(addresses(processes, "aggregator")).containsExactly("a:7070", "b:7070");
@@ -66,7 +64,7 @@ final class ClusterLayoutTest {
   }
 
   @Test
-  void whatOthersNeedIsStartedFirst() {
+  void listsProcessesInDependencyOrder() {
     assertThat(layout(THREE, 1, 2, 2, 1))
         .extracting(PlannedProcess::name)
         .containsExactly(
@@ -74,7 +72,7 @@ final class ClusterLayoutTest {
   }
 
   @Test
-  void copiesAreOnDifferentHosts() {
+  void usesTheHostAsTheBookieZone() {
     assertThat(layout(List.of("a", "b"), 1, 4, 1, 1))
         .filteredOn(process -> process.role().equals("bookie"))
         .extracting(process -> process.settings().get("bookie.zone"))

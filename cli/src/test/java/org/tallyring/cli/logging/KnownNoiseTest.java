@@ -31,7 +31,7 @@ final class KnownNoiseTest {
   }
 
   @Test
-  void aDroppedFailureIsFoundInTheChainOfCauses() {
+  void matchesAKnownExceptionInTheCauseChain() {
     assertThat(
             decide(
                 "org.apache.bookkeeper.bookie.BookieImpl",

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.slf4j.event.KeyValuePair;
 
-/** What a line in the log looks like. */
+/** Tests the log line format of logback.xml. */
 final class LogLineTest {
 
   private static String line(KeyValuePair... pairs) throws Exception {
@@ -44,19 +44,19 @@ final class LogLineTest {
   }
 
   @Test
-  void aLineIsOfTimeLevelWhoAndWhat() throws Exception {
+  void lineHasTimeLevelLoggerAndMessage() throws Exception {
     assertThat(line()).isEqualTo("2026-01-02T03:04:05.006Z WARN  Worker: not copied\n");
   }
 
   @Test
-  void pairsBesideAMessageFollowIt() throws Exception {
+  void keyValuePairsFollowTheMessage() throws Exception {
     assertThat(line(new KeyValuePair("ledgerId", 7), new KeyValuePair("reason", "no bookie")))
         .isEqualTo(
             "2026-01-02T03:04:05.006Z WARN  Worker: not copied ledgerId=\"7\" reason=\"no bookie\"\n");
   }
 
   @Test
-  void whyALibraryCouldNotDoSomethingIsInTheLine() throws Exception {
+  void libraryIoFailureIsSummarizedOnOneLine() throws Exception {
     IOException failure = new IOException("no answer", new ConnectException("refused"));
 
     assertThat(line("org.example.Worker", new CompletionException(failure)))
@@ -67,7 +67,7 @@ final class LogLineTest {
   }
 
   @Test
-  void defectsAndOurOwnFailuresKeepTheirTraces() throws Exception {
+  void defectsAndTallyringFailuresKeepTheirStackTraces() throws Exception {
     String here = "\tat org.tallyring.cli.logging.LogLineTest.defects";
 
     assertThat(line("org.example.Worker", new NullPointerException()))

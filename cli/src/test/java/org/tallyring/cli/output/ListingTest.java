@@ -25,7 +25,7 @@ final class ListingTest {
   }
 
   @Test
-  void joinersWithinEmojiAndScriptsStay() {
+  void joinersWithinEmojiAndScriptsAreNotEscaped() {
     String key = "\ud83d\udc69\u200d\ud83d\udcbb \u0645\u06cc\u200c\u0631\u0648\u0645";
 
     assertThat(print(OutputFormat.TABLE, key)).contains(key);

@@ -14,7 +14,7 @@ final class StartedPartsTest {
   private final StartedParts parts = new StartedParts();
 
   @Test
-  void everyPartIsClosedInReverseAlsoWhenSomeFail() {
+  void closesAllPartsInReverseOrderDespiteFailures() {
     IOException second = new IOException("second");
     IOException third = new IOException("third");
     parts.push(() -> closed.add("first"));
@@ -28,7 +28,7 @@ final class StartedPartsTest {
   }
 
   @Test
-  void whyAServerDidNotStartIsNotHiddenByWhatFailsToClose() {
+  void closeFailureDoesNotMaskTheStartFailure() {
     IOException stuck = new IOException("stuck");
     IOException notStarted = new IOException("port in use");
     parts.push(() -> failToClose("part", stuck));

@@ -26,7 +26,7 @@ import org.tallyring.access.certificate.CertificateAuthority;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.credential.CertificateFiles;
 
-/** Against a server that answers about one secret as Kubernetes does. */
+/** Tests against a fake Kubernetes API server that holds one secret. */
 final class KubernetesSecretTest {
 
   private static final JsonMapper JSON = new JsonMapper();
@@ -56,7 +56,7 @@ final class KubernetesSecretTest {
         new HttpsConfigurator(
             CertificateFiles.open(account.resolve("api.pem"), account.resolve("api.key"), null)
                 .context()));
-    server.createContext(SECRETS, this::answer);
+    server.createContext(SECRETS, this::respond);
     server.start();
   }
 
@@ -65,33 +65,34 @@ final class KubernetesSecretTest {
     server.stop(0);
   }
 
-  private void answer(HttpExchange exchange) throws IOException {
-    boolean known =
+  private void respond(HttpExchange exchange) throws IOException {
+    boolean authenticated =
         "Bearer of-the-pod".equals(exchange.getRequestHeaders().getFirst("Authorization"));
-    boolean ofAll = exchange.getRequestURI().getPath().equals(SECRETS);
+    boolean isCollection = exchange.getRequestURI().getPath().equals(SECRETS);
     byte[] body = exchange.getRequestBody().readAllBytes();
     int status =
         switch (exchange.getRequestMethod()) {
           case "GET" -> secret == null ? 404 : 200;
-          case "POST" -> ofAll && secret == null ? keep(body, 201) : 409;
-          case "PUT" -> !ofAll && isOfThisVersion(body) ? keep(body, 200) : 409;
+          case "POST" -> isCollection && secret == null ? store(body, 201) : 409;
+          case "PUT" -> !isCollection && hasCurrentVersion(body) ? store(body, 200) : 409;
           default -> 405;
         };
-    byte[] answer = known && secret != null ? JSON.writeValueAsBytes(secret) : new byte[] {'!'};
-    exchange.sendResponseHeaders(known ? status : 401, answer.length);
-    exchange.getResponseBody().write(answer);
+    byte[] response =
+        authenticated && secret != null ? JSON.writeValueAsBytes(secret) : new byte[] {'!'};
+    exchange.sendResponseHeaders(authenticated ? status : 401, response.length);
+    exchange.getResponseBody().write(response);
     exchange.close();
   }
 
-  private int keep(byte[] body, int status) throws IOException {
-    ObjectNode kept = (ObjectNode) JSON.readTree(body);
+  private int store(byte[] body, int status) throws IOException {
+    ObjectNode stored = (ObjectNode) JSON.readTree(body);
     changes++;
-    kept.withObject("/metadata").put("resourceVersion", String.valueOf(changes));
-    secret = kept;
+    stored.withObject("/metadata").put("resourceVersion", String.valueOf(changes));
+    secret = stored;
     return status;
   }
 
-  private boolean isOfThisVersion(byte[] body) throws IOException {
+  private boolean hasCurrentVersion(byte[] body) throws IOException {
     return secret != null && JSON.readTree(body).at("/metadata/resourceVersion").asInt() == changes;
   }
 
@@ -107,12 +108,12 @@ final class KubernetesSecretTest {
   }
 
   @Test
-  void whatAFolderHasIsKeptAndComesBack() throws IOException {
+  void directoryRoundTripsThroughTheSecret() throws IOException {
     Path first = Files.createDirectory(directory.resolve("first"));
     Files.writeString(first.resolve("callers"), "checkout\n");
-    KubernetesSecret made = open();
-    made.readInto(first);
-    made.writeFrom(first);
+    KubernetesSecret created = open();
+    created.readInto(first);
+    created.writeFrom(first);
     assertThat(Objects.requireNonNull(secret).at("/metadata/name").asText())
         .isEqualTo("shop-security");
 
@@ -130,20 +131,20 @@ final class KubernetesSecretTest {
   }
 
   @Test
-  void whatSomebodyElseChangedMeanwhileIsNotLost() throws IOException {
-    Path folder = Files.createDirectory(directory.resolve("folder"));
-    Files.writeString(folder.resolve("callers"), "checkout\n");
-    KubernetesSecret late = open();
-    late.readInto(folder);
-    open().writeFrom(folder);
+  void doesNotOverwriteAConcurrentlyCreatedSecret() throws IOException {
+    Path files = Files.createDirectory(directory.resolve("folder"));
+    Files.writeString(files.resolve("callers"), "checkout\n");
+    KubernetesSecret stale = open();
+    stale.readInto(files);
+    open().writeFrom(files);
 
-    assertThatThrownBy(() -> late.writeFrom(folder))
+    assertThatThrownBy(() -> stale.writeFrom(files))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("shop-security: Kubernetes returned 409");
   }
 
   @Test
-  void outsideOfAPodThereIsNone() {
+  void failsOutsideAPod() {
     assertThatThrownBy(() -> KubernetesSecret.ofThisPod("shop-security", Map.of()))
         .isInstanceOf(CliException.class)
         .hasMessageContaining("expected: to run in a Kubernetes pod");

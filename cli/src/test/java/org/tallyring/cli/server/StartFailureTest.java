@@ -21,7 +21,7 @@ final class StartFailureTest {
   @TempDir Path directory;
 
   @Test
-  void ofSeveralPortsTheOneInUseIsNamedWithItsSetting() throws IOException {
+  void namesThePortInUseAndItsSetting() throws IOException {
     try (ServerSocket other = new ServerSocket(0, 1, InetAddress.getByName(HOST))) {
       int port = other.getLocalPort();
       IOException failure = new IOException("bind(..) failed: Address already in use");
@@ -37,7 +37,7 @@ final class StartFailureTest {
   }
 
   @Test
-  void aFolderThatCannotBeUsedIsNamedWithWhatIsWrong() throws IOException {
+  void namesAnUnusableDirectoryAndTheCause() throws IOException {
     Path file = Files.createFile(directory.resolve("file"));
     Throwable failure =
         catchThrowable(() -> DirectoryLock.take("zookeeper.data-dir", file, "lock"));
@@ -47,13 +47,13 @@ final class StartFailureTest {
   }
 
   @Test
-  void aFolderIsLockedForOneAtATime() throws IOException {
-    Path folder = directory.resolve("folder");
-    try (DirectoryLock first = DirectoryLock.take("zookeeper.data-dir", folder, "lock")) {
-      assertThatThrownBy(() -> DirectoryLock.take("zookeeper.data-dir", folder, "lock"))
-          .hasMessageStartingWith("zookeeper.data-dir: " + folder + " is in use");
+  void directoryLockIsExclusive() throws IOException {
+    Path dataDir = directory.resolve("folder");
+    try (DirectoryLock first = DirectoryLock.take("zookeeper.data-dir", dataDir, "lock")) {
+      assertThatThrownBy(() -> DirectoryLock.take("zookeeper.data-dir", dataDir, "lock"))
+          .hasMessageStartingWith("zookeeper.data-dir: " + dataDir + " is in use");
       assertThat(first).isNotNull();
     }
-    DirectoryLock.take("zookeeper.data-dir", folder, "lock").close();
+    DirectoryLock.take("zookeeper.data-dir", dataDir, "lock").close();
   }
 }
