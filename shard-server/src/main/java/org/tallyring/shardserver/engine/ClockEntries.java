@@ -10,15 +10,17 @@ import org.tallyring.shardserver.engine.deduplication.EventIds;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
 /**
- * Entries that bring no increments, only the time. Event ids are forgotten by the time in the
- * journal; while every increment is refused for want of memory, which they may be the reason for,
- * nothing else would tell it.
+ * Builds journal entries that only advance journal time. Event ids expire by journal time, so
+ * without these entries a range that rejects every write for lack of memory could never free them.
  */
 final class ClockEntries {
 
   private ClockEntries() {}
 
-  /** The entry for the namespaces that remember event ids; null if none does. */
+  /**
+   * Returns an entry with an empty batch for each namespace that has event ids, or null if none
+   * has.
+   */
   static @Nullable JournalEntry entry(Collection<NamespaceCounts> namespaces, long nowMillis) {
     AcceptedBatches.Builder batches = AcceptedBatches.newBuilder();
     for (NamespaceCounts namespace : namespaces) {
@@ -31,7 +33,7 @@ final class ClockEntries {
                 .setBatch(
                     RecordBatch.newBuilder()
                         .setNamespace(namespace.name())
-                        // The watermark stays: no event is as new as this.
+                        // The earliest possible time, so that the watermark does not move.
                         .setBaseTimeMillis(Long.MIN_VALUE)
                         .build()
                         .toByteString()));

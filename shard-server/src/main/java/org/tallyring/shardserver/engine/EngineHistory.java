@@ -22,9 +22,9 @@ import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /**
- * What the owner of a range does with an engine's history: it flushes the head, and it moves file
- * reads off the writer. None of this changes the state that queries and {@link RangeEngine#apply}
- * see. Belongs to the range's writer.
+ * Lets a range's owner flush the engine's head and move history file reads off the writer thread.
+ * Neither changes the state that queries and {@link RangeEngine#apply} see. Confined to the range's
+ * writer.
  */
 public final class EngineHistory {
 
@@ -50,7 +50,7 @@ public final class EngineHistory {
     state.history.upgrade(format);
   }
 
-  /** The heap that {@link #freeze} and a checkpoint would free. It visits every bucket. */
+  /** The heap that {@link #freeze} and a checkpoint would free. Visits every bucket. */
   public long headBytes() {
     return state.head.bytes();
   }
@@ -61,7 +61,7 @@ public final class EngineHistory {
   }
 
   /**
-   * Cuts a snapshot that writes frozen heads to files and compacts files.
+   * Captures a snapshot that writes frozen heads to files and compacts files.
    *
    * @param newFile called on the thread that writes the snapshot
    */
@@ -69,17 +69,17 @@ public final class EngineHistory {
     return new Checkpoint(state, maxChunkBytes, newFile);
   }
 
-  /** Cuts a snapshot that names the present files and writes none. */
+  /** Captures a snapshot that references the current files and writes none. */
   public Checkpoint view(int maxChunkBytes) {
     return new Checkpoint(state, maxChunkBytes, null);
   }
 
-  /** The files that the state needs. */
+  /** The ids of the history files that the state references. */
   public Set<Long> files() {
     return state.historyFiles();
   }
 
-  /** What is in those files. */
+  /** The layers and event id runs in those files. */
   public List<StoredPart> storedParts() {
     return HistoryDiscards.storedParts(state);
   }
@@ -107,7 +107,7 @@ public final class EngineHistory {
     return namespace == null || !EventIdColumn.isIn(columns) ? null : namespace.lookup(columns);
   }
 
-  /** Lets apply use a finished lookup for this very instance of a batch. */
+  /** Registers a finished lookup for use when this batch instance is applied. */
   public void expect(AcceptedBatch batch, EventIdLookup lookup) {
     lookups.put(batch, lookup);
   }

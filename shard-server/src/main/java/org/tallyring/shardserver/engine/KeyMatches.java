@@ -6,13 +6,12 @@ import org.tallyring.shardserver.engine.state.KeySelection;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 
 /**
- * The keys of a range that a deletion takes, or would take.
+ * The keys of a range that a deletion removes, or would remove.
  *
- * @param examples some of them
+ * @param examples up to {@link #EXAMPLES} of the keys
  */
 public record KeyMatches(int count, List<ByteString> examples) {
 
-  /** The number of examples at most. */
   public static final int EXAMPLES = 10;
 
   static final KeyMatches NONE = new KeyMatches(0, List.of());

@@ -1,16 +1,13 @@
 package org.tallyring.shardserver.engine;
 
 /**
- * What one metric of one namespace has counted in one range, ever, whoever owned it. None of these
- * numbers falls, and none takes time to read.
+ * Lifetime counters of one metric in one range, across all owners. They never decrease, and are
+ * cheap to read.
  *
- * @param namespaceUid the namespace's uid
- * @param namespace its name
- * @param metric the metric's name
  * @param hits increments applied
- * @param pruned entries dropped: hits past the horizon, and keys that were no heavy hitters
- * @param lateIncrements increments that came after their hour was final
- * @param beyondRetention increments that were too old for some bucket
+ * @param pruned entries dropped: hits past the horizon, and keys that were not heavy hitters
+ * @param lateIncrements increments that arrived after their hour was final
+ * @param beyondRetention increments that were too old for at least one bucket
  */
 public record MetricTally(
     long namespaceUid,

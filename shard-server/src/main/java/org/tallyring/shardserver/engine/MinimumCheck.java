@@ -105,8 +105,8 @@ public final class MinimumCheck {
   }
 
   /**
-   * The rows to reject, in order. Duplicates and rejected rows do not count for later rows. The
-   * result is exact only if nothing in flight affects these rows.
+   * Returns the rows to reject, in order. Duplicates and rejected rows do not affect later rows.
+   * The result is exact only if no batch in flight affects these rows.
    */
   public List<RowViolation> violations(long acceptedAtMillis, @Nullable EventIdLookup lookup) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
@@ -117,11 +117,11 @@ public final class MinimumCheck {
     List<RowViolation> violations = new ArrayList<>();
     for (int row = 0; row < columns.rows(); row++) {
       EventId id = ids == null ? null : ids.next();
-      boolean read =
+      boolean alreadyCounted =
           positions != null
               && positions.nextIsCounted(
                   columns.bytes, columns.keyStart(row), columns.keyLength(row));
-      if (read || !bounded.containsKey(metric(row))) {
+      if (alreadyCounted || !bounded.containsKey(metric(row))) {
         continue;
       }
       Counter counter = counter(row);
@@ -154,7 +154,7 @@ public final class MinimumCheck {
     return violations;
   }
 
-  /** A cursor advances the positions that it reads, so it gets a copy. */
+  /** The cursor advances the positions that it reads, so it gets a copy. */
   private PositionColumn copyOfPositions(@Nullable NamespaceCounts namespace) {
     SourcePositions copy = new SourcePositions();
     if (namespace != null) {

@@ -12,19 +12,19 @@ import org.tallyring.shardserver.engine.state.LabelledCounts;
 import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
-/** Which rows of a batch would take memory for keys, or sets of labels, that are not known yet. */
+/** Finds the rows of a batch that would allocate memory for a new key or label set. */
 final class NewKeyCheck {
 
   private NewKeyCheck() {}
 
   /**
-   * The rows, rising. Heavy hitters have room for so many keys and no more, so theirs are never
-   * among them, unless an event id must be remembered with the key.
+   * Returns the rows in ascending order. Heavy-hitter metrics have a fixed capacity, so their rows
+   * are omitted, unless event ids need key slots.
    *
-   * @param counts what is held of the namespace; null if nothing is
-   * @param definition what the batch will be counted by
-   * @param withLabels whether known keys with new sets of labels are meant too
-   * @param keylessIds whether an event id can be remembered without its key
+   * @param counts the namespace's state, or null if it has none
+   * @param definition the definition under which the batch will be applied
+   * @param withLabels whether to include known keys with new label sets
+   * @param keylessIds whether an event id can be stored without its key
    */
   static int[] rows(
       @Nullable NamespaceCounts counts,
@@ -41,7 +41,7 @@ final class NewKeyCheck {
               && counts
                   .keys()
                   .contains(columns.bytes, columns.keyStart(row), columns.keyLength(row))
-              && !(withLabels && addsSet(counts, columns, row));
+              && !(withLabels && addsLabelSet(counts, columns, row));
       if (!known && !bounded.contains(columns.metric(columns.metricIndex(row)))) {
         rows.add(row);
       }
@@ -49,7 +49,7 @@ final class NewKeyCheck {
     return rows.build().toArray();
   }
 
-  private static boolean addsSet(NamespaceCounts counts, BatchColumns columns, int row) {
+  private static boolean addsLabelSet(NamespaceCounts counts, BatchColumns columns, int row) {
     LabelledCounts labelled = counts.labelled(columns.metric(columns.metricIndex(row)));
     if (labelled == null) {
       return false;

@@ -24,15 +24,14 @@ import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Finds the rows that would take a count out of 64 bits, by applying a batch to copies of the
- * counts it touches. It is needed only when the deltas of a range's whole life sum up to 2^63, so
- * it may be slow; but then it must be exact, or one producer's absurd delta would block everybody
- * else.
+ * Finds the rows that would overflow a 64-bit count, by applying a batch to copies of the counts
+ * that it touches. It runs only once the absolute deltas of a range's lifetime add up to 2^63, so
+ * it may be slow. It must be exact, or one producer's huge delta would block all other producers.
  */
 final class OverflowCheck {
 
-  /** A count of a key, or of its set of labels. */
-  private record Cell(WindowKey window, ByteString key, boolean ofLabels) {}
+  /** Identifies the count of a key, or of a key and label set. */
+  private record Cell(WindowKey window, ByteString key, boolean byLabels) {}
 
   private record Event(ByteString key, EventId id) {}
 
@@ -41,56 +40,53 @@ final class OverflowCheck {
   private final Map<Cell, Long> simulated = new HashMap<>();
   private final Set<Event> counted = new HashSet<>();
 
-  /** A check against a state, for one batch. */
   OverflowCheck(EngineState state, BatchColumns columns) {
     this.state = state;
     this.columns = columns;
   }
 
-  /**
-   * The rows to refuse, rising; each was judged as if the refused ones before it were not there.
-   */
+  /** Returns the rows to reject, in ascending order. Rejected rows do not affect later rows. */
   int[] overflowingRows(AcceptedBatch accepted) {
     if (state.deletedNamespaceUids.contains(accepted.getNamespaceUid())) {
       return new int[0];
     }
-    IntStream.Builder refused = IntStream.builder();
+    IntStream.Builder rejected = IntStream.builder();
     EventIdColumn ids = EventIdColumn.isIn(columns) ? new EventIdColumn(columns) : null;
     for (int row = 0; row < columns.rows(); row++) {
       ByteString key = columns.key(row);
       EventId id = ids == null ? null : ids.next();
       if (ids != null && id != null) {
-        addIfNewAndFits(accepted, row, key, id, ids.payload(), refused);
+        addIfNewAndFits(accepted, row, key, id, ids.payload(), rejected);
       } else if (!addIfFits(accepted, row, key)) {
-        refused.add(row);
+        rejected.add(row);
       }
     }
-    return refused.build().toArray();
+    return rejected.build().toArray();
   }
 
-  /** A row whose event id has counted already adds nothing, so it is not at fault. */
+  /** A duplicate event id adds nothing, so its row cannot overflow. */
   private void addIfNewAndFits(
       AcceptedBatch accepted,
       int row,
       ByteString key,
       EventId id,
       long payload,
-      IntStream.Builder refused) {
+      IntStream.Builder rejected) {
     Event event = new Event(key, id);
     NamespaceCounts namespace = state.namespaces.get(accepted.getNamespaceUid());
-    boolean repeat =
+    boolean duplicate =
         counted.contains(event)
             || (namespace != null
                 && namespace.verdict(
                         key.toByteArray(), id, payload, accepted.getAcceptedAtMillis(), null)
                     == EventIdTable.Verdict.REPEAT);
-    if (repeat) {
+    if (duplicate) {
       return;
     }
     if (addIfFits(accepted, row, key)) {
       counted.add(event);
     } else {
-      refused.add(row);
+      rejected.add(row);
     }
   }
 
@@ -107,11 +103,11 @@ final class OverflowCheck {
     BucketWidth width = width(accepted, metric);
     for (WindowLevel level : WindowLevel.values()) {
       long start = width.start(level, timeMillis);
-      if (start < edge(accepted, metric, level)) {
+      if (start < retentionCutoff(accepted, metric, level)) {
         continue;
       }
       WindowKey window = new WindowKey(accepted.getNamespaceUid(), metric, level, start);
-      // Counts of other sets can have either sign, so that of one can be larger than the key's.
+      // Other label sets can have negative counts, so one set's count can exceed the key's.
       if (!fits(new Cell(window, key, false), delta, sums)
           || (set != null && !fits(new Cell(window, set, true), delta, sums))) {
         return false;
@@ -125,7 +121,7 @@ final class OverflowCheck {
     long count = simulated.computeIfAbsent(cell, this::count);
     long sum = count + delta;
     sums.put(cell, sum);
-    // Overflow is when both terms have a sign that the sum has not.
+    // The sum overflowed if its sign differs from that of both operands.
     return ((count ^ sum) & (delta ^ sum)) >= 0;
   }
 
@@ -139,8 +135,8 @@ final class OverflowCheck {
     return namespace == null ? BucketWidth.MINUTE : namespace.bucketWidth(metric);
   }
 
-  /** Where what is kept will begin: no row counts in a bucket before that. */
-  private long edge(AcceptedBatch accepted, String metric, WindowLevel level) {
+  /** The retention cutoff after this batch. No row is counted in an earlier bucket. */
+  private long retentionCutoff(AcceptedBatch accepted, String metric, WindowLevel level) {
     NamespaceCounts namespace = state.namespaces.get(accepted.getNamespaceUid());
     return namespace == null
         ? RetentionCutoffs.NONE
@@ -150,7 +146,7 @@ final class OverflowCheck {
   private long count(Cell cell) {
     WindowKey window = cell.window;
     LabelledCounts labelled =
-        cell.ofLabels ? labelled(window.namespaceUid(), window.metric()) : null;
+        cell.byLabels ? labelled(window.namespaceUid(), window.metric()) : null;
     MetricCounts metric =
         labelled == null ? state.metric(window.namespaceUid(), window.metric()) : labelled.counts();
     BucketCounts bucket =

@@ -62,22 +62,23 @@ import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The state of one range: a deterministic fold over its journal. Not thread-safe; a range has one
- * writer, which also reads. What leaves the writer's thread is what {@link #publish} returns.
+ * The state machine of one range: a deterministic fold over its journal. Not thread-safe: the
+ * range's single writer also serves reads, and passes the result of {@link #publish} to other
+ * threads.
  *
- * <p>{@link #apply} sees nothing but the entries: no clock, no randomness, and of definitions only
- * those in the journal. So recovery, hand-off and restore are one operation, and two engines that
- * applied the same entries, with or without snapshots in between, answer everything alike and write
+ * <p>{@link #apply} depends only on the entries, including the definitions in them, and never on a
+ * clock or randomness. Recovery, hand-off and restore are therefore all replays. Two engines that
+ * applied the same entries, with or without snapshots in between, return the same results and write
  * the same snapshot.
  *
- * <p>Apply does not validate. What is in the journal has passed {@link BatchValidator} and the
- * overflow checks here, and was acknowledged or may be; refusing it later would lose it. Only what
- * cannot come from a correct owner fails, with {@link IllegalStateException}, after which the
- * engine must not be used.
+ * <p>Apply does not validate. Journaled batches have passed {@link BatchValidator} and the overflow
+ * checks, and may have been acknowledged, so rejecting them would lose data. Only an entry that a
+ * correct owner cannot write fails, with {@link IllegalStateException}. The engine must not be used
+ * afterwards.
  */
 public final class RangeEngine {
 
-  /** What {@link #definitionRevision} says of a namespace without a definition. */
+  /** The {@link #definitionRevision} of a namespace without a definition. */
   public static final long UNDEFINED = NamespaceCounts.UNDEFINED;
 
   private static final int[] NO_ROWS = {};
@@ -93,21 +94,22 @@ public final class RangeEngine {
   private final List<int[]> duplicateRows = new ArrayList<>();
   private KeyMatches lastDeleted = KeyMatches.NONE;
 
-  /** Scratch for the counts of several buckets, all 0 between questions. */
+  /** Scratch space for summing buckets; all zeros between queries. */
   private final CountSum sum = new CountSum();
 
-  /** Numbers the batches applied by this process; tells one batch from the next, nothing else. */
+  /**
+   * Numbers the batches applied by this process. Used only to distinguish one batch from the next.
+   */
   private long batches;
 
-  /** Before this journal time no window becomes final; known anew after a restore. */
+  /** No window becomes final before this journal time. Recomputed after a restore. */
   private long nextSealMillis = Long.MIN_VALUE;
 
-  /** The state before the first entry. */
   public RangeEngine(int rangeId, HistoryFiles files) {
     this(new EngineState(rangeId, files));
   }
 
-  /** The state before the first entry, of a range that is never flushed. */
+  /** Creates an empty engine that is never flushed. */
   public RangeEngine(int rangeId) {
     this(rangeId, HistoryFiles.NONE);
   }
@@ -120,30 +122,30 @@ public final class RangeEngine {
   }
 
   /**
-   * The state that a snapshot holds.
+   * Restores an engine from a snapshot.
    *
-   * @param chunks what {@link #snapshot} returned
-   * @throws IllegalArgumentException if they cannot be read, or are of another range or layout
+   * @param chunks the result of {@link #snapshot}
+   * @throws IllegalArgumentException if the chunks are malformed, or belong to another range or
+   *     layout
    */
   public static RangeEngine restore(int rangeId, List<byte[]> chunks, HistoryFiles files) {
     return new RangeEngine(SnapshotReader.read(rangeId, chunks, files));
   }
 
-  /** The state that a snapshot without history files holds. */
+  /** Restores an engine from a snapshot that references no history files. */
   public static RangeEngine restore(int rangeId, List<byte[]> chunks) {
     return restore(rangeId, chunks, HistoryFiles.NONE);
   }
 
-  /** Flushes, and queries that do not wait for history files. */
   public EngineHistory history() {
     return history;
   }
 
   /**
-   * Applies one entry of the journal. Headers change nothing.
+   * Applies one journal entry. Headers change nothing.
    *
-   * @throws IllegalStateException if the entry cannot follow: it skips a session's sequence, is of
-   *     a kind not known here, or cannot be read
+   * @throws IllegalStateException if the entry skips a producer session's sequence, has an unknown
+   *     type, or is malformed
    */
   public void apply(JournalEntry entry) {
     duplicateRows.clear();
@@ -189,7 +191,7 @@ public final class RangeEngine {
   private void define(NamespaceDefinition definition) {
     long uid = definition.getUid();
     if (!state.deletedNamespaceUids.contains(uid)) {
-      beginToServe(state.restores.finish(definition), definition);
+      activateNamespace(state.restores.finish(definition), definition);
       NamespaceCounts namespace =
           state.namespaces.computeIfAbsent(
               uid, absent -> new NamespaceCounts(absent, definition.getName(), state.history));
@@ -228,12 +230,12 @@ public final class RangeEngine {
         : KeyMatches.of(namespace, KeySelection.of(namespace, entry));
   }
 
-  /** The keys that the last such entry deleted. */
+  /** The keys that the last {@link KeysDeleted} entry removed. */
   public KeyMatches lastDeleted() {
     return lastDeleted;
   }
 
-  /** Rises whenever keys are deleted or expire. */
+  /** Increases whenever keys are deleted or expire. */
   public long deletions() {
     return removal.deletions();
   }
@@ -245,7 +247,7 @@ public final class RangeEngine {
     }
   }
 
-  /** What each metric has counted from the part of a source that an entry names. */
+  /** Returns the rows that each metric has counted from the source part in the entry. */
   public List<CountedRows> countedRows(SourceReset entry) {
     NamespaceCounts namespace = state.namespaces.get(entry.getNamespaceUid());
     return namespace == null
@@ -257,8 +259,11 @@ public final class RangeEngine {
             .toList();
   }
 
-  /** The one place in the journal at which a restored namespace takes another one's. */
-  private void beginToServe(
+  /**
+   * Activates a restored namespace and drops the one that it replaces, at a single journal
+   * position.
+   */
+  private void activateNamespace(
       NamespaceRestores.@Nullable Restore restored, NamespaceDefinition definition) {
     if (restored != null) {
       NamespaceCounts counts = restored.counts();
@@ -319,7 +324,7 @@ public final class RangeEngine {
         .events
         .hits()
         .sample(accepted, columns, state.increments + 1, state.journalTimeMillis, duplicates);
-    // A row with an event id, hence a duplicate, is one increment.
+    // A duplicate row has an event id or a source position, so it is exactly one increment.
     state.increments += columns.increments() - duplicates.cardinality();
     removal.expire(namespace, expiryDay);
   }
@@ -333,17 +338,17 @@ public final class RangeEngine {
   }
 
   /**
-   * The rows, rising, that did not count because their event ids had counted already.
+   * Returns the rows skipped as duplicates by event id or source position, in ascending order.
    *
-   * @param batch the index of a batch in the entry that was applied last
+   * @param batch the index of a batch in the last applied entry
    */
   public int[] duplicateRows(int batch) {
     return duplicateRows.get(batch).clone();
   }
 
   /**
-   * Whether the event id of a row that is accepted at a time is known with another payload. It
-   * speaks of this state: what is on its way into the journal must be looked at apart.
+   * Whether the row's event id is known with a different payload at {@code acceptedAtMillis}.
+   * Covers only the applied state; the caller must check batches in flight.
    */
   public boolean contradicts(
       long namespaceUid, IdentifiedRow row, long acceptedAtMillis, @Nullable EventIdLookup lookup) {
@@ -366,45 +371,47 @@ public final class RangeEngine {
   }
 
   /**
-   * The whole state with the contents of its history files, to be written down on another thread
-   * while this engine goes on.
+   * Captures the whole state, including the contents of its history files. Another thread can
+   * serialize it while this engine continues.
    *
-   * @param maxChunkBytes how large a chunk may be; at least {@value SnapshotWriter#MIN_CHUNK_BYTES}
+   * @param maxChunkBytes at least {@value SnapshotWriter#MIN_CHUNK_BYTES}
    */
   public SnapshotCut cut(int maxChunkBytes) {
     return SnapshotWriter.cut(state, maxChunkBytes);
   }
 
   /**
-   * The whole state.
+   * Serializes the whole state.
    *
-   * @param maxChunkBytes how large a chunk may be; at least {@value SnapshotWriter#MIN_CHUNK_BYTES}
-   * @return length-delimited {@code SnapshotPiece}s; none straddles two chunks
-   * @throws IllegalArgumentException if a piece that cannot be divided is larger than a chunk
+   * @param maxChunkBytes at least {@value SnapshotWriter#MIN_CHUNK_BYTES}
+   * @return chunks of length-delimited {@code SnapshotPiece}s; no piece spans two chunks
+   * @throws IllegalArgumentException if an indivisible piece is larger than a chunk
    */
   public List<byte[]> snapshot(int maxChunkBytes) {
     return cut(maxChunkBytes).write();
   }
 
   /**
-   * How a snapshot differs from this state, which a replay of the same entries gave. The bytes are
-   * compared first; only when they differ every count of both is looked at.
+   * Compares a stored snapshot with this state, which must be a replay of the same entries.
+   * Compares bytes first, and individual counts only if the bytes differ.
    *
-   * @param stored the snapshot
-   * @param maxChunkBytes how large its chunks may be
-   * @param most how many differences to name
-   * @throws IllegalArgumentException if the snapshot differs and cannot be read
+   * @param maxChunkBytes the chunk size limit of the stored snapshot
+   * @param maxDifferences how many differences to list
+   * @throws IllegalArgumentException if the snapshot differs and is malformed
    */
-  public StateDifferences differencesOf(List<byte[]> stored, int maxChunkBytes, int most) {
+  public StateDifferences differencesOf(
+      List<byte[]> stored, int maxChunkBytes, int maxDifferences) {
     return SnapshotReader.isSame(stored, history.view(maxChunkBytes).cut().write())
         ? StateDifferences.NONE
         : StateComparison.compare(
-            SnapshotReader.read(state.rangeId, stored, state.history.files()), state, most);
+            SnapshotReader.read(state.rangeId, stored, state.history.files()),
+            state,
+            maxDifferences);
   }
 
   /**
-   * What is held of one namespace, to be written down on another thread, for a snapshot of the
-   * namespace; null if nothing is.
+   * Captures one namespace for a named snapshot, to be serialized on another thread. Returns null
+   * if the range has no state for it.
    *
    * @param maxChunkBytes as for {@link #cut(int)}
    */
@@ -413,15 +420,15 @@ public final class RangeEngine {
     return namespace == null ? null : SnapshotWriter.cut(namespace, maxChunkBytes);
   }
 
-  /** How many distinct keys a namespace has. */
+  /** The number of distinct keys in a namespace. */
   public long keys(long namespaceUid) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
     return namespace == null ? 0 : namespace.keys().keyCount();
   }
 
   /**
-   * The sequence of the last piece applied of a namespace that is being restored; 0 if none is, or
-   * a piece could not be applied. Nothing else here knows of such a namespace.
+   * The sequence of the last applied piece of a restore in progress; 0 if there is none, or if a
+   * piece failed. The namespace is not served until its definition is applied.
    */
   public long restoredUpTo(long namespaceUid) {
     return state.restores.lastSequence(namespaceUid);
@@ -435,7 +442,9 @@ public final class RangeEngine {
         .toList();
   }
 
-  /** For each part of a source, up to where all keys of this range have been counted. */
+  /**
+   * For each part of a source, the position up to which all keys of this range have been counted.
+   */
   public List<SourcePosition> sourcePositions(long namespaceUid, String source) {
     NamespaceCounts namespace = state.held(namespaceUid);
     return namespace == null
@@ -446,9 +455,9 @@ public final class RangeEngine {
   }
 
   /**
-   * What is wrong with the sources of a batch in this state: there are more parts than can be
-   * remembered for ever, or the sender goes by what was counted before a snapshot was restored.
-   * Null if nothing is.
+   * Checks a batch's source parts against this state. Returns a violation if the namespace would
+   * exceed its limit of parts, which never expire, or if the producer read its positions before the
+   * namespace was replaced by a restore. Otherwise returns null.
    */
   public @Nullable BatchViolation sourcesViolation(long namespaceUid, BatchColumns columns) {
     for (SourcePart part : columns.sourceParts()) {
@@ -476,7 +485,9 @@ public final class RangeEngine {
                 + ")");
   }
 
-  /** The last sequence applied in a session, or -1 for a session that is unknown or forgotten. */
+  /**
+   * The last sequence applied in a producer session, or -1 if the session is unknown or expired.
+   */
   public long lastSequence(ByteString sessionId) {
     return state.sessions.lastSequence(sessionId);
   }
@@ -486,14 +497,16 @@ public final class RangeEngine {
     return state.rejections.response(sessionId, sequence);
   }
 
-  /** The request that a session was; null if the session is unknown or a producer's. */
+  /**
+   * The request that a session id stands for; null for an unknown session or a producer session.
+   */
   public @Nullable RequestIdentity request(ByteString sessionId) {
     return state.sessions.request(sessionId);
   }
 
   /**
-   * Whether some count might leave 64 bits if deltas were applied: a bound from one addition, wrong
-   * only on the safe side. When it says yes, {@link #overflowingRows} says which rows.
+   * A constant-time, conservative check for 64-bit overflow. If it returns true, {@link
+   * #overflowingRows} gives the exact result.
    *
    * @param absoluteSumPending the sum of the absolute values of all deltas that are not applied yet
    */
@@ -502,11 +515,9 @@ public final class RangeEngine {
   }
 
   /**
-   * The rows that must be refused because a count of their key would leave 64 bits in one of the
-   * buckets that are kept, if the others were applied in order; rising. Exact for this state, so no
-   * other batch may be on its way into the journal meanwhile. Slow.
-   *
-   * @param columns of the batch
+   * Returns the rows, in ascending order, that would overflow a count in a retained bucket if the
+   * other rows were applied in order. Slow. Exact only for the applied state, so no other batch may
+   * be in flight.
    */
   public int[] overflowingRows(AcceptedBatch batch, BatchColumns columns) {
     return new OverflowCheck(state, columns).overflowingRows(batch);
@@ -518,17 +529,17 @@ public final class RangeEngine {
   }
 
   /**
-   * The count of a key in an interval, 0 if there is none.
+   * The count of a key in an interval, or 0 if there is none.
    *
-   * @param interval must be {@link #kept}, as for the other questions about intervals: else counts
-   *     are missing
+   * @param interval must be retained (see {@link #kept}), or counts are missing. The same holds for
+   *     the other interval queries
    */
   public long count(long namespaceUid, String metric, Interval interval, byte[] key) {
     MetricCounts counts = state.metric(namespaceUid, metric);
     return counts == null ? 0 : counts.count(interval, key);
   }
 
-  /** The counts of a key in the buckets of an interval, one for each, in the order of time. */
+  /** The count of a key in each bucket of an interval, oldest first. */
   public long[] series(long namespaceUid, String metric, Interval interval, byte[] key) {
     MetricCounts counts = state.metric(namespaceUid, metric);
     return counts == null ? new long[interval.size()] : counts.series(interval, key);
@@ -540,17 +551,17 @@ public final class RangeEngine {
     return counts == null ? 0 : counts.revision(interval);
   }
 
-  /** The best {@code k} keys of an interval. */
+  /** The top {@code k} keys of an interval. */
   public Ranking ranking(long namespaceUid, String metric, Interval interval, int k) {
     MetricCounts counts = state.metric(namespaceUid, metric);
     return counts == null ? Ranking.EMPTY : counts.ranking(interval, k, sum);
   }
 
   /**
-   * The start of the first bucket of a level that was never retired in a namespace: everything that
-   * belongs there or later was counted there. It only ever rises.
+   * The retention cutoff of a level in a namespace. Buckets from this time on are complete. It
+   * never decreases.
    *
-   * @return {@link Long#MIN_VALUE} when nothing was retired
+   * @return {@link Long#MIN_VALUE} if no bucket has expired
    */
   public long keptFrom(long namespaceUid, WindowLevel level) {
     NamespaceCounts namespace = state.held(namespaceUid);
@@ -558,23 +569,23 @@ public final class RangeEngine {
   }
 
   /**
-   * From when on everything is here that was counted with a metric in buckets as those of an
-   * interval, and in coarser ones. A sliding window keeps nothing from before its horizon. Finest
-   * buckets can be put together of shorter ones of the metric; where they cannot, nothing so far is
-   * here, and what will be counted after a swap to them.
+   * Returns the times from which a metric's counts are complete, at the interval's resolution and
+   * at coarser ones. A sliding window retains nothing before its horizon. Base-resolution buckets
+   * can be assembled from the metric's shorter buckets. If they cannot, only increments after a
+   * swap to that resolution are available.
    */
   public KeptBuckets kept(long namespaceUid, String metric, Interval interval) {
     NamespaceCounts namespace = state.held(namespaceUid);
     return namespace == null ? KeptBuckets.EVERYTHING : namespace.kept(metric, interval);
   }
 
-  /** How good the counts of an interval are. */
+  /** The accuracy of an interval's counts. */
   public CountQuality quality(long namespaceUid, String metric, Interval interval) {
     MetricCounts counts = state.metric(namespaceUid, metric);
     return counts == null ? CountQuality.EXACT : counts.quality(interval);
   }
 
-  /** What a metric has counted and holds. Slow: it looks at every bucket. */
+  /** The statistics of a metric. Slow: visits every bucket. */
   public MetricStats stats(long namespaceUid, String metric) {
     NamespaceCounts namespace = state.held(namespaceUid);
     MetricCounts counts = namespace == null ? null : namespace.metric(metric);
@@ -590,7 +601,7 @@ public final class RangeEngine {
         : metric.stats().plusBytes(labelled.size().bytes(), labelled.counts().diskBytes());
   }
 
-  /** Every metric that was ever counted here, and what it holds. Slow, as {@link #stats}. */
+  /** The statistics of every metric counted in this range. Slow, like {@link #stats}. */
   public List<MetricAccount> accounts() {
     List<MetricAccount> accounts = new ArrayList<>();
     for (NamespaceCounts namespace : state.namespaces.values()) {
@@ -606,7 +617,7 @@ public final class RangeEngine {
     return accounts;
   }
 
-  /** What every metric that was ever counted here has counted. */
+  /** The lifetime counters of every metric counted in this range. */
   public List<MetricTally> tallies() {
     List<MetricTally> tallies = new ArrayList<>();
     for (NamespaceCounts namespace : state.namespaces.values()) {
@@ -625,7 +636,7 @@ public final class RangeEngine {
     return tallies;
   }
 
-  /** The names of the namespaces that something is held of, by uid. */
+  /** The names of the namespaces that have state in this range, by uid. */
   public Map<Long, String> namespaces() {
     Map<Long, String> names = new HashMap<>();
     state.namespaces.values().forEach(each -> names.put(each.uid(), each.name()));
@@ -641,32 +652,32 @@ public final class RangeEngine {
   }
 
   /**
-   * The revision of the newest definition of a namespace in the journal, or {@link #UNDEFINED}. A
-   * definition takes effect here at its place in the journal and nowhere else.
+   * The revision of the newest journaled definition of a namespace, or {@link #UNDEFINED}. A
+   * definition takes effect exactly at its journal position.
    */
   public long definitionRevision(long namespaceUid) {
     NamespaceCounts namespace = state.namespaces.get(namespaceUid);
     return namespace == null ? UNDEFINED : namespace.definitionRevision();
   }
 
-  /** How many increments of a metric came after their hour was final. */
+  /** How many increments of a metric arrived after their hour was final. */
   public long lateIncrements(long namespaceUid, String metric) {
     MetricCounts counts = state.metric(namespaceUid, metric);
     return counts == null ? 0 : counts.lateIncrements();
   }
 
-  /** How many increments of a metric were too old for some bucket. */
+  /** How many increments of a metric were too old for at least one bucket. */
   public long beyondRetention(long namespaceUid, String metric) {
     MetricCounts counts = state.metric(namespaceUid, metric);
     return counts == null ? 0 : counts.beyondRetention();
   }
 
-  /** How many increments of all metrics held now came after their hour was final. */
+  /** How many increments of all current metrics arrived after their hour was final. */
   public long lateIncrements() {
     return sumOverMetrics(MetricCounts::lateIncrements);
   }
 
-  /** How many increments of all metrics held now were too old for some bucket. */
+  /** How many increments of all current metrics were too old for at least one bucket. */
   public long beyondRetention() {
     return sumOverMetrics(MetricCounts::beyondRetention);
   }
@@ -678,59 +689,57 @@ public final class RangeEngine {
         .sum();
   }
 
-  /** What queries read. */
   public ScanReads scans() {
     return new ScanReads(state);
   }
 
-  /** The highest event time seen in a namespace; the least number if there is none. */
+  /** The highest event time seen in a namespace, or {@link Long#MIN_VALUE} if there is none. */
   public long watermarkMillis(long namespaceUid) {
     NamespaceCounts namespace = state.held(namespaceUid);
     return namespace == null ? Long.MIN_VALUE : namespace.watermarkMillis();
   }
 
   /**
-   * The rankings of the open windows (those that contain {@code nowMillis}, and all time) of all
-   * metrics. Only windows that were added to since the last call are scanned.
+   * Returns the top-k rankings of all metrics for the open windows: those that contain {@code
+   * nowMillis}, and all time. Scans only windows that changed since the last call.
    *
-   * @param k how many keys of each
-   * @return the same object as the last call if nothing in it would differ
+   * @return the same instance as the last call if nothing changed
    */
   public PublishedRankings publish(long nowMillis, int k) {
     return publish(nowMillis, k, RankingFloors.OF_NOTHING);
   }
 
-  /** As {@link #publish(long, int)}, and keys with counts below the floors may be left out. */
+  /** Like {@link #publish(long, int)}, but may omit keys whose counts are below the floors. */
   public PublishedRankings publish(long nowMillis, int k, RankingFloors floors) {
     return publish(nowMillis, k, floors, Long.MAX_VALUE);
   }
 
   /**
-   * As {@link #publish(long, int, RankingFloors)}, and within so many bytes: longer rankings end
-   * earlier, which their floors say.
+   * Like {@link #publish(long, int, RankingFloors)}, but truncates rankings to fit {@code
+   * maxBytes}. The floors of the rankings reflect the truncation.
    */
   public PublishedRankings publish(long nowMillis, int k, RankingFloors floors, long maxBytes) {
     return publisher.publish(state.namespaces.values(), nowMillis, k, floors, maxBytes);
   }
 
-  /** What a watcher has not seen yet of what happened here. */
+  /** Returns the events that a subscriber has not seen yet. */
   public EventPage events(EventQuery query) {
     return EventScales.add(state.events.read(query), state.namespaces.values());
   }
 
-  /** Rises with every event, sampled hits among them. */
+  /** Increases with every event, including sampled hits. */
   public long eventsSoFar() {
     return state.events.lastNumber() + state.events.hits().taken();
   }
 
-  /** Sets which share of the increments is kept as hits for {@link #events}; 0 at first. */
+  /** Sets the fraction of increments that are sampled as hits for {@link #events}. Initially 0. */
   public void sampleHits(double rate) {
     state.events.hits().rate(rate);
   }
 
   /**
-   * What the state takes in memory, about. It looks at every page of every bucket: a tenth of a
-   * millisecond for a state of 20 MB.
+   * Estimates the memory used by the state. Visits every page of every bucket, which takes 0.1 ms
+   * for 20 MB.
    */
   public StateSize size() {
     StateSize size = new StateSize(state.sessions.bytes() + state.rejections.bytes(), 0);
@@ -744,10 +753,9 @@ public final class RangeEngine {
   }
 
   /**
-   * The rows of a batch whose keys would be new in this state, rising.
+   * Returns the rows of a batch that would add a key, in ascending order.
    *
-   * @param namespace the definition that the batch will be counted by
-   * @param columns of the batch
+   * @param namespace the definition under which the batch will be applied
    */
   public int[] rowsOfNewKeys(NamespaceDefinition namespace, BatchColumns columns) {
     return NewKeyCheck.rows(
@@ -758,10 +766,7 @@ public final class RangeEngine {
         state.history.isEnabled());
   }
 
-  /**
-   * The same, and those with sets of labels that would be new: the rows that cannot be counted
-   * without more memory.
-   */
+  /** Like {@link #rowsOfNewKeys}, but also returns the rows that would add a label set. */
   public int[] rowsOfNewCounters(NamespaceDefinition namespace, BatchColumns columns) {
     return NewKeyCheck.rows(
         state.namespaces.get(namespace.getUid()),
@@ -772,15 +777,15 @@ public final class RangeEngine {
   }
 
   /**
-   * An entry by which event ids are forgotten whose time is over, while no increments are taken;
-   * null if there are no event ids. Some entries may be needed until all have left memory.
+   * Returns an entry that expires event ids while no increments are accepted, or null if there are
+   * no event ids. Freeing all expired ids may take several entries.
    */
   public @Nullable JournalEntry passageOfTime(long nowMillis) {
     return ClockEntries.entry(
         state.namespaces.values(), Math.max(nowMillis, state.journalTimeMillis));
   }
 
-  /** How many distinct keys there are, over all namespaces. */
+  /** The number of distinct keys, summed over all namespaces. */
   public long keys() {
     long keys = 0;
     for (NamespaceCounts namespace : state.namespaces.values()) {
@@ -794,7 +799,7 @@ public final class RangeEngine {
     return state.increments;
   }
 
-  /** The newest acceptance time in the journal, in milliseconds since 1970-01-01T00:00:00Z. */
+  /** The newest acceptance time in the journal, in epoch milliseconds. */
   public long journalTimeMillis() {
     return state.journalTimeMillis;
   }

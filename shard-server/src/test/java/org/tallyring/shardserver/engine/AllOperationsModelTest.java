@@ -43,7 +43,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Draws all operations of a namespace at random, on ranges that flush and crash, and compares
+ * Runs random sequences of all namespace operations on ranges that flush and crash, and compares
  * counts, duplicates and expiries with {@link ModelCounts}. Add each new operation to {@link
  * Run#operations}. The seed is fixed, and {@code -Djqwik.tries.default=1000} explores more runs.
  */
@@ -286,7 +286,7 @@ class AllOperationsModelTest {
           : 0;
     }
 
-    /** An active key never expires, and an idle one does when the expiry day rises. */
+    /** An active key never expires, and an idle key expires when the expiry day advances. */
     private void checkExpiry(int range, long dayBefore) {
       long day = expiryDay(range);
       for (Map.Entry<String, Long> active : new TreeMap<>(model.activeDays).entrySet()) {

@@ -68,7 +68,7 @@ public final class Batches {
         .build();
   }
 
-  /** The entry that makes a definition hold from here on. */
+  /** A journal entry that applies a definition. */
   public static JournalEntry definition(NamespaceDefinition.Builder definition) {
     return JournalEntry.newBuilder()
         .setNamespaceDefined(NamespaceDefined.newBuilder().setDefinition(definition))
@@ -114,7 +114,7 @@ public final class Batches {
     return this;
   }
 
-  /** Gives the row added last an event id. */
+  /** Sets the event id of the last row. */
   public Batches eventId(String id) {
     while (eventIdLengths.size() < batch.getKeyLengthsCount()) {
       eventIdLengths.add(0);
@@ -125,7 +125,7 @@ public final class Batches {
     return this;
   }
 
-  /** Gives the row added last labels, names and values in turn. */
+  /** Sets the labels of the last row, as alternating names and values. */
   public Batches labels(String... namesAndValues) {
     LabelSet.Builder labels = LabelSet.newBuilder();
     for (int i = 0; i < namesAndValues.length; i += 2) {
@@ -141,7 +141,7 @@ public final class Batches {
     return this;
   }
 
-  /** Says where the row added last was read. Every row has to have a place, or none. */
+  /** Sets the source position of the last row. Either all rows have one, or none. */
   public Batches readFrom(String source, String part, long position) {
     SourcePart read = SourcePart.newBuilder().setSource(source).setPart(part).build();
     if (!batch.getSourcePartsList().contains(read)) {
@@ -151,7 +151,7 @@ public final class Batches {
     return this;
   }
 
-  /** Times of rows count from the time of acceptance. */
+  /** Makes row times relative to the acceptance time. */
   Batches untimed() {
     batch.clearBaseTimeMillis();
     return this;
@@ -182,7 +182,7 @@ public final class Batches {
         .build();
   }
 
-  /** The batch inside, as its generated class reads it. */
+  /** Parses the wrapped batch with the generated parser. */
   static RecordBatch message(AcceptedBatch accepted) {
     try {
       return RecordBatch.parseFrom(accepted.getBatch());
@@ -191,7 +191,7 @@ public final class Batches {
     }
   }
 
-  /** The batch inside, as the engine reads it. */
+  /** Decodes the wrapped batch as the engine does. */
   public static BatchColumns columns(AcceptedBatch accepted) {
     BatchColumns columns = new BatchColumns();
     try {
@@ -202,7 +202,7 @@ public final class Batches {
     return columns;
   }
 
-  /** The same with another batch inside. */
+  /** Returns a copy with a modified batch. */
   public static AcceptedBatch changed(
       AcceptedBatch accepted, Consumer<RecordBatch.Builder> change) {
     RecordBatch.Builder inside = message(accepted).toBuilder();

@@ -68,7 +68,7 @@ class CorrectionsTest {
     return new Row("sales", key, timeMillis, 1, Map.of(), id);
   }
 
-  /** The rows that count, kept in a list from which each correction removes some. */
+  /** The counted rows, from which each correction removes some. */
   private static final class Model {
     final List<Row> counted = new ArrayList<>();
     final Map<String, Long> lastDays = new HashMap<>();
@@ -156,7 +156,7 @@ class CorrectionsTest {
         .containsExactlyElementsOf(expected);
   }
 
-  /** A catalogue that moves on, so that keys become idle. */
+  /** Draws from a key range that shifts over time, so that older keys become idle. */
   private static String key(Random random, int step) {
     int number = step / 2 + random.nextInt(20);
     return "k" + number + (number % 3 == 0 ? LONG : "");
@@ -196,7 +196,7 @@ class CorrectionsTest {
   }
 
   @Test
-  void aKeyLeavesEveryStrategyAndTheSnapshotAndTheNextKeyInItsSlotStartsAtZero() {
+  void deletionClearsAKeyFromEveryStrategyAndItsReusedSlotStartsAtZero() {
     FlushingEngine flushing = started(ofAllStrategies(), 1);
     flushing.apply(inAllMetrics("spammer", 5));
     flushing.apply(inAllMetrics("lamp", 1));
@@ -280,7 +280,7 @@ class CorrectionsTest {
   }
 
   @Test
-  void keysThatPassThroughATtlLeaveNoMemoryBehind() {
+  void expiredKeysDoNotLeakMemory() {
     FlushingEngine flushing =
         started(definition("country").setKeyTtlMillis(DAY).setEventIdHorizonMillis(MINUTE), 1);
     long[] keyBytes = new long[40];
@@ -299,7 +299,7 @@ class CorrectionsTest {
   }
 
   @Test
-  void aRetryDoesNotReviveADeletedKeyAfterARestoreEither() {
+  void aRetryAfterARestoreDoesNotReviveADeletedKey() {
     FlushingEngine source = started(definition().setKeyTtlMillis(2 * DAY), 1);
     JournalEntry entry =
         Rows.entry(
@@ -328,7 +328,7 @@ class CorrectionsTest {
   }
 
   @Test
-  void aMetricThatIsDeletedAndCreatedBetweenTwoDefinitionsStartsEmpty() {
+  void aMetricRecreatedBetweenTwoDefinitionsStartsEmpty() {
     FlushingEngine flushing = started(definition("country"), 1);
     flushing.apply(Rows.entry(NOON, List.of(sale("lamp", NOON, 0))));
     flushing.flush();

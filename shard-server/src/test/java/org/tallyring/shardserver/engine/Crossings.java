@@ -15,13 +15,13 @@ import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 import org.tallyring.shardserver.ownership.EventSource;
 
-/** A range in which keys reach a limit whenever a test wants it. */
+/** An event source that emits threshold events on demand. */
 public final class Crossings implements EventSource {
 
   public static final String NAMESPACE = Batches.NAMESPACE;
   public static final long UID = Batches.UID;
 
-  /** When the first keys do, if nothing else is said. */
+  /** The default journal time of the events. */
   public static final Instant START = Instant.ofEpochMilli(Batches.NOON);
 
   private final RangeEngine engine;
@@ -45,12 +45,12 @@ public final class Crossings implements EventSource {
                         .setLimit(1))));
   }
 
-  /** Lets new keys reach the limit. */
+  /** Makes {@code times} new keys cross the threshold. */
   public void cross(int times) {
     cross(times, START.toEpochMilli());
   }
 
-  /** Lets new keys reach the limit at a moment of the journal. */
+  /** Makes {@code times} new keys cross the threshold at a journal time. */
   public void cross(int times, long journalTimeMillis) {
     for (int i = 0; i < times; i++) {
       engine.apply(
@@ -62,7 +62,7 @@ public final class Crossings implements EventSource {
     }
   }
 
-  /** The ids of the messages about all of them, in order. */
+  /** The webhook message ids of all crossings, in order. */
   public List<String> ids(String cluster) {
     return engine
         .events(

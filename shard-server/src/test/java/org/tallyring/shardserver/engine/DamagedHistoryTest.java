@@ -93,7 +93,7 @@ class DamagedHistoryTest {
   void runsOfEventIdsAreMergedAroundAnUnreadableOne() {
     sell("lamp", 0, "first");
     owner.flush();
-    // The filter is loaded, so only a lookup of this very id reads the file.
+    // The filter is loaded, so only a lookup of this id reads the file.
     assertThat(sell("lamp", 0, "first")).containsExactly(0);
     List<StoredPart> damaged = damage(part -> part.bucket() == null);
 

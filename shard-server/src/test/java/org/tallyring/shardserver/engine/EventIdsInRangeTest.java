@@ -25,7 +25,7 @@ import org.tallyring.shardserver.engine.batch.RowBlock;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Event ids as the engine sees them: in batches, in snapshots, beside overflow and late events. */
+/** Event id deduplication in the engine: batches, snapshots, overflow and late events. */
 class EventIdsInRangeTest {
 
   private static final int RANGE = 3;
@@ -59,7 +59,7 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void repeatsWithinABatchCountOnceAndAreTold() {
+  void duplicatesWithinABatchCountOnceAndAreReported() {
     assertThat(
             apply(
                 Batches.batch()
@@ -89,7 +89,7 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void aRepeatAcrossBlocksOfALargeBatchIsFound() {
+  void detectsDuplicatesAcrossBlocksOfALargeBatch() {
     Batches batch = Batches.batch();
     for (int row = 0; row < 3 * RowBlock.CAPACITY; row++) {
       batch.row("key-" + row % 700, 1).eventId("e" + row % 700);
@@ -100,7 +100,7 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void aRepeatCorrectsNoWindowAndMovesNoWatermark() {
+  void aDuplicateChangesNoRevisionOrWatermark() {
     long late = Batches.NOON - 2 * HOUR;
     apply(Batches.batch().row(Batches.METRIC, "a", 1, late).eventId("x"));
     Interval hour = Interval.window(WindowLevel.HOUR, WindowLevel.HOUR.start(late));
@@ -112,7 +112,7 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void whatContradictsIsAnotherMetricDeltaOrTime() {
+  void anIdConflictsIfItsMetricDeltaOrTimeDiffers() {
     apply(Batches.batch().row("a", 1).eventId("x"));
     assertThat(contradicts(Batches.batch().row("a", 1).eventId("x"))).isFalse();
     assertThat(contradicts(Batches.batch().row("a", 2).eventId("x"))).isTrue();
@@ -135,7 +135,7 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void anIncrementWithoutATimeIsTheSameWheneverItIsAccepted() {
+  void aRetryWithoutAnEventTimeIsADuplicateAtAnyAcceptanceTime() {
     apply(Batches.batch().untimed().row(Batches.METRIC, "a", 1, 0).eventId("x"));
     Batches again =
         Batches.batch()
@@ -150,7 +150,7 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void anIdIsForgottenAfterTheHorizonOfJournalTime() {
+  void anIdExpiresAfterTheHorizonInJournalTime() {
     apply(Batches.batch().row("a", 1).eventId("x"));
     Batches within = Batches.batch().acceptedAt(Batches.NOON + HOUR).row("a", 2).eventId("x");
     assertThat(contradicts(within)).isTrue();
@@ -164,7 +164,7 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void aRepeatOfAHugeDeltaOverflowsNothing() {
+  void aDuplicateOfAHugeDeltaDoesNotOverflow() {
     long huge = Long.MAX_VALUE - 10;
     apply(Batches.batch().row("a", huge).eventId("x"));
     assertThat(engine.couldOverflow(huge)).isTrue();
@@ -185,7 +185,7 @@ class EventIdsInRangeTest {
   }
 
   @Property(tries = 30)
-  void countsEqualAMapOfEventsBeforeAndAfterSnapshots(@ForAll long seed) {
+  void countsMatchAModelAcrossSnapshots(@ForAll long seed) {
     engine = new RangeEngine(RANGE);
     Random random = new Random(seed);
     Map<String, Long> counts = new HashMap<>();
@@ -193,7 +193,7 @@ class EventIdsInRangeTest {
     RangeEngine straight = new RangeEngine(RANGE);
     long now = Batches.NOON;
     for (int i = 0; i < 40; i++) {
-      // Ages stay away from the horizon itself by more than it may be exceeded.
+      // Ids are never near the horizon, where expiry may lag by two ticks.
       now += random.nextInt(8) == 0 ? 2 * HOUR : 10_000;
       Batches batch = Batches.batch().acceptedAt(now);
       int rows = 1 + random.nextInt(random.nextInt(5) == 0 ? 1_500 : 20);
@@ -227,27 +227,27 @@ class EventIdsInRangeTest {
   }
 
   @Test
-  void damagedEventIdsOfASnapshotAreRefused() throws IOException {
+  void rejectsASnapshotWithCorruptEventIds() throws IOException {
     apply(Batches.batch().row("a", 1).eventId("x").row("a", 1).eventId("yy"));
-    assertRefused(ids -> ids.setIdLengths(0, 17), "the snapshot's event ids are truncated");
-    assertRefused(ids -> ids.setIdLengths(0, 0), "the snapshot's event ids are truncated");
-    assertRefused(ids -> ids.setIdLengths(0, -1), "the snapshot's event ids are truncated");
-    assertRefused(
+    assertRejected(ids -> ids.setIdLengths(0, 17), "the snapshot's event ids are truncated");
+    assertRejected(ids -> ids.setIdLengths(0, 0), "the snapshot's event ids are truncated");
+    assertRejected(ids -> ids.setIdLengths(0, -1), "the snapshot's event ids are truncated");
+    assertRejected(
         ids -> ids.setIds(ByteString.copyFromUtf8("xyyz")), "snapshot ids: 3 (expected: 4)");
-    assertRefused(ids -> ids.setSlots(0, 1), "the snapshot has event ids of an unknown key");
-    assertRefused(ids -> ids.setSlots(0, -1), "the snapshot has event ids of an unknown key");
-    assertRefused(
+    assertRejected(ids -> ids.setSlots(0, 1), "the snapshot has event ids of an unknown key");
+    assertRejected(ids -> ids.setSlots(0, -1), "the snapshot has event ids of an unknown key");
+    assertRejected(
         ids -> ids.setAcceptedAt(0, 1),
         "the snapshot has an event id outside the deduplication window");
-    assertRefused(
+    assertRejected(
         ids -> ids.setForgottenBefore(-1), "the snapshot has an invalid expiry time for event ids");
-    assertRefused(ids -> ids.clearPayloads(), "snapshot payloads: 0 (expected: 2)");
-    assertRefused(
+    assertRejected(ids -> ids.clearPayloads(), "snapshot payloads: 0 (expected: 2)");
+    assertRejected(
         ids -> ids.setIds(ByteString.copyFromUtf8("xx")).setIdLengths(0, 1).setIdLengths(1, 1),
         "the snapshot has a duplicate event id");
   }
 
-  private void assertRefused(Consumer<SnapshotEventIds.Builder> damage, String message)
+  private void assertRejected(Consumer<SnapshotEventIds.Builder> damage, String message)
       throws IOException {
     List<byte[]> damaged = new ArrayList<>();
     for (byte[] chunk : engine.snapshot(4096)) {

@@ -31,8 +31,8 @@ import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What random histories tell, against brute force, with snapshots in between and replayed. jqwik
- * reports the history's seed when one fails, and {@code seed} alone determines it.
+ * Compares the events of random journals with a brute-force oracle, with and without snapshots in
+ * between. On failure jqwik reports {@code seed}, which fully determines the journal.
  */
 class EventsModelTest {
 
@@ -43,21 +43,21 @@ class EventsModelTest {
   private static final long HORIZON = HOUR;
   private static final long[] BUCKETS = {1_000, 10_000, 60_000, 900_000};
 
-  /** In buckets of its own. */
+  /** A fixed-window metric with a random bucket width. */
   private static final String BUCKETED = METRICS[0];
 
-  /** By every hit's millisecond. */
+  /** A sliding-window metric, with millisecond resolution. */
   private static final String SLIDING = METRICS[1];
 
   private static final WindowLevel[] WINDOWS = {
     WindowLevel.HOUR, WindowLevel.DAY, WindowLevel.MONTH, WindowLevel.ALL
   };
 
-  /** What a test compares of an event; the number shows by the order. */
-  private record Told(String what, String namespace, String metric, String about) {
+  /** The compared fields of an event. Its number is implied by the order. */
+  private record EventSummary(String kind, String namespace, String metric, String details) {
 
-    static Told of(Event event) {
-      String about =
+    static EventSummary of(Event event) {
+      String details =
           switch (event.getPayloadCase()) {
             case WINDOW_SEALED ->
                 event.getWindowSealed().getWindow()
@@ -78,7 +78,8 @@ class EventsModelTest {
             case METRICS_UPDATED -> Long.toString(event.getMetricsUpdated().getRevision());
             default -> throw new AssertionError(event);
           };
-      return new Told(event.getKind().name(), event.getNamespace(), event.getMetric(), about);
+      return new EventSummary(
+          event.getKind().name(), event.getNamespace(), event.getMetric(), details);
     }
 
     static String threshold(String rule, long start, ByteString key, long count) {
@@ -86,7 +87,7 @@ class EventsModelTest {
     }
   }
 
-  /** The events, from maps of all counts, in which nothing is ever forgotten. */
+  /** Derives the expected events from maps of all counts, which never expire. */
   private static final class Oracle {
 
     private record Cell(WindowKey window, ByteString key) {}
@@ -114,14 +115,14 @@ class EventsModelTest {
     /** The highest event times of the sliding metrics. */
     private final Map<Long, Long> highest = new HashMap<>();
 
-    /** For rules about spans, where keys were told and not armed again. */
-    private final Map<RuleKey, Long> toldAt = new HashMap<>();
+    /** For span rules, the end of the span in which each key fired, until it is re-armed. */
+    private final Map<RuleKey, Long> firedAt = new HashMap<>();
 
-    /** Whether a rule was told and not armed again. Absent: as the count says. */
+    /** Whether a window rule has fired and is not re-armed. If absent, the count decides. */
     private final Map<RuleCell, Boolean> fired = new HashMap<>();
 
     private long journalTimeMillis;
-    List<Told> told = new ArrayList<>();
+    List<EventSummary> emitted = new ArrayList<>();
 
     Oracle(BucketWidth bucket) {
       this.bucket = bucket;
@@ -133,8 +134,8 @@ class EventsModelTest {
         return;
       }
       definitions.put(definition.getUid(), definition);
-      told.add(
-          new Told(
+      emitted.add(
+          new EventSummary(
               EventKind.EVENT_KIND_METRICS_UPDATED.name(),
               definition.getName(),
               "",
@@ -156,31 +157,32 @@ class EventsModelTest {
     private void defineSpans(
         NamespaceDefinition definition, List<ThresholdRule> before, RangeEngine after) {
       long uid = definition.getUid();
-      toldAt
+      firedAt
           .keySet()
           .removeIf(
-              told ->
-                  told.uid == uid
+              ruleKey ->
+                  ruleKey.uid == uid
                       && definition.getRulesList().stream()
                           .noneMatch(
-                              rule -> rule.getName().equals(told.rule) && before.contains(rule)));
+                              rule ->
+                                  rule.getName().equals(ruleKey.rule) && before.contains(rule)));
       for (ThresholdRule rule : definition.getRulesList()) {
         if (rule.getSpanMillis() == 0 || before.contains(rule) || !watermarks.containsKey(uid)) {
           continue;
         }
         Interval span = span(rule, watermarks.get(uid));
         for (Counted counted : List.copyOf(hits.keySet())) {
-          if (isAbout(rule, counted)
+          if (appliesTo(rule, counted)
               && counted.uid == uid
               && span.startMillis() >= keptFrom(counted, span, after)
               && sum(counted, span) >= rule.getLimit()) {
-            toldAt.put(new RuleKey(uid, rule.getName(), counted.key), span.endMillis());
+            firedAt.put(new RuleKey(uid, rule.getName(), counted.key), span.endMillis());
           }
         }
       }
     }
 
-    private static boolean isAbout(ThresholdRule rule, Counted counted) {
+    private static boolean appliesTo(ThresholdRule rule, Counted counted) {
       return rule.getMetric().equals(counted.metric)
           && (rule.getKey().isEmpty() || rule.getKey().equals(counted.key));
     }
@@ -192,7 +194,7 @@ class EventsModelTest {
       return new Interval(WindowLevel.MINUTE, width, start, end);
     }
 
-    /** From when on everything is known of a metric. */
+    /** The time from which a metric's counts are complete. */
     private long keptFrom(Counted counted, Interval interval, RangeEngine engine) {
       return counted.metric.equals(SLIDING) && interval.level() != WindowLevel.ALL
           ? highest.getOrDefault(counted.uid, Long.MIN_VALUE / 2) - HORIZON - 300_000
@@ -244,8 +246,8 @@ class EventsModelTest {
           }
           if (level.isFinal(window.startMillis(), accepted.getAcceptedAtMillis(), lateness(uid))
               && corrected.add(window)) {
-            told.add(
-                new Told(
+            emitted.add(
+                new EventSummary(
                     EventKind.EVENT_KIND_WINDOW_CORRECTED.name(),
                     batch.getNamespace(),
                     metric,
@@ -275,7 +277,7 @@ class EventsModelTest {
       Counted counted = new Counted(uid, metric, key);
       for (ThresholdRule rule : definitions.get(uid).getRulesList()) {
         if (rule.getSpanMillis() > 0) {
-          if (isAbout(rule, counted)) {
+          if (appliesTo(rule, counted)) {
             checkSpan(rule, namespace, counted, time, delta, engine);
           }
           continue;
@@ -296,12 +298,12 @@ class EventsModelTest {
         boolean is = was ? count >= mark : count >= rule.getLimit();
         fired.put(state, is);
         if (is && !was) {
-          told.add(
-              new Told(
+          emitted.add(
+              new EventSummary(
                   EventKind.EVENT_KIND_THRESHOLD_EXCEEDED.name(),
                   namespace,
                   metric,
-                  Told.threshold(rule.getName(), window.startMillis(), key, count)));
+                  EventSummary.threshold(rule.getName(), window.startMillis(), key, count)));
         }
       }
     }
@@ -319,31 +321,31 @@ class EventsModelTest {
         return;
       }
       RuleKey key = new RuleKey(counted.uid, rule.getName(), counted.key);
-      long told = toldAt.getOrDefault(key, Long.MIN_VALUE);
-      boolean stands = told > keptFrom;
-      if (stands && span.endMillis() < told) {
+      long firedEnd = firedAt.getOrDefault(key, Long.MIN_VALUE);
+      boolean isFiring = firedEnd > keptFrom;
+      if (isFiring && span.endMillis() < firedEnd) {
         return;
       }
       long mark = rule.hasRearmBelow() ? rule.getRearmBelow() : rule.getLimit();
       long after = sum(counted, span);
-      if (stands && after - delta >= mark && after >= mark) {
-        toldAt.put(key, span.endMillis());
-      } else if (stands && after - delta >= mark) {
-        toldAt.remove(key);
+      if (isFiring && after - delta >= mark && after >= mark) {
+        firedAt.put(key, span.endMillis());
+      } else if (isFiring && after - delta >= mark) {
+        firedAt.remove(key);
       } else if (after < rule.getLimit()) {
-        toldAt.remove(key);
+        firedAt.remove(key);
       } else {
-        toldAt.put(key, span.endMillis());
-        this.told.add(
-            new Told(
+        firedAt.put(key, span.endMillis());
+        this.emitted.add(
+            new EventSummary(
                 EventKind.EVENT_KIND_THRESHOLD_EXCEEDED.name(),
                 namespace,
                 counted.metric,
-                Told.threshold(rule.getName(), span.startMillis(), counted.key, after)));
+                EventSummary.threshold(rule.getName(), span.startMillis(), counted.key, after)));
       }
     }
 
-    /** In no order within one moment. */
+    /** Windows that become final together are in no particular order. */
     private void seal() {
       for (long uid : allNamespaces()) {
         marks.merge(uid, journalTimeMillis - lateness(uid), Math::max);
@@ -351,8 +353,8 @@ class EventsModelTest {
       for (WindowKey window : windows) {
         long uid = window.namespaceUid();
         if (end(window) <= marks.getOrDefault(uid, Long.MIN_VALUE) && sealed.add(window)) {
-          told.add(
-              new Told(
+          emitted.add(
+              new EventSummary(
                   EventKind.EVENT_KIND_WINDOW_SEALED.name(),
                   "ns-" + uid,
                   window.metric(),
@@ -383,7 +385,7 @@ class EventsModelTest {
     }
   }
 
-  /** Entries: few keys and small limits, so that counts cross them all the time. */
+  /** Generates entries with few keys and low limits, so that counts often cross them. */
   private static final class History {
     final Random random;
     long nowMillis = Batches.NOON;
@@ -398,7 +400,7 @@ class EventsModelTest {
     }
 
     JournalEntry next() {
-      // A namespace begins with its definition: no metric is ever swapped.
+      // Define each namespace first, so that no strategy is ever swapped.
       for (int uid = 1; uid <= 2; uid++) {
         if (revisions[uid] == 0) {
           return definition(uid);
@@ -454,7 +456,7 @@ class EventsModelTest {
       } else if (isSpan) {
         rule.setSpanMillis(bucket.millis() + random.nextLong(20 * bucket.millis()));
       } else {
-        // Of a sliding metric nothing but the hour and all time is whole.
+        // A sliding metric has complete counts only for the hour and for all time.
         int window = isSliding ? 3 * random.nextInt(2) : random.nextInt(4);
         rule.setWindowValue(SnapshotFormat.numberOf(WINDOWS[window]));
       }
@@ -503,7 +505,7 @@ class EventsModelTest {
   }
 
   @Property(tries = 25)
-  void whatIsToldEqualsTheOracleAcrossSnapshotsAndReplays(@ForAll long seed) {
+  void eventsMatchTheOracleAcrossSnapshotsAndReplays(@ForAll long seed) {
     History history = new History(seed);
     Oracle oracle = new Oracle(history.bucket);
     RangeEngine straight = new RangeEngine(RANGE);
@@ -511,11 +513,11 @@ class EventsModelTest {
     for (int i = 0; i < 120; i++) {
       JournalEntry entry = history.next();
       if (entry.hasNamespaceDefined()) {
-        assertToldAlike(straight, restored, oracle, entry);
+        assertSameEvents(straight, restored, oracle, entry);
       } else {
-        // Batch by batch, since the oracle asks the engine what is kept.
+        // One batch at a time, because the oracle reads the engine's retention cutoffs.
         for (AcceptedBatch batch : entry.getBatches().getBatchesList()) {
-          assertToldAlike(straight, restored, oracle, Batches.entry(batch));
+          assertSameEvents(straight, restored, oracle, Batches.entry(batch));
         }
       }
       if (history.random.nextInt(6) == 0) {
@@ -526,31 +528,31 @@ class EventsModelTest {
     assertThat(thresholdEvents(restored)).isEqualTo(thresholdEvents(straight)).isNotEmpty();
   }
 
-  private static void assertToldAlike(
+  private static void assertSameEvents(
       RangeEngine straight, RangeEngine restored, Oracle oracle, JournalEntry entry) {
     long before = last(straight);
     straight.apply(entry);
     restored.apply(entry);
     List<Event> events = eventsAfter(straight, before);
     assertThat(eventsAfter(restored, before)).isEqualTo(events);
-    oracle.told = new ArrayList<>();
+    oracle.emitted = new ArrayList<>();
     if (entry.hasNamespaceDefined()) {
       oracle.define(entry.getNamespaceDefined().getDefinition(), straight);
     } else {
       oracle.apply(entry.getBatches().getBatches(0), straight);
     }
-    List<Told> told =
+    List<EventSummary> emitted =
         events.stream()
             .filter(event -> event.getKind() != EventKind.EVENT_KIND_PRUNED)
-            .map(Told::of)
+            .map(EventSummary::of)
             .toList();
-    assertThat(told).containsExactlyInAnyOrderElementsOf(oracle.told);
-    assertThat(thresholds(told)).isEqualTo(thresholds(oracle.told));
+    assertThat(emitted).containsExactlyInAnyOrderElementsOf(oracle.emitted);
+    assertThat(thresholds(emitted)).isEqualTo(thresholds(oracle.emitted));
   }
 
-  private static List<Told> thresholds(List<Told> told) {
-    return told.stream()
-        .filter(each -> each.what.equals(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED.name()))
+  private static List<EventSummary> thresholds(List<EventSummary> emitted) {
+    return emitted.stream()
+        .filter(each -> each.kind.equals(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED.name()))
         .toList();
   }
 

@@ -27,18 +27,18 @@ final class FilteredRulesTest {
   private static final String WHERE = "country in (DE,none),device!=phone";
 
   /**
-   * The oracle has unfiltered rules, gets failing increments under another metric, and never
+   * The oracle has unfiltered rules, counts non-matching increments under another metric, and never
    * flushes.
    */
   @Property(tries = 15)
-  void aRuleFiresAsIfOnlyThePassingIncrementsWereCounted(@ForAll long seed) {
+  void aRuleFiresAsIfOnlyMatchingIncrementsWereCounted(@ForAll long seed) {
     Random random = new Random(seed);
     FlushingEngine flushing = new FlushingEngine(seed);
     RangeEngine oracle = new RangeEngine(FlushingEngine.RANGE);
     flushing.apply(FlushingEngine.withHistory(defined(1, List.of())));
     oracle.apply(defined(1, List.of()));
     for (int i = 0; i < 60; i++) {
-      // Rules begin on existing counts.
+      // Add the rules when counts already exist.
       if (i == 5) {
         flushing.apply(defined(2, rules().stream().map(FilteredRulesTest::filtered).toList()));
         oracle.apply(defined(2, rules()));
@@ -67,7 +67,7 @@ final class FilteredRulesTest {
   }
 
   @Test
-  void onlyAKeysFirstPassingIncrementAfterAFlushReadsFiles() {
+  void onlyAKeysFirstMatchingIncrementAfterAFlushReadsFiles() {
     FlushingEngine flushing = new FlushingEngine(1);
     flushing.apply(
         FlushingEngine.withHistory(

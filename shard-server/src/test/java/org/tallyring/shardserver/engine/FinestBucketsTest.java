@@ -16,7 +16,7 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Finest buckets of a metric's own length: spans of them, swaps, retention. */
+/** Metrics with a custom base resolution: spans, swaps and retention. */
 class FinestBucketsTest {
 
   private static final long SECOND = 1_000;
@@ -64,7 +64,7 @@ class FinestBucketsTest {
   }
 
   @Test
-  void aSpanIsAnsweredFromTheMetricsOwnBuckets() {
+  void aSpanIsSummedFromBaseResolutionBuckets() {
     use(fixed(TEN_SECONDS));
     for (long time = NOON; time < NOON + 2 * HOUR; time += SECOND) {
       hit(time);
@@ -74,15 +74,15 @@ class FinestBucketsTest {
     Interval span = finest(TEN_SECONDS, NOON + 50 * SECOND, NOON + 80 * SECOND);
     assertThat(count(span)).isEqualTo(30);
     assertThat(engine.series(UID, "m", span, bytes("a"))).containsExactly(10, 10, 10);
-    // The hour between is one bucket.
+    // The full hour is read from a single bucket.
     assertThat(count(finest(TEN_SECONDS, NOON + HOUR - 10 * SECOND, NOON + 2 * HOUR)))
         .isEqualTo(3_610);
-    // Minutes are put together of them.
+    // Minutes are summed from 10-second buckets.
     assertThat(count(finest(BucketWidth.MINUTE, NOON + MINUTE, NOON + 3 * MINUTE))).isEqualTo(120);
   }
 
   @Test
-  void aSwapToMultiplesFoldsWhatIsThere() {
+  void aSwapToAMultipleOfTheWidthMergesExistingBuckets() {
     use(fixed(TEN_SECONDS));
     hit(NOON + 9 * SECOND);
     hit(NOON + 10 * SECOND);
@@ -99,10 +99,10 @@ class FinestBucketsTest {
   }
 
   @Test
-  void aFoldedBucketThatWouldNotBeWholeIsDropped() {
+  void anIncompleteMergedBucketIsDropped() {
     use(fixed(BucketWidth.MINUTE));
     hit(NOON + 7 * MINUTE);
-    // Now minutes before NOON + 7 min are retired.
+    // This expires the minutes before NOON + 7 min.
     hit(NOON + 26 * HOUR + 7 * MINUTE);
     use(fixed(QUARTER));
     restore();
@@ -113,7 +113,7 @@ class FinestBucketsTest {
   }
 
   @Test
-  void aSwapToOtherBucketsBeginsThemAfreshAndTheHoursAnswerForThePast() {
+  void aSwapToAnIncompatibleWidthStartsEmptyButKeepsHourlyCounts() {
     use(fixed(BucketWidth.MINUTE));
     hit(NOON + 5 * SECOND);
     use(fixed(TEN_SECONDS));
@@ -129,7 +129,7 @@ class FinestBucketsTest {
   }
 
   @Test
-  void aQuestionByBucketsThatCannotBePutTogetherFindsNothingSoFar() {
+  void aQueryAtAnIncompatibleWidthHasNoRetainedHistory() {
     use(fixed(QUARTER));
     assertThat(keptFrom(BucketWidth.MINUTE)).isEqualTo(Long.MIN_VALUE);
     hit(NOON + 5 * MINUTE);
@@ -142,7 +142,7 @@ class FinestBucketsTest {
   }
 
   @Test
-  void aLongBucketIsKeptUntilItsEndIsPastTheRetention() {
+  void aWideBucketIsRetainedUntilItsEndPassesTheCutoff() {
     use(fixed(QUARTER));
     hit(NOON + 14 * MINUTE);
     hit(NOON + 26 * HOUR + 14 * MINUTE);

@@ -16,8 +16,8 @@ import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 
 /**
- * An engine whose checkpoints begin, fail, end and are restored from at random. Files that the
- * engine does not name are deleted at once, so a stale reference fails.
+ * An engine that starts, fails, completes and recovers from checkpoints at random. Unreferenced
+ * files are deleted immediately, so a stale reference fails.
  */
 final class FlushingEngine {
 

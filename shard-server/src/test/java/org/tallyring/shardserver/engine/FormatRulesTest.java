@@ -18,8 +18,8 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The rules of apply that storage format 4 corrects. Format 3 must keep its results, wrong as they
- * are, because shards of two releases replay the same journal during an upgrade.
+ * The apply rules that storage format 4 corrects. Format 3 must keep its incorrect results, because
+ * shards of two releases replay the same journal during an upgrade.
  */
 class FormatRulesTest {
 
@@ -129,7 +129,7 @@ class FormatRulesTest {
 
   @ParameterizedTest
   @CsvSource({"3, false, false", "4, false, true", "3, true, false", "4, true, true"})
-  void aFirstTtlRunsFromTheMomentThatItIsSet(int format, boolean byRestore, boolean held) {
+  void aFirstTtlStartsWhenItIsSet(int format, boolean byRestore, boolean held) {
     ModelCluster cluster = started(format);
     cluster.record(0, sale("lamp", 100, ""));
     definition.setKeyTtlMillis(90 * DAY);

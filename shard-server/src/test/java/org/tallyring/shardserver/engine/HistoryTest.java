@@ -85,7 +85,7 @@ class HistoryTest {
   }
 
   @Property
-  void everyResultEqualsTheModels(@ForAll long seed) {
+  void everyResultMatchesTheModel(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
     FlushingEngine flushing = new FlushingEngine(seed);
@@ -99,10 +99,10 @@ class HistoryTest {
       }
       flushing.step();
       if (history.random.nextInt(8) == 0) {
-        new ModelQueries(flushing.engine, model, history).askSome(4);
+        new ModelQueries(flushing.engine, model, history).checkRandomQueries(4);
       }
     }
-    new ModelQueries(flushing.engine, model, history).askSome(20);
+    new ModelQueries(flushing.engine, model, history).checkRandomQueries(20);
   }
 
   @Property
@@ -276,7 +276,7 @@ class HistoryTest {
   }
 
   @Test
-  void expiredIdsAndBucketsGiveTheirFilesBack() {
+  void expiredIdsAndBucketsReleaseTheirFiles() {
     FlushingEngine flushing = started(definition(1).setEventIdHorizonMillis(HOUR));
     flushing.apply(Rows.entry(NOON, List.of(new Row("clicks", "lamp", NOON, 1, Map.of(), 1))));
     flushing.apply(
@@ -307,7 +307,7 @@ class HistoryTest {
     flushing.apply(Rows.entry(NOON + 3 * DAY, rows));
 
     assertThat(flushing.engine.duplicateRows(0)).hasSize(200);
-    // At most 8 for each of 3 lifetimes of buckets; and 200 = 3 * 64 + 1 * 8 flushes of ids.
+    // At most 8 files for each of 3 bucket lifetimes, plus 4 runs: 200 flushes = 3 * 64 + 1 * 8.
     assertThat(flushing.files.files()).hasSizeLessThanOrEqualTo(3 * 8 + 4);
   }
 
@@ -337,20 +337,20 @@ class HistoryTest {
           Scans.plan("sales", time, Map.of())
               .setRankKeys(true)
               .setBy(random.nextBoolean() ? "country" : "");
-      ScanResponse atOnce = Scans.of(engine).freeze(UID, time, plan).run(top, key -> true);
+      ScanResponse immediate = Scans.of(engine).freeze(UID, time, plan).run(top, key -> true);
       // The writer freezes without reading a file.
       files.setUnavailable(true);
       RangeScan frozen = Scans.of(engine).freeze(UID, time, plan);
       files.setUnavailable(false);
-      assertThat(atOnce.getGroupsList()).isNotEmpty();
-      checks.add(() -> assertThat(frozen.run(top, key -> true)).isEqualTo(atOnce));
+      assertThat(immediate.getGroupsList()).isNotEmpty();
+      checks.add(() -> assertThat(frozen.run(top, key -> true)).isEqualTo(immediate));
     }
 
     checks.forEach(Runnable::run);
   }
 
   @Test
-  void labelValuesOfEarlierDaysDoNotPushOutTodays() {
+  void theLabelValueLimitAppliesPerDay() {
     FlushingEngine flushing = started(definition(1));
     flushing.apply(
         Rows.entry(
@@ -401,11 +401,11 @@ class HistoryTest {
   }
 
   @Test
-  void eventIdsGiveHeavyHittersNoSlots() {
+  void eventIdsOfHeavyHittersAllocateNoKeySlots() {
     NamespaceDefinition.Builder hitters = definition(1);
     hitters.getMetricsBuilder(1).setHeavyHitters(HeavyHitters.newBuilder().setMaxMapSize(16));
     FlushingEngine flushing = started(hitters);
-    // One id for all keys: an id belongs to its key.
+    // All keys use the same id, because ids are scoped to their key.
     JournalEntry entry =
         Rows.entry(
             NOON,
@@ -424,7 +424,7 @@ class HistoryTest {
   }
 
   @Test
-  void aNamedSnapshotWithPartsOfBothFormatsIsRestoredWhole() {
+  void restoresANamedSnapshotWithMixedStorageFormats() {
     Random random = new Random(1);
     List<Row> counted = new ArrayList<>();
     List<SnapshotPiece> pieces = new ArrayList<>();
@@ -485,7 +485,7 @@ class HistoryTest {
   }
 
   @Test
-  void aRestoreIntoFewerRangesListsThePositionsOfTheEarlierOnes() {
+  void aRestoreIntoFewerRangesListsTheOriginalSourcePositions() {
     NamespaceDefinition.Builder definition =
         NamespaceDefinition.newBuilder()
             .setRevision(1)

@@ -54,7 +54,7 @@ final class LabelledUsersTest {
           users.computeIfAbsent(country, none -> new HashSet<>()).add(user);
         }
         if (random.nextInt(20) == 0) {
-          // A duplicate moves the later rows of its block away from their users.
+          // Dropping a duplicate moves later rows, which must still find their users.
           batch.row("people", "k0", "once", -1, NOON).eventId("duplicate");
         }
       }
@@ -108,7 +108,7 @@ final class LabelledUsersTest {
   }
 
   @Test
-  void verificationSeesAUserUnderAnotherValue() {
+  void verificationDetectsAUserUnderADifferentLabelValue() {
     RangeEngine one = started();
     RangeEngine other = started();
     one.apply(visit("/", "ann", "DE"));
@@ -124,7 +124,7 @@ final class LabelledUsersTest {
   }
 
   @Test
-  void aNewSetOfKnownValuesNeedsMemory() {
+  void aNewLabelSetOfKnownValuesIsANewCounter() {
     RangeEngine engine = started();
     engine.apply(visit("/", "ann", "DE"));
     engine.apply(visit("/shop", "ann", "FR"));

@@ -11,8 +11,8 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The oracle of {@link AllOperationsModelTest}: the increments that count, in a list. It follows
- * the manual, and knows nothing of slots, buckets or files.
+ * The oracle of {@link AllOperationsModelTest}: a list of the counted increments. It follows the
+ * manual, and has no slots, buckets or files.
  */
 final class ModelCounts {
 
@@ -46,7 +46,7 @@ final class ModelCounts {
 
   private final Map<Event, Long> acceptedAt = new HashMap<>();
 
-  /** Counts an increment, unless its event id has counted within the horizon. */
+  /** Counts an increment, unless its event id was counted within the horizon. */
   boolean add(Hit hit, long nowMillis, long horizonMillis) {
     Event event = new Event(hit.key, hit.id);
     if (!hit.id.isEmpty()

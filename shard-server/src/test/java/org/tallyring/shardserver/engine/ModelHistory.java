@@ -14,9 +14,9 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * A random journal, which a seed alone determines: times advance by leaps of all sizes and rows
- * come out of order, up to years late; keys, deltas and event ids repeat often; namespaces are
- * redefined, which swaps their metrics to buckets of other lengths, and deleted.
+ * Generates a random journal from a seed. Time advances in steps of all sizes, and rows arrive out
+ * of order, up to years late. Keys, deltas and event ids often repeat. Namespaces are deleted and
+ * redefined, which changes the bucket widths of their metrics.
  */
 public final class ModelHistory {
 
@@ -25,10 +25,10 @@ public final class ModelHistory {
   static final long HOUR = 60 * MINUTE;
   static final long DAY = 24 * HOUR;
 
-  /** Counted in buckets. */
+  /** Fixed-window metrics. */
   static final String[] METRICS = {"clicks", "views", "purchases"};
 
-  /** Counted by a sliding window, in namespaces that were defined. */
+  /** A sliding-window metric, used only in defined namespaces. */
   static final String SLIDING = "hits";
 
   private static final long[] STEPS = {0, 1, 1_000, 30_000, 60_000, HOUR, DAY, 40 * DAY};
@@ -36,14 +36,14 @@ public final class ModelHistory {
     HOUR, 3 * HOUR + 1, 26 * HOUR, 5 * DAY, 40 * DAY, 400 * DAY, 36_500 * DAY
   };
 
-  /** Lengths of finest buckets, such that some are multiples of others and some are not. */
+  /** Base resolutions, only some of which are multiples of each other. */
   private static final long[] BUCKETS = {
     1_000, 4_000, 10_000, 30_000, MINUTE, 2 * MINUTE, 15 * MINUTE, 20 * MINUTE, HOUR
   };
 
   private static final long[] ID_HORIZONS = {60_000, 600_000, HOUR, 48 * HOUR};
 
-  /** Who sends batches in a session. */
+  /** The state of a producer session. */
   static final class Producer {
     final ByteString session;
     long sequence;
@@ -83,7 +83,7 @@ public final class ModelHistory {
     return Batches.entry(batches);
   }
 
-  /** Now and then one that comes too late. */
+  /** A random definition, occasionally with a stale revision. */
   private JournalEntry definition() {
     revision++;
     long uid = 1L + random.nextInt(NAMESPACES);
@@ -130,7 +130,7 @@ public final class ModelHistory {
     Batches batch = Batches.batch().namespace(uid, "ns-" + uid).acceptedAt(acceptedAt);
     if (random.nextBoolean()) {
       int producer = random.nextInt(producers.length);
-      // An idle session's id is not used again: whether it is forgotten is another test's matter.
+      // Never reuse an idle session's id. SessionTableTest covers expiry.
       if (nowMillis - producers[producer].usedAtMillis > HOUR - 120_000) {
         producers[producer] = new Producer(Batches.session(random.nextInt()));
       }
@@ -143,7 +143,7 @@ public final class ModelHistory {
     return random.nextInt(5) == 0 ? plain(repeated) : repeated;
   }
 
-  /** The same rows, some of them several times. */
+  /** Adds random repeats to the rows without event ids. */
   private AcceptedBatch repeated(AcceptedBatch accepted) {
     return Batches.changed(
         accepted,
@@ -176,9 +176,7 @@ public final class ModelHistory {
     }
   }
 
-  /**
-   * One of few events. What it is follows from its id, but now and then it contradicts an earlier.
-   */
+  /** Adds one of a few events. Its id determines its payload, except for occasional conflicts. */
   private void addIdentified(Batches batch, long acceptedAt) {
     int event = random.nextInt(12);
     String metric = METRICS[event % METRICS.length];
@@ -198,7 +196,7 @@ public final class ModelHistory {
   private long time(long acceptedAt) {
     long back = random.nextInt(4) == 0 ? random.nextLong(100 * DAY) : random.nextInt(999);
     if (random.nextInt(50) == 0) {
-      // Ahead of the clock, as far as is allowed.
+      // Ahead of the clock, within the allowed skew.
       back = -random.nextInt(300_001);
     }
     long time = random.nextInt(50) == 0 ? -HOUR * random.nextInt(999) : acceptedAt - back;
@@ -210,14 +208,14 @@ public final class ModelHistory {
     };
   }
 
-  /** The length of some finest buckets. */
+  /** A random base resolution. */
   static BucketWidth bucket(Random random) {
     return new BucketWidth(BUCKETS[random.nextInt(BUCKETS.length)]);
   }
 
   /**
-   * Where a hit just counts or not: around the horizon, which may be five minutes further than from
-   * now, or an edge of a minute from now back to behind it.
+   * A boundary time for the sliding window: near the horizon, with or without the 5 minutes of
+   * allowed skew, or a minute boundary between now and just past the horizon.
    */
   private long nearHorizon(long acceptedAt) {
     if (random.nextBoolean()) {
@@ -227,7 +225,7 @@ public final class ModelHistory {
     return WindowLevel.MINUTE.endAtOrAfter(acceptedAt) - MINUTE * random.nextInt(minutes);
   }
 
-  /** The same rows without any optional column but that of the event ids. */
+  /** Removes the base time, deltas, time offsets and metric indexes. */
   private static AcceptedBatch plain(AcceptedBatch accepted) {
     return Batches.changed(
         accepted,
@@ -239,7 +237,7 @@ public final class ModelHistory {
                 .clearMetricIndexes());
   }
 
-  /** A batch that need not be admissible: some deltas are near the ends of 64 bits. */
+  /** A batch that may not be admissible, because some deltas are near the 64-bit limits. */
   AcceptedBatch candidate() {
     long uid = 1L + random.nextInt(NAMESPACES);
     Batches batch = Batches.batch().namespace(uid, "ns-" + uid).acceptedAt(nowMillis);

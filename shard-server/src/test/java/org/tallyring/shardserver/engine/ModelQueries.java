@@ -35,7 +35,9 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Every kind of question, asked of an engine and answered by brute force from the model's maps. */
+/**
+ * Runs every kind of query on an engine, and compares it with a brute-force result from the model.
+ */
 final class ModelQueries {
 
   private static final int K = 5;
@@ -52,32 +54,32 @@ final class ModelQueries {
     this.random = history.random;
   }
 
-  /** Questions about times and metrics at random. */
-  void askSome(int times) {
+  /** Checks queries for random times and metrics. */
+  void checkRandomQueries(int times) {
     for (int i = 0; i < times; i++) {
       long uid = 1L + random.nextInt(NAMESPACES);
       String metric = METRICS[random.nextInt(METRICS.length)];
       Interval span = span(uid, metric);
-      askCounts(uid, metric, span);
-      askCounts(uid, SLIDING, span(uid, SLIDING));
+      checkCounts(uid, metric, span);
+      checkCounts(uid, SLIDING, span(uid, SLIDING));
       switch (random.nextInt(6)) {
-        case 0 -> askRanks(uid, metric, span);
-        case 1 -> askRanks(uid, SLIDING, span(uid, SLIDING));
-        case 2 -> askByCriterion(uid, METRICS);
-        case 3 -> askByCriterion(uid, METRICS[0], METRICS[1], SLIDING);
-        case 4 -> askGrowth(uid, random.nextBoolean() ? metric : SLIDING);
-        default -> askAdmission();
+        case 0 -> checkRanks(uid, metric, span);
+        case 1 -> checkRanks(uid, SLIDING, span(uid, SLIDING));
+        case 2 -> checkCriterion(uid, METRICS);
+        case 3 -> checkCriterion(uid, METRICS[0], METRICS[1], SLIDING);
+        case 4 -> checkGrowth(uid, random.nextBoolean() ? metric : SLIDING);
+        default -> checkAdmission();
       }
     }
-    askState(1L + random.nextInt(NAMESPACES + 1));
+    checkState(1L + random.nextInt(NAMESPACES + 1));
   }
 
-  /** Everything that there is to ask without choosing a time. */
-  void askAll() {
+  /** Checks every query that needs no random time. */
+  void checkAll() {
     assertThat(engine.increments()).isEqualTo(model.increments);
     assertThat(engine.keys()).isEqualTo(model.keys());
     for (long uid = 1; uid <= NAMESPACES + 1; uid++) {
-      askState(uid);
+      checkState(uid);
     }
     Set<WindowKey> windows = new HashSet<>(model.counts.keySet());
     windows.add(new WindowKey(1, "clicks", WindowLevel.DAY, 0));
@@ -87,7 +89,7 @@ final class ModelQueries {
       BucketWidth width = model.width(window.namespaceUid(), window.metric());
       long end = width.end(window.level(), window.startMillis());
       Interval interval = new Interval(window.level(), width, window.startMillis(), end);
-      askCounts(window.namespaceUid(), window.metric(), interval);
+      checkCounts(window.namespaceUid(), window.metric(), interval);
     }
     for (ModelHistory.Producer producer : history.producers) {
       if (producer.usedAtMillis == history.nowMillis) {
@@ -96,7 +98,7 @@ final class ModelQueries {
     }
   }
 
-  private void askState(long uid) {
+  private void checkState(long uid) {
     assertThat(engine.watermarkMillis(uid))
         .isEqualTo(model.watermarks.getOrDefault(uid, Long.MIN_VALUE));
     assertThat(engine.definitionRevision(uid))
@@ -107,20 +109,20 @@ final class ModelQueries {
       assertThat(engine.keptFrom(uid, level)).isEqualTo(model.keptFrom(uid, level));
     }
     for (String name : METRICS) {
-      askCounters(uid, name);
+      checkCounters(uid, name);
       MetricStats stats = engine.stats(uid, name);
       if (engine.history().format() >= StorageFormat.V3) {
-        // Like the bytes, this describes storage: a count in several layers is held several times.
+        // Entries describe storage: a count in several layers is stored several times.
         assertThat(stats.entries()).isGreaterThanOrEqualTo(model.entries(uid, name)[1]);
       } else {
         assertThat(stats.entries()).isEqualTo(model.entries(uid, name)[1]);
       }
       assertThat(stats.pruned()).isZero();
     }
-    askCounters(uid, SLIDING);
+    checkCounters(uid, SLIDING);
   }
 
-  private void askCounters(long uid, String name) {
+  private void checkCounters(long uid, String name) {
     NaiveEngine.Metric metric = new NaiveEngine.Metric(uid, name);
     assertThat(engine.lateIncrements(uid, name))
         .isEqualTo(model.lateIncrements.getOrDefault(metric, 0L));
@@ -132,8 +134,8 @@ final class ModelQueries {
   }
 
   /**
-   * Starts at the first bucket that is kept of all of some metrics, or somewhere after it. At the
-   * finest level its buckets are those of the metrics, or longer ones that theirs divide.
+   * A span that starts at or after the first bucket that all the metrics retain. At the base
+   * resolution, its width is a multiple of each metric's width.
    */
   private Interval span(long uid, String... metrics) {
     WindowLevel level = WindowLevel.values()[random.nextInt(4)];
@@ -168,7 +170,7 @@ final class ModelQueries {
     return span;
   }
 
-  private void askCounts(long uid, String metric, Interval interval) {
+  private void checkCounts(long uid, String metric, Interval interval) {
     Ranking all = model.ranking(uid, metric, interval, Integer.MAX_VALUE);
     assertThat(engine.revision(uid, metric, interval)).isEqualTo(all.revision());
     for (int k : new int[] {1, K, Integer.MAX_VALUE}) {
@@ -188,24 +190,24 @@ final class ModelQueries {
     }
   }
 
-  /** Ranks, neighbours and pages are all places of a view. */
-  private void askRanks(long uid, String metric, Interval interval) {
+  /** Ranks, neighbours and pages are all positions in a ranked view. */
+  private void checkRanks(long uid, String metric, Interval interval) {
     Ranking all = model.ranking(uid, metric, interval, Integer.MAX_VALUE);
     View view = Scans.of(engine).view(uid, metric, interval);
     assertThat(view.all()).isEqualTo(all);
     for (int i = 0; i < Math.min(5, all.size()); i++) {
-      int place = random.nextInt(all.size());
-      assertThat(view.before(all.key(place), all.count(place))).isEqualTo(place);
-      Ranking page = view.after(all.key(place), all.count(place), 4);
-      assertThat(page.size()).isEqualTo(Math.min(4, all.size() - place - 1));
+      int rank = random.nextInt(all.size());
+      assertThat(view.before(all.key(rank), all.count(rank))).isEqualTo(rank);
+      Ranking page = view.after(all.key(rank), all.count(rank), 4);
+      assertThat(page.size()).isEqualTo(Math.min(4, all.size() - rank - 1));
       for (int row = 0; row < page.size(); row++) {
-        assertThat(page.key(row)).isEqualTo(all.key(place + 1 + row));
+        assertThat(page.key(row)).isEqualTo(all.key(rank + 1 + row));
       }
     }
-    byte[] stranger = Batches.bytes("key-\u00fc-" + random.nextInt(9) + "x");
+    byte[] unknownKey = Batches.bytes("key-\u00fc-" + random.nextInt(9) + "x");
     long count = random.nextInt(9) - 4L;
-    Map.Entry<ByteString, Long> row = Map.entry(ByteString.copyFrom(stranger), count);
-    assertThat(view.before(stranger, count))
+    Map.Entry<ByteString, Long> row = Map.entry(ByteString.copyFrom(unknownKey), count);
+    assertThat(view.before(unknownKey, count))
         .isEqualTo(
             model.sum(uid, metric, interval).entrySet().stream()
                 .filter(each -> each.getValue() != 0)
@@ -213,8 +215,8 @@ final class ModelQueries {
                 .count());
   }
 
-  /** The metrics may have buckets of different lengths. */
-  private void askByCriterion(long uid, String... metrics) {
+  /** The metrics may have different bucket widths. */
+  private void checkCriterion(long uid, String... metrics) {
     Interval interval = span(uid, metrics);
     String metric = metrics[random.nextInt(metrics.length)];
     List<String> include = Arrays.stream(metrics).filter(each -> random.nextBoolean()).toList();
@@ -260,12 +262,12 @@ final class ModelQueries {
     assertThat(found.ranking()).isEqualTo(NaiveEngine.ranking(values, revision, k));
     for (int i = 0; i < found.ranking().size(); i++) {
       ByteString key = ByteString.copyFrom(found.ranking().key(i));
-      List<Long> beside = new ArrayList<>();
+      List<Long> otherCounts = new ArrayList<>();
       if (!score.isEmpty()) {
-        beside.add(count(sums, metric, key));
+        otherCounts.add(count(sums, metric, key));
       }
-      include.forEach(each -> beside.add(count(sums, each, key)));
-      assertThat(found.beside().get(i)).isEqualTo(beside);
+      include.forEach(each -> otherCounts.add(count(sums, each, key)));
+      assertThat(found.beside().get(i)).isEqualTo(otherCounts);
     }
   }
 
@@ -274,8 +276,8 @@ final class ModelQueries {
     return sums.getOrDefault(metric, Map.of()).getOrDefault(key, 0L);
   }
 
-  /** The hour of the watermark against hours or finest buckets before it. */
-  private void askGrowth(long uid, String metric) {
+  /** Compares the watermark's hour with a baseline of earlier hours or base-resolution buckets. */
+  private void checkGrowth(long uid, String metric) {
     WindowLevel level = random.nextBoolean() ? WindowLevel.HOUR : WindowLevel.MINUTE;
     BucketWidth width = model.width(uid, metric);
     long hour = WindowLevel.HOUR.start(model.watermarks.getOrDefault(uid, Batches.NOON));
@@ -316,8 +318,8 @@ final class ModelQueries {
     }
   }
 
-  /** What a batch would be refused for, if it were sent now. */
-  private void askAdmission() {
+  /** Checks the conflicts and overflows of a batch that would be sent now. */
+  private void checkAdmission() {
     AcceptedBatch candidate = history.candidate();
     List<Integer> contradictions =
         IdentifiedRow.of(Batches.columns(candidate)).stream()
@@ -328,7 +330,7 @@ final class ModelQueries {
             .map(IdentifiedRow::row)
             .toList();
     assertThat(contradictions).isEqualTo(model.contradictions(candidate));
-    // Of rows without event ids: whether a repeat overflows is another test's matter.
+    // Without event ids. EventIdsInRangeTest covers the overflow of duplicates.
     AcceptedBatch unidentified =
         Batches.changed(candidate, batch -> batch.clearEventIds().clearEventIdLengths());
     int[] overflowing = engine.overflowingRows(unidentified, Batches.columns(unidentified));
@@ -339,7 +341,7 @@ final class ModelQueries {
           Batches.message(candidate).getDeltasList().stream()
               .map(Math::abs)
               .reduce(0L, AbsoluteSum::add);
-      // A sum that stopped at the largest number is no bound, as those who ask know.
+      // A saturated sum is not a bound, and callers handle it separately.
       assertThat(pending == Long.MAX_VALUE || engine.couldOverflow(pending)).isTrue();
     }
   }

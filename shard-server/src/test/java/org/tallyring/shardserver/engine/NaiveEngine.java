@@ -28,7 +28,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What the engine should do, in maps, without a thought for speed or memory. */
+/** A reference model of the engine, built on maps and without regard for speed or memory. */
 public final class NaiveEngine {
 
   public static final Comparator<Map.Entry<ByteString, Long>> ORDER =
@@ -36,7 +36,6 @@ public final class NaiveEngine {
           .reversed()
           .thenComparing(Map.Entry.comparingByKey(ByteString.unsignedLexicographicalComparator()));
 
-  /** Names a metric of a namespace. */
   record Metric(long namespaceUid, String name) {}
 
   /** An increment of a sliding window. */
@@ -45,12 +44,11 @@ public final class NaiveEngine {
   /** An event id of a key. */
   private record Event(long namespaceUid, ByteString key, ByteString id) {}
 
-  /** What repeats of an event have in common; a batch without a base time has only offsets. */
+  /** The fields that duplicates of an event share. A batch without a base time has only offsets. */
   private record Payload(String metric, long delta, boolean timed, long time) {}
 
   private record Known(long tick, Payload payload) {}
 
-  /** One row of a batch. */
   private record Row(
       int number,
       ByteString key,
@@ -75,7 +73,7 @@ public final class NaiveEngine {
   final Map<Metric, Long> beyondRetention = new HashMap<>();
   final Map<Metric, Long> hits = new HashMap<>();
 
-  /** The hits of the metrics that are sliding windows, and the latest of them. */
+  /** The hits of each sliding-window metric. {@link #latestHits} has their highest times. */
   final Map<Metric, List<Hit>> logs = new HashMap<>();
 
   final Map<Metric, Long> latestHits = new HashMap<>();
@@ -83,20 +81,22 @@ public final class NaiveEngine {
   final Map<Long, NamespaceDefinition> definitions = new HashMap<>();
   final Map<Long, Long> watermarks = new HashMap<>();
 
-  /** For each namespace and level: buckets that end there or before are gone. */
+  /**
+   * By namespace and level, the retention cutoff: buckets that end at or before it have expired.
+   */
   final Map<Long, Map<WindowLevel, Long>> horizons = new HashMap<>();
 
-  /** How long the finest buckets of the metrics are that were ever counted in any. */
+  /** The base resolution of each metric that has been counted in buckets. */
   final Map<Metric, BucketWidth> widths = new HashMap<>();
 
-  /** From when on these buckets hold everything, where a swap began them afresh. */
+  /** The time from which base-resolution buckets are complete after a swap. */
   final Map<Metric, Long> finestFrom = new HashMap<>();
 
   final Set<Long> deleted = new HashSet<>();
   private final Map<Event, Known> events = new HashMap<>();
   private final Map<Long, Long> forgottenBefore = new HashMap<>();
 
-  /** For each batch of the last entry: the rows that did not count. */
+  /** For each batch of the last entry, the duplicate rows. */
   final List<List<Integer>> duplicateRows = new ArrayList<>();
 
   long journalTimeMillis = Long.MIN_VALUE;
@@ -142,15 +142,15 @@ public final class NaiveEngine {
       retire(uid);
       for (Metric metric : List.copyOf(widths.keySet())) {
         if (metric.namespaceUid == uid) {
-          cut(metric, defined(uid, metric.name));
+          changeWidth(metric, defined(uid, metric.name));
         }
       }
     }
   }
 
-  // --- finest buckets ---
+  // --- base resolution ---
 
-  /** The width that the definition held gives a metric. */
+  /** A metric's bucket width in the current definition. */
   private BucketWidth defined(long uid, String metric) {
     return definition(uid).getMetricsList().stream()
         .filter(each -> each.getName().equals(metric))
@@ -159,13 +159,13 @@ public final class NaiveEngine {
         .orElse(BucketWidth.MINUTE);
   }
 
-  /** How long the finest buckets of a metric are. */
+  /** A metric's base resolution. */
   BucketWidth width(long uid, String metric) {
     BucketWidth width = widths.get(new Metric(uid, metric));
     return width == null ? defined(uid, metric) : width;
   }
 
-  private void cut(Metric metric, BucketWidth to) {
+  private void changeWidth(Metric metric, BucketWidth to) {
     long uid = metric.namespaceUid;
     BucketWidth from = width(uid, metric.name);
     if (from.equals(to)) {
@@ -184,7 +184,7 @@ public final class NaiveEngine {
     for (WindowKey window : old.keySet()) {
       long start = to.start(WindowLevel.MINUTE, window.startMillis());
       WindowKey into = new WindowKey(uid, metric.name, WindowLevel.MINUTE, start);
-      if (folds && isFinest(window, metric) && isKept(into)) {
+      if (folds && isFinest(window, metric) && isRetained(into)) {
         Map<ByteString, Long> sum = counts.computeIfAbsent(into, unused -> new HashMap<>());
         old.get(window).forEach((key, count) -> sum.merge(key, count, Long::sum));
         if (oldRevisions.containsKey(window)) {
@@ -256,7 +256,7 @@ public final class NaiveEngine {
       if (sliding && level != WindowLevel.ALL) {
         continue;
       }
-      if (!isKept(window)) {
+      if (!isRetained(window)) {
         complete = false;
         continue;
       }
@@ -328,7 +328,7 @@ public final class NaiveEngine {
     return true;
   }
 
-  /** The rows whose event ids are known with another payload when they are accepted. */
+  /** The rows whose event ids are known with a different payload at their acceptance time. */
   List<Integer> contradictions(AcceptedBatch accepted) {
     long uid = accepted.getNamespaceUid();
     List<Integer> contradictions = new ArrayList<>();
@@ -359,12 +359,12 @@ public final class NaiveEngine {
 
   // --- overflow ---
 
-  /** The rows that would take a count out of 64 bits, each judged without those before it. */
+  /** The rows that would overflow a 64-bit count. Rejected rows do not affect later rows. */
   List<Integer> overflowing(AcceptedBatch accepted) {
     long uid = accepted.getNamespaceUid();
-    List<Integer> refused = new ArrayList<>();
+    List<Integer> rejected = new ArrayList<>();
     if (deleted.contains(uid)) {
-      return refused;
+      return rejected;
     }
     List<Row> rows = rows(accepted);
     long watermark =
@@ -378,7 +378,7 @@ public final class NaiveEngine {
         for (WindowLevel level : WindowLevel.values()) {
           BucketWidth width = width(uid, row.metric);
           WindowKey window = new WindowKey(uid, row.metric, level, width.start(level, row.time));
-          if (isKept(window, edgeAt(uid, level, watermark))) {
+          if (isRetained(window, cutoffAt(uid, level, watermark))) {
             long count =
                 sums.getOrDefault(window, counts.getOrDefault(window, Map.of()))
                     .getOrDefault(row.key, 0L);
@@ -391,14 +391,14 @@ public final class NaiveEngine {
                         window, unused -> new HashMap<>(counts.getOrDefault(window, Map.of())))
                     .put(row.key, sum));
       } catch (ArithmeticException overflow) {
-        refused.add(row.number);
+        rejected.add(row.number);
       }
     }
-    return refused;
+    return rejected;
   }
 
-  /** Buckets that end there or before are gone once the watermark is there. */
-  private long edgeAt(long uid, WindowLevel level, long watermark) {
+  /** The retention cutoff at a watermark: buckets that end at or before it have expired. */
+  private long cutoffAt(long uid, WindowLevel level, long watermark) {
     Long retention = retentions(uid).get(level);
     long present = horizons.getOrDefault(uid, Map.of()).getOrDefault(level, Long.MIN_VALUE);
     return retention == null ? present : Math.max(present, horizon(level, watermark - retention));
@@ -417,8 +417,8 @@ public final class NaiveEngine {
     }
     retentions(uid)
         .forEach((level, retention) -> raise(uid, level, horizon(level, watermark - retention)));
-    counts.keySet().removeIf(window -> !isKept(window));
-    revisions.keySet().removeIf(window -> !isKept(window));
+    counts.keySet().removeIf(window -> !isRetained(window));
+    revisions.keySet().removeIf(window -> !isRetained(window));
   }
 
   private Map<WindowLevel, Long> retentions(long uid) {
@@ -433,7 +433,7 @@ public final class NaiveEngine {
         retention.hasDayMillis() ? retention.getDayMillis() : day * 400);
   }
 
-  /** The finest buckets are retired a minute at a time, however long they are. */
+  /** The base-resolution cutoff advances in whole minutes, regardless of the bucket width. */
   private static long horizon(WindowLevel level, long millis) {
     return level == WindowLevel.MINUTE ? level.start(millis) : millis;
   }
@@ -444,15 +444,15 @@ public final class NaiveEngine {
         .merge(level, horizon, Math::max);
   }
 
-  private boolean isKept(WindowKey window) {
-    return isKept(
+  private boolean isRetained(WindowKey window) {
+    return isRetained(
         window,
         horizons
             .getOrDefault(window.namespaceUid(), Map.of())
             .getOrDefault(window.level(), Long.MIN_VALUE));
   }
 
-  private boolean isKept(WindowKey window, long horizon) {
+  private boolean isRetained(WindowKey window, long horizon) {
     Metric metric = new Metric(window.namespaceUid(), window.metric());
     return width(metric.namespaceUid, metric.name).end(window.level(), window.startMillis())
             > horizon
@@ -465,7 +465,7 @@ public final class NaiveEngine {
     return horizon == null ? Long.MIN_VALUE : level.start(horizon);
   }
 
-  /** From when on a metric has everything in buckets of a level, at the finest of a width. */
+  /** The time from which a metric's counts are complete at a level and base resolution. */
   long keptFrom(long uid, String name, WindowLevel level, BucketWidth width) {
     long from = keptFrom(new Metric(uid, name), level, width);
     return from == Long.MIN_VALUE ? from : width.endAtOrAfter(level, from);
@@ -491,7 +491,7 @@ public final class NaiveEngine {
         horizon == null ? Long.MIN_VALUE : own.start(level, horizon));
   }
 
-  /** 0 for a metric that is no sliding window. */
+  /** 0 if the metric is not a sliding window. */
   private long slidingHorizon(Metric metric) {
     return definition(metric.namespaceUid).getMetricsList().stream()
         .filter(each -> each.getName().equals(metric.name))
@@ -499,7 +499,7 @@ public final class NaiveEngine {
         .sum();
   }
 
-  /** How many counts of a metric are not 0: of all time, and in all buckets. */
+  /** A metric's numbers of non-zero counts: for all time, and in all buckets. */
   long[] entries(long uid, String metric) {
     long[] entries = new long[2];
     counts.forEach(
@@ -517,7 +517,7 @@ public final class NaiveEngine {
     return keys.values().stream().mapToLong(Set::size).sum();
   }
 
-  /** The counts of the buckets of an interval, one by one. */
+  /** The counts of each bucket of an interval. */
   List<Map<ByteString, Long>> buckets(long uid, String metric, Interval interval) {
     List<Map<ByteString, Long>> buckets = new ArrayList<>();
     for (long start = interval.startMillis();
@@ -567,7 +567,7 @@ public final class NaiveEngine {
     return ranking(counts.getOrDefault(window, Map.of()), revisions.getOrDefault(window, 0L), k);
   }
 
-  /** The best of some numbers. */
+  /** The top {@code k} non-zero counts. */
   static Ranking ranking(Map<ByteString, Long> counts, long revision, int k) {
     List<Map.Entry<ByteString, Long>> best =
         counts.entrySet().stream()
@@ -583,15 +583,15 @@ public final class NaiveEngine {
   /** The sum of all counts; empty if it does not fit in 64 bits. */
   static OptionalLong total(Ranking all) {
     BigInteger total = BigInteger.ZERO;
-    for (int place = 0; place < all.size(); place++) {
-      total = total.add(BigInteger.valueOf(all.count(place)));
+    for (int rank = 0; rank < all.size(); rank++) {
+      total = total.add(BigInteger.valueOf(all.count(rank)));
     }
     return total.bitLength() < Long.SIZE
         ? OptionalLong.of(total.longValueExact())
         : OptionalLong.empty();
   }
 
-  /** The beginning of a ranking. */
+  /** The first {@code k} rows of a ranking. */
   static Ranking best(Ranking ranking, int k) {
     int size = Math.min(k, ranking.size());
     byte[][] bestKeys = new byte[size][];
@@ -601,7 +601,7 @@ public final class NaiveEngine {
     return new Ranking(bestKeys, bestCounts, ranking.revision());
   }
 
-  /** The open windows at a time. */
+  /** The rankings of the windows that are open at a time. */
   Map<WindowKey, Ranking> open(long nowMillis, int k) {
     Map<WindowKey, Ranking> open = new HashMap<>();
     counts

@@ -18,14 +18,14 @@ import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.topology.window.WindowKey;
 
 /**
- * Random journals ({@link ModelHistory}) against brute force ({@link NaiveEngine}). jqwik reports
- * the journal's seed when one fails, and {@code seed} alone determines it.
+ * Compares the engine with a reference model ({@link NaiveEngine}) on random journals ({@link
+ * ModelHistory}). On failure jqwik reports {@code seed}, which fully determines the journal.
  *
- * <p>A build makes 200 tries of each property. {@code -Djqwik.tries.default=10000} makes that many,
- * in some minutes, and {@code -Djqwik.reporting.onlyfailures=false} prints jqwik's own seed, from
- * which the journals' seeds come, also when all is well.
+ * <p>A build runs 200 tries per property. {@code -Djqwik.tries.default=10000} runs more, in a few
+ * minutes. {@code -Djqwik.reporting.onlyfailures=false} also prints jqwik's own seed, from which
+ * the journals' seeds derive, on success.
  *
- * <p>Events and thresholds have an oracle of their own, {@link EventsModelTest}.
+ * <p>{@link EventsModelTest} covers events and thresholds.
  */
 class RangeEngineModelTest {
 
@@ -33,7 +33,7 @@ class RangeEngineModelTest {
   private static final int K = 5;
 
   @Property
-  void everyAnswerEqualsTheModelsAtAnyTimeBeforeAndAfterSnapshots(@ForAll long seed) {
+  void everyResultMatchesTheModelAcrossSnapshots(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
     RangeEngine engine = new RangeEngine(RANGE);
@@ -43,16 +43,16 @@ class RangeEngineModelTest {
       engine.apply(entry);
       assertSameDuplicates(engine, model);
       if (history.random.nextInt(8) == 0) {
-        new ModelQueries(engine, model, history).askSome(4);
+        new ModelQueries(engine, model, history).checkRandomQueries(4);
       }
       if (history.random.nextInt(8) == 0) {
         engine = RangeEngine.restore(RANGE, engine.snapshot(4096 << history.random.nextInt(8)));
-        new ModelQueries(engine, model, history).askSome(4);
+        new ModelQueries(engine, model, history).checkRandomQueries(4);
       }
     }
-    ModelQueries questions = new ModelQueries(engine, model, history);
-    questions.askAll();
-    questions.askSome(20);
+    ModelQueries queries = new ModelQueries(engine, model, history);
+    queries.checkAll();
+    queries.checkRandomQueries(20);
   }
 
   private static void assertSameDuplicates(RangeEngine engine, NaiveEngine model) {
@@ -63,7 +63,7 @@ class RangeEngineModelTest {
   }
 
   @Property
-  void publishingAgainAndAgainEqualsAFullScan(@ForAll long seed) {
+  void incrementalPublishingEqualsAFullScan(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
     RangeEngine engine = new RangeEngine(RANGE);
@@ -96,7 +96,7 @@ class RangeEngineModelTest {
   }
 
   @Property
-  void whatReachesTheFloorsIsPublishedWhole(@ForAll long seed) {
+  void publishesEveryTopKeyAtOrAboveTheFloor(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
     RangeEngine engine = new RangeEngine(RANGE);
@@ -120,8 +120,8 @@ class RangeEngineModelTest {
 
       assertThat(published.rankings()).hasSize(best.size());
       for (PublishedRanking each : published.rankings()) {
-        long asked = floors.getOrDefault(each.window(), RankingFloors.NONE);
-        assertThat(each.floor()).isLessThanOrEqualTo(asked);
+        long requestedFloor = floors.getOrDefault(each.window(), RankingFloors.NONE);
+        assertThat(each.floor()).isLessThanOrEqualTo(requestedFloor);
         assertThat(each.ranking())
             .isEqualTo(above(best.getOrDefault(each.window(), Ranking.EMPTY), each.floor()));
       }
@@ -129,7 +129,7 @@ class RangeEngineModelTest {
   }
 
   @Property
-  void whatHasNoRoomIsLeftOutFromTheEndAndTheFloorSaysSo(@ForAll long seed) {
+  void truncatesRankingsToTheByteLimitAndReportsTheFloor(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     NaiveEngine model = new NaiveEngine();
     RangeEngine engine = new RangeEngine(RANGE);
@@ -153,8 +153,8 @@ class RangeEngineModelTest {
             .isEqualTo(NaiveEngine.total(all.getOrDefault(each.window(), Ranking.EMPTY)));
         assertThat(each.ranking())
             .isEqualTo(above(best.getOrDefault(each.window(), Ranking.EMPTY), each.floor()));
-        for (int place = 0; place < each.ranking().size(); place++) {
-          bytes += each.ranking().key(place).length;
+        for (int rank = 0; rank < each.ranking().size(); rank++) {
+          bytes += each.ranking().key(rank).length;
         }
       }
       assertThat(bytes).isLessThanOrEqualTo(maxBytes);
@@ -176,7 +176,7 @@ class RangeEngineModelTest {
   }
 
   @Property
-  void theSameEntriesGiveTheSameBytesWithOrWithoutSnapshotsBetween(@ForAll long seed) {
+  void snapshotBytesDoNotDependOnIntermediateRestores(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     RangeEngine straight = new RangeEngine(RANGE);
     RangeEngine restored = new RangeEngine(RANGE);
@@ -195,7 +195,7 @@ class RangeEngineModelTest {
   }
 
   @Property
-  void aCutHoldsWhatWasThereWhenItWasMade(@ForAll long seed) {
+  void aCapturedSnapshotIgnoresLaterEntries(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     RangeEngine engine = new RangeEngine(RANGE);
     Map<SnapshotCut, List<byte[]>> expected = new LinkedHashMap<>();

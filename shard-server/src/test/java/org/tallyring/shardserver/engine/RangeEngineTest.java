@@ -63,7 +63,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void withoutABaseTimeTheTimeOfAcceptanceCounts() {
+  void theBaseTimeDefaultsToTheAcceptanceTime() {
     AcceptedBatch accepted =
         batch().acceptedAt(NOON + 2 * HOUR).row(METRIC, "a", 1, -HOUR).untimed().accepted();
 
@@ -126,7 +126,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void bucketsAreKeptUntilTheWatermarkHasLeftTheirEndBehind() {
+  void bucketsExpireWhenTheWatermarkPassesTheirEndPlusRetention() {
     engine.apply(Batches.definition(defined(1, HOUR, 2 * HOUR, 48 * HOUR)));
     engine.apply(batch().row("a", 1).entry());
 
@@ -173,7 +173,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void aLongerRetentionBringsNothingBackAndKeepsFromThenOn() {
+  void aLongerRetentionAppliesOnlyToUnexpiredBuckets() {
     engine.apply(Batches.definition(defined(1, HOUR, HOUR, HOUR)));
     engine.apply(batch().row("a", 1).entry());
     engine.apply(Batches.definition(defined(2, 48 * HOUR, 48 * HOUR, 48 * HOUR)));
@@ -186,7 +186,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void aShorterRetentionRetiresAtOnce() {
+  void aShorterRetentionExpiresBucketsImmediately() {
     engine.apply(batch().row("a", 1).row(METRIC, "a", 1, NOON - 3 * HOUR).entry());
     engine.apply(Batches.definition(defined(1, HOUR, HOUR, HOUR)));
 
@@ -226,7 +226,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void aSpanIsTheSumOfItsBucketsAndASeriesIsItsBuckets() {
+  void aSpanSumsItsBucketsAndASeriesListsThem() {
     for (int minute = 0; minute < 200; minute++) {
       engine.apply(
           batch()
@@ -260,13 +260,13 @@ class RangeEngineTest {
   }
 
   @Test
-  void anEntryOfAnUnknownKindIsRefused() {
+  void rejectsAnEntryOfAnUnknownType() {
     assertThatIllegalStateException()
         .isThrownBy(() -> engine.apply(JournalEntry.getDefaultInstance()));
   }
 
   @Test
-  void aDeletedNamespaceStaysGoneButSessionsGoOn() {
+  void batchesForADeletedNamespaceOnlyAdvanceTheirSession() {
     engine.apply(batch().session(session(1), 1).row("a", 1).entry());
     engine.apply(Batches.deletion(UID));
     engine.apply(batch().session(session(1), 2).row("a", 1).entry());
@@ -281,7 +281,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void aHoleInASessionIsCorruption() {
+  void failsOnASequenceGapInASession() {
     engine.apply(batch().session(session(1), 1).row("a", 1).entry());
 
     assertThatIllegalStateException()
@@ -309,7 +309,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void onlyChangedWindowsAreNewAfterAVersion() {
+  void changedSinceReturnsOnlyChangedWindows() {
     engine.apply(batch().row("a", 1).entry());
     PublishedRankings first = engine.publish(NOON, 10);
     engine.apply(batch().row(METRIC, "a", 1, NOON - HOUR).entry());
@@ -323,7 +323,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void incrementsBelowTheRankingChangeItsTotalOnly() {
+  void incrementsOutsideTheTopKChangeOnlyTheTotal() {
     engine.apply(batch().row("a", 9).row("b", 1).entry());
     PublishedRankings first = engine.publish(NOON, 1);
     engine.apply(batch().row("b", 1).entry());
@@ -341,7 +341,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void aRankingWhoseCountsFellIsFoundAgain() {
+  void recomputesARankingAfterDecrements() {
     engine.apply(batch().row("a", 9).row("b", 8).row("c", 7).row("d", -1).entry());
     engine.publish(NOON, 2);
     engine.apply(batch().row("a", -8).row("b", -10).entry());
@@ -363,7 +363,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void theBoundRisesWithEveryDeltaAndSaturates() {
+  void theOverflowBoundGrowsWithEveryDeltaAndSaturates() {
     assertThat(engine.couldOverflow(Long.MAX_VALUE)).isFalse();
     engine.apply(batch().row("a", -3).row("b", 4).entry());
 
@@ -378,17 +378,17 @@ class RangeEngineTest {
   }
 
   @Test
-  void rowsThatWouldOverflowAreFoundInOrderWithoutTheRefusedOnes() {
+  void theOverflowCheckIgnoresEarlierRejectedRows() {
     engine.apply(batch().row("a", Long.MAX_VALUE - 10).entry());
     AcceptedBatch accepted =
         batch()
             .row("a", 8)
-            .row("a", 5) // would overflow, and is left out
+            .row("a", 5) // overflows and is rejected
             .row("a", 2) // fits exactly
             .row(METRIC, "a", 1, NOON + HOUR) // fits in its hour, not in the day
             .row("views", "a", Long.MAX_VALUE, NOON)
             .row("b", -Long.MAX_VALUE)
-            .row("b", -1) // the lowest count there is
+            .row("b", -1) // reaches Long.MIN_VALUE
             .row("b", -1)
             .row("a", -1)
             .row("a", 1)
@@ -398,7 +398,7 @@ class RangeEngineTest {
   }
 
   @Test
-  void askingForOverflowChangesNothing() {
+  void theOverflowCheckHasNoSideEffects() {
     engine.apply(batch().row("a", 1).entry());
     byte[] before = engine.snapshot(1 << 20).get(0);
 

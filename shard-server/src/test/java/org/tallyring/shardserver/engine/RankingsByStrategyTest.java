@@ -40,8 +40,8 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Ranks, scores, filters and growth of metrics of every strategy, before and after swaps, against
- * full sorts of what {@link RangeEngine#count} says of each key. {@code seed} determines a run.
+ * Compares ranks, scores, filters and growth for every strategy, before and after swaps, with a
+ * full sort of each key's {@link RangeEngine#count}. {@code seed} determines a run.
  */
 final class RankingsByStrategyTest {
 
@@ -52,8 +52,8 @@ final class RankingsByStrategyTest {
   private static final String[] METRICS = {"a", "b", "c"};
   private static final int KEYS = 120;
 
-  /** An engine whose metrics were swapped again and again. */
-  private static final class World {
+  /** An engine whose metrics have been through random strategy swaps. */
+  private static final class Fixture {
 
     final Random random;
     final List<MetricDefinition> metrics = new ArrayList<>();
@@ -61,7 +61,7 @@ final class RankingsByStrategyTest {
     long now = NOON;
     private int revision;
 
-    World(long seed) {
+    Fixture(long seed) {
       random = new Random(seed);
       for (String name : METRICS) {
         metrics.add(StrategiesTest.anyStrategy(random, name));
@@ -73,7 +73,7 @@ final class RankingsByStrategyTest {
           metrics.set(swapped, StrategiesTest.anyStrategy(random, METRICS[swapped]));
           define();
         }
-        more();
+        applyRandomBatch();
         if (random.nextInt(6) == 0) {
           engine = RangeEngine.restore(0, engine.snapshot(4096 + random.nextInt(60_000)));
         }
@@ -84,7 +84,7 @@ final class RankingsByStrategyTest {
       engine.apply(StrategiesTest.definition(++revision, metrics.toArray(MetricDefinition[]::new)));
     }
 
-    void more() {
+    void applyRandomBatch() {
       now += random.nextInt(3) == 0 ? random.nextInt(40) * MINUTE : random.nextInt(5_000);
       Batches rows = batch().acceptedAt(now);
       for (int row = random.nextInt(300); row >= 0; row--) {
@@ -111,7 +111,7 @@ final class RankingsByStrategyTest {
       return engine.kept(UID, metric, interval).keeps(interval);
     }
 
-    /** Windows and spans of which some are kept by a sliding window, some not. */
+    /** Windows and spans, only some of which a sliding window retains. */
     List<Interval> intervals() {
       long minute = WindowLevel.MINUTE.start(now);
       return List.of(
@@ -147,64 +147,64 @@ final class RankingsByStrategyTest {
   }
 
   @Property(tries = 60)
-  void ranksOfEveryStrategyAreThoseOfAFullSortOfItsCounts(@ForAll long seed) {
-    World world = new World(seed);
+  void ranksMatchAFullSortForEveryStrategy(@ForAll long seed) {
+    Fixture fixture = new Fixture(seed);
     for (String metric : METRICS) {
-      for (Interval interval : world.intervals()) {
-        if (!world.holdsEveryKey(metric) || !world.keeps(metric, interval)) {
+      for (Interval interval : fixture.intervals()) {
+        if (!fixture.holdsEveryKey(metric) || !fixture.keeps(metric, interval)) {
           continue;
         }
-        List<Map.Entry<ByteString, Long>> sorted = sorted(world.counts(metric, interval));
-        View view = Scans.of(world.engine).view(UID, metric, interval);
+        List<Map.Entry<ByteString, Long>> sorted = sorted(fixture.counts(metric, interval));
+        View view = Scans.of(fixture.engine).view(UID, metric, interval);
         assertThat(rows(view.all())).isEqualTo(sorted);
-        assertThat(view.all().quality()).isEqualTo(world.quality(metric, interval));
+        assertThat(view.all().quality()).isEqualTo(fixture.quality(metric, interval));
 
-        for (int place = 0; place < sorted.size(); place++) {
-          byte[] key = sorted.get(place).getKey().toByteArray();
-          assertThat(view.before(key, sorted.get(place).getValue())).isEqualTo(place);
+        for (int rank = 0; rank < sorted.size(); rank++) {
+          byte[] key = sorted.get(rank).getKey().toByteArray();
+          assertThat(view.before(key, sorted.get(rank).getValue())).isEqualTo(rank);
         }
-        Ranking ranking = world.engine.ranking(UID, metric, interval, 7);
+        Ranking ranking = fixture.engine.ranking(UID, metric, interval, 7);
         assertThat(rows(ranking)).isEqualTo(sorted.subList(0, Math.min(7, sorted.size())));
       }
     }
   }
 
   @Property(tries = 60)
-  void metricsOfAnyStrategiesCanBeMixedAndTheAnswerIsAsGoodAsTheWorst(@ForAll long seed) {
-    World world = new World(seed);
-    Random random = world.random;
-    for (Interval interval : world.intervals()) {
+  void aQueryOverMixedStrategiesReportsTheWorstAccuracy(@ForAll long seed) {
+    Fixture fixture = new Fixture(seed);
+    Random random = fixture.random;
+    for (Interval interval : fixture.intervals()) {
       Criterion criterion = criterion(random);
       String ranked = METRICS[random.nextInt(METRICS.length)];
-      List<String> judged = new ArrayList<>(List.of(ranked));
-      criterion.where().forEach(filter -> judged.add(filter.metric()));
-      criterion.score().forEach(term -> judged.add(term.metric()));
-      List<String> all = new ArrayList<>(judged);
+      List<String> scoredMetrics = new ArrayList<>(List.of(ranked));
+      criterion.where().forEach(filter -> scoredMetrics.add(filter.metric()));
+      criterion.score().forEach(term -> scoredMetrics.add(term.metric()));
+      List<String> all = new ArrayList<>(scoredMetrics);
       all.addAll(criterion.include());
-      if (!all.stream().allMatch(metric -> world.keeps(metric, interval))) {
+      if (!all.stream().allMatch(metric -> fixture.keeps(metric, interval))) {
         continue;
       }
-      // Heavy hitters can be ranked by their own counts alone.
-      if (all.size() > 1 && !judged.stream().allMatch(world::holdsEveryKey)) {
-        assertThatThrownBy(() -> Scans.of(world.engine).best(UID, ranked, interval, criterion, 9))
+      // Heavy hitters can be ranked only by their own counts.
+      if (all.size() > 1 && !scoredMetrics.stream().allMatch(fixture::holdsEveryKey)) {
+        assertThatThrownBy(() -> Scans.of(fixture.engine).best(UID, ranked, interval, criterion, 9))
             .isInstanceOf(KeysNotHeldException.class);
         continue;
       }
 
-      Top found = Scans.of(world.engine).best(UID, ranked, interval, criterion, 9);
+      Top found = Scans.of(fixture.engine).best(UID, ranked, interval, criterion, 9);
 
       Map<String, Long> values = new HashMap<>();
       for (int i = 0; i < KEYS; i++) {
-        String key = World.key(i);
+        String key = Fixture.key(i);
         boolean admitted =
             criterion.where().stream()
-                .allMatch(filter -> filter.holds(world.count(filter.metric(), interval, key)));
+                .allMatch(filter -> filter.holds(fixture.count(filter.metric(), interval, key)));
         long value =
             criterion.score().isEmpty()
-                ? world.count(ranked, interval, key)
+                ? fixture.count(ranked, interval, key)
                 : criterion.score().stream()
                     .mapToLong(
-                        term -> term.weightMicros() * world.count(term.metric(), interval, key))
+                        term -> term.weightMicros() * fixture.count(term.metric(), interval, key))
                     .sum();
         values.put(key, admitted ? value : 0);
       }
@@ -215,12 +215,12 @@ final class RankingsByStrategyTest {
         String key = ByteString.copyFrom(found.ranking().key(i)).toStringUtf8();
         for (int j = 0; j < criterion.include().size(); j++) {
           assertThat(found.beside().get(i).get(others + j))
-              .isEqualTo(world.count(criterion.include().get(j), interval, key));
+              .isEqualTo(fixture.count(criterion.include().get(j), interval, key));
         }
       }
       CountQuality worst = CountQuality.EXACT;
       for (String metric : all) {
-        worst = worst.or(world.quality(metric, interval));
+        worst = worst.or(fixture.quality(metric, interval));
       }
       assertThat(found.ranking().quality().standardError()).isEqualTo(worst.standardError());
       assertThat(found.ranking().quality().sinceMillis()).isEqualTo(worst.sinceMillis());
@@ -251,46 +251,46 @@ final class RankingsByStrategyTest {
 
   @Property(tries = 60)
   void growthOfEveryStrategyIsScoredFromItsCounts(@ForAll long seed) {
-    World world = new World(seed);
-    long hour = WindowLevel.HOUR.start(world.now);
+    Fixture fixture = new Fixture(seed);
+    long hour = WindowLevel.HOUR.start(fixture.now);
     Interval current = Interval.window(WindowLevel.HOUR, hour);
-    for (MetricDefinition definition : world.metrics) {
+    for (MetricDefinition definition : fixture.metrics) {
       String metric = definition.getName();
       Interval baseline =
           definition.hasSlidingWindow()
               ? new Interval(WindowLevel.MINUTE, hour - 5 * MINUTE, hour)
               : new Interval(WindowLevel.HOUR, hour - 3 * HOUR, hour);
-      if (!world.holdsEveryKey(metric)
-          || !world.keeps(metric, baseline)
-          || !world.keeps(metric, current)) {
+      if (!fixture.holdsEveryKey(metric)
+          || !fixture.keeps(metric, baseline)
+          || !fixture.keeps(metric, current)) {
         continue;
       }
       Growth growth = new Growth(baseline, definition.hasDistinct() ? HOUR : 10 * MINUTE, 1);
 
-      Top found = Scans.of(world.engine).growing(UID, metric, current, growth, Integer.MAX_VALUE);
+      Top found = Scans.of(fixture.engine).growing(UID, metric, current, growth, Integer.MAX_VALUE);
 
       Map<String, Long> scores = new HashMap<>();
-      world
+      fixture
           .counts(metric, current)
           .forEach(
               (key, count) -> {
-                long score = growth.scoreMicros(count, before(world, definition, baseline, key));
+                long score = growth.scoreMicros(count, before(fixture, definition, baseline, key));
                 scores.put(key, count >= 1 ? Math.max(0, score) : 0);
               });
       assertThat(rows(found.ranking())).isEqualTo(sorted(scores));
       assertThat(found.ranking().quality())
-          .isEqualTo(world.quality(metric, current).or(world.quality(metric, baseline)));
+          .isEqualTo(fixture.quality(metric, current).or(fixture.quality(metric, baseline)));
     }
   }
 
-  /** A user who comes in three hours is three, as three are compared with one. */
+  /** The baseline sums hourly counts, so a user who is active in three hours counts three times. */
   private static long before(
-      World world, MetricDefinition definition, Interval baseline, String key) {
+      Fixture fixture, MetricDefinition definition, Interval baseline, String key) {
     if (!definition.hasDistinct()) {
-      return world.count(definition.getName(), baseline, key);
+      return fixture.count(definition.getName(), baseline, key);
     }
     long sum = 0;
-    for (long hour : world.engine.series(UID, definition.getName(), baseline, bytes(key))) {
+    for (long hour : fixture.engine.series(UID, definition.getName(), baseline, bytes(key))) {
       sum += hour;
     }
     return sum;
@@ -301,19 +301,19 @@ final class RankingsByStrategyTest {
     Random random = new Random(seed);
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, random.nextBoolean() ? distinct() : sliding(HOUR)));
-    countUp(engine, random, 200);
+    addRandomHits(engine, random, 200);
     Interval interval = new Interval(WindowLevel.MINUTE, NOON, NOON + 10 * MINUTE);
     RangeScan frozen =
         Scans.of(engine)
             .freeze(UID, interval, Scans.plan("a", interval, Map.of()).setRankKeys(true));
     Map<String, Long> before = counted(engine, interval);
 
-    countUp(engine, random, 200);
+    addRandomHits(engine, random, 200);
 
     assertThat(rows(new View(frozen.view()).all())).isEqualTo(sorted(before));
   }
 
-  private static void countUp(RangeEngine engine, Random random, int rows) {
+  private static void addRandomHits(RangeEngine engine, Random random, int rows) {
     Batches batch = batch();
     for (int i = 0; i < rows; i++) {
       batch.row(
@@ -338,9 +338,9 @@ final class RankingsByStrategyTest {
     return counts;
   }
 
-  /** The hits themselves are the oracle here, so that counts and ranks are not wrong alike. */
+  /** Uses the raw hits as the oracle, to catch a bug that counts and ranks share. */
   @Property(tries = 40)
-  void ranksOfASlidingWindowAreThoseOfItsHits(@ForAll long seed) {
+  void slidingWindowRanksMatchTheRawHits(@ForAll long seed) {
     Random random = new Random(seed);
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, sliding(20 * MINUTE)));
@@ -419,7 +419,7 @@ final class RankingsByStrategyTest {
   }
 
   @Test
-  void rankingsSaySinceWhenTheyHoldAfterASwapThatBeganAfresh() {
+  void rankingsReportSinceAfterASwapThatResetsCounts() {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, fixed("a"), fixed("b")));
     hit(engine, "a", "k", 3, NOON);
@@ -445,11 +445,11 @@ final class RankingsByStrategyTest {
   }
 
   @Test
-  void aSwapMakesAnotherStateThoughNothingIsCounted() {
+  void aSwapAloneChangesTheCountsVersion() {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, fixed("a")));
     hit(engine, "a", "k", 3, NOON);
-    // Restored, so that no batch has added anything in this process.
+    // Restore, so that this instance has applied no batch.
     engine = RangeEngine.restore(0, engine.snapshot(1 << 20));
     List<CountsVersion> before = Scans.of(engine).state(UID, "a", NOON_HOUR);
     assertThat(Scans.of(engine).state(UID, "a", NOON_HOUR)).isEqualTo(before);
@@ -460,7 +460,7 @@ final class RankingsByStrategyTest {
   }
 
   @Test
-  void theStateOfASlidingWindowChangesWithItsHits() {
+  void aSlidingWindowsCountsVersionChangesOnlyWithItsOwnHits() {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, sliding(20 * MINUTE)));
     hit(engine, "a", "k", 3, NOON);
@@ -474,7 +474,7 @@ final class RankingsByStrategyTest {
   }
 
   @Test
-  void heavyHittersStandBesideWithTheirBoundAndAreNotRanked() {
+  void heavyHittersCanBeIncludedButNotFilteredOrScored() {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, hitters(), fixed("b")));
     for (int i = 0; i < 200; i++) {
@@ -493,7 +493,7 @@ final class RankingsByStrategyTest {
     assertThat(found.ranking().quality().maxError())
         .isPositive()
         .isEqualTo(engine.quality(UID, "a", NOON_HOUR).maxError());
-    for (ThrowingCallable question :
+    for (ThrowingCallable query :
         List.<ThrowingCallable>of(
             () ->
                 rankings.best(
@@ -516,20 +516,20 @@ final class RankingsByStrategyTest {
                     new Criterion(List.of(), List.of(), List.of(new Term("a", 1))),
                     5),
             () -> rankings.growing(UID, "a", NOON_HOUR, new Growth(NOON_HOUR, 1, 1), 5))) {
-      assertThatThrownBy(question)
+      assertThatThrownBy(query)
           .isInstanceOf(KeysNotHeldException.class)
           .hasMessageContaining("metric: a uses heavy_hitters (expected:");
     }
   }
 
   @Test
-  void theErrorOfAScoreIsTheWeightedSumOfThoseOfItsTerms() {
+  void aScoresErrorIsTheWeightedSumOfItsTermErrors() {
     RangeEngine engine = new RangeEngine(0);
     engine.apply(StrategiesTest.definition(1, hitters(), fixed("b")));
     for (int i = 0; i < 200; i++) {
       engine.apply(batch().row("a", "rare-" + i, 1, NOON).row("a", "hot", 9, NOON).entry());
     }
-    // The totals of the held keys are kept, with their bound.
+    // The swap retains the totals of the tracked keys, with their error bound.
     engine.apply(StrategiesTest.definition(2, fixed("a"), fixed("b")));
     hit(engine, "b", "hot", 1, NOON);
     long error = engine.quality(UID, "a", ALL).maxError();

@@ -21,7 +21,7 @@ final class Rows {
   /**
    * One increment.
    *
-   * @param delta also names the user
+   * @param delta also determines the user id
    * @param id 0 for no event id
    */
   record Row(

@@ -59,7 +59,7 @@ public final class Scans {
   /** A term of a weighted score. */
   public record Term(String metric, long weightMicros) {}
 
-  /** What selects and ranks keys, and which other counts their rows have. */
+  /** Filters and scores keys, and selects the extra counts of each row. */
   public record Criterion(List<String> include, List<Where> where, List<Term> score) {}
 
   /** A ranking by growth over a baseline. */
@@ -81,12 +81,11 @@ public final class Scans {
 
   /** The ranking of all keys at one moment. */
   public record View(RankedView ranked) {
-    /** All rows. */
     public Ranking all() {
       return ranking(ranked.select(top(Integer.MAX_VALUE), key -> true));
     }
 
-    /** The rows after one. */
+    /** The rows after a given row. */
     public Ranking after(byte[] key, long count, int size) {
       return ranking(
           ranked.select(top(size).toBuilder().setAfter(row(key, count)).build(), any -> true));
@@ -110,12 +109,11 @@ public final class Scans {
     this.engine = engine;
   }
 
-  /** The scans of an engine. */
   public static Scans of(RangeEngine engine) {
     return new Scans(engine);
   }
 
-  /** The plan that sums one metric over the increments with some label values. */
+  /** A plan that sums one metric over the increments with the given label values. */
   public static ScanPlan.Builder plan(
       String metric, Interval interval, Map<String, String> labels) {
     return ScanPlan.newBuilder()
@@ -158,13 +156,13 @@ public final class Scans {
     return plan.addColumns(ScanColumn.newBuilder().setMetric(metric)).getColumnsCount() - 1;
   }
 
-  /** The top keys by their counts with some label values. */
+  /** The top keys by their counts for the given label values. */
   public Ranking best(
       long uid, String metric, Interval interval, Map<String, String> labels, int k) {
     return ranking(run(uid, interval, plan(metric, interval, labels).setRankKeys(true), k));
   }
 
-  /** The keys that grow most. Users count once per bucket of the baseline. */
+  /** The fastest-growing keys. Users count once per bucket of the baseline. */
   public Top growing(long uid, String metric, Interval interval, Growth growth, int k) {
     ScanPlan.Builder plan = plan(metric, interval, Map.of()).setRankKeys(true).setOutputs(2);
     Interval whole = growth.baseline();
@@ -196,7 +194,7 @@ public final class Scans {
     return total(uid, metric, interval, Map.of());
   }
 
-  /** The sum over the increments with some label values. */
+  /** The sum over the increments with the given label values. */
   public OptionalLong total(
       long uid, String metric, Interval interval, Map<String, String> labels) {
     return Aggregate.valueOf(run(uid, interval, plan(metric, interval, labels), 0).getTotal());
@@ -233,7 +231,7 @@ public final class Scans {
         : OptionalLong.empty();
   }
 
-  /** Changes with the counts of an interval. */
+  /** A version that changes with the counts of an interval. */
   public List<CountsVersion> state(long uid, String metric, Interval interval) {
     return engine
         .scans()

@@ -21,7 +21,7 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.EventQuery;
 
-/** When rules about spans are told, and rules on metrics whose counts are not in buckets. */
+/** Threshold rules on spans, and on sliding-window and distinct metrics. */
 class SpanThresholdsTest {
 
   private static final long SECOND = 1_000;
@@ -59,80 +59,80 @@ class SpanThresholdsTest {
     engine.apply(batch().row("m", "a", delta, timeMillis).entry());
   }
 
-  /** The counts that were told since the last call; with a snapshot in between. */
-  private List<Long> told() {
+  /** Restores the engine from a snapshot, and returns the counts that fired since the last call. */
+  private List<Long> fired() {
     engine = RangeEngine.restore(0, engine.snapshot(4096));
-    return toldEvents().stream().map(ThresholdExceeded::getCount).toList();
+    return firedEvents().stream().map(ThresholdExceeded::getCount).toList();
   }
 
-  private List<ThresholdExceeded> toldEvents() {
-    List<ThresholdExceeded> told = new ArrayList<>();
+  private List<ThresholdExceeded> firedEvents() {
+    List<ThresholdExceeded> fired = new ArrayList<>();
     EventQuery query =
         new EventQuery(
             seen, 0, "", EnumSet.of(EventKind.EVENT_KIND_THRESHOLD_EXCEEDED), 0, Integer.MAX_VALUE);
     for (Event event : engine.events(query).events()) {
       seen = event.getNumber();
-      told.add(event.getThresholdExceeded());
+      fired.add(event.getThresholdExceeded());
     }
-    return told;
+    return fired;
   }
 
   @Test
-  void aCrossingIsToldOnceWithTheSpanThatEndsWithTheBucketOfTheIncrement() {
+  void aCrossingFiresOnceForTheSpanEndingWithTheIncrementsBucket() {
     define(TEN_SECONDS, span(30 * SECOND, 3));
     hit(1, NOON + 1 * SECOND);
     hit(1, NOON + 29 * SECOND);
-    assertThat(toldEvents()).isEmpty();
+    assertThat(firedEvents()).isEmpty();
     hit(1, NOON + 29 * SECOND + 999);
 
-    ThresholdExceeded told = toldEvents().get(0);
-    assertThat(told.getWindow()).isEqualTo(Window.WINDOW_UNSPECIFIED);
-    assertThat(told.getStartMillis()).isEqualTo(NOON);
-    assertThat(told.getEndMillis()).isEqualTo(NOON + 30 * SECOND);
-    assertThat(told.getCount()).isEqualTo(3);
+    ThresholdExceeded fired = firedEvents().get(0);
+    assertThat(fired.getWindow()).isEqualTo(Window.WINDOW_UNSPECIFIED);
+    assertThat(fired.getStartMillis()).isEqualTo(NOON);
+    assertThat(fired.getEndMillis()).isEqualTo(NOON + 30 * SECOND);
+    assertThat(fired.getCount()).isEqualTo(3);
     hit(1, NOON + 29 * SECOND + 999);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
   }
 
   @Test
-  void itIsArmedAgainAsTimePasses() {
+  void aRuleRearmsAsIncrementsLeaveTheSpan() {
     define(TEN_SECONDS, span(30 * SECOND, 3).setRearmBelow(2));
     hit(3, NOON);
-    assertThat(told()).containsExactly(3L);
-    // At 12:00:30 the three are out of the span: it holds none before this, and two after it.
+    assertThat(fired()).containsExactly(3L);
+    // At 12:00:30 the first 3 have left the span, so its count goes from 0 to 2.
     hit(2, NOON + 30 * SECOND);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
     hit(1, NOON + 31 * SECOND);
-    assertThat(told()).containsExactly(3L);
-    // Two stay in the span of 12:01:00, but for the mark they would have to be fewer.
+    assertThat(fired()).containsExactly(3L);
+    // The count stays at 2 or more, so the rule does not re-arm.
     hit(-1, NOON + 31 * SECOND);
     hit(2, NOON + 50 * SECOND);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
   }
 
   @Test
-  void anIncrementOfAnEarlierSpanNeitherArmsNorTells() {
+  void anIncrementInAnEarlierSpanNeitherRearmsNorFires() {
     define(TEN_SECONDS, span(30 * SECOND, 3));
     hit(3, NOON + 60 * SECOND);
-    assertThat(told()).containsExactly(3L);
-    // Late: in its own span it is alone.
+    assertThat(fired()).containsExactly(3L);
+    // A late increment, which is alone in its span.
     hit(1, NOON);
     hit(1, NOON + 61 * SECOND);
-    assertThat(told()).isEmpty();
-    // A producer that lags crosses with other keys.
+    assertThat(fired()).isEmpty();
+    // Another key can still cross the limit in an earlier span.
     engine.apply(batch().row("m", "b", 5, NOON).entry());
-    assertThat(told()).containsExactly(5L);
+    assertThat(fired()).containsExactly(5L);
   }
 
   @Test
-  void aCountThatIsAtTheLimitWhenTheRuleIsMadeHasNotCrossed() {
+  void aNewRuleDoesNotFireForACountAlreadyOverTheLimit() {
     define(TEN_SECONDS);
     hit(5, NOON);
     define(TEN_SECONDS, span(30 * SECOND, 3));
     hit(1, NOON + 1);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
     hit(3, NOON + 30 * SECOND);
-    assertThat(told()).containsExactly(3L);
+    assertThat(fired()).containsExactly(3L);
   }
 
   @Test
@@ -140,9 +140,9 @@ class SpanThresholdsTest {
     define(SLIDING, span(1_500, 2));
     hit(1, NOON);
     hit(1, NOON + 1_500);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
     hit(1, NOON + 2_999);
-    assertThat(told()).containsExactly(2L);
+    assertThat(fired()).containsExactly(2L);
     assertThat(
             engine.events(new EventQuery(0, 0, "", EnumSet.allOf(EventKind.class), 0, 99)).events())
         .last()
@@ -154,26 +154,26 @@ class SpanThresholdsTest {
   }
 
   @Test
-  void theHourOfASlidingWindowIsToldAndNotOnceItsBeginningIsPastTheHorizon() {
+  void anHourRuleOnASlidingWindowFiresOnlyWhileTheHourIsRetained() {
     define(SLIDING, ThresholdRule.newBuilder().setWindow(Window.WINDOW_HOUR).setLimit(2));
     hit(1, NOON);
     hit(1, NOON + 59 * MINUTE);
-    assertThat(told()).containsExactly(2L);
+    assertThat(fired()).containsExactly(2L);
     hit(1, NOON + HOUR);
     hit(1, NOON + HOUR + 6 * MINUTE);
-    assertThat(told()).containsExactly(2L);
+    assertThat(fired()).containsExactly(2L);
     engine.apply(batch().row("m", "b", 2, NOON + 59 * MINUTE).entry());
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
   }
 
   @Test
-  void distinctUsersAreToldOnceByTheEstimate() {
+  void aRuleOnDistinctUsersFiresOnceOnTheEstimate() {
     define(
         MetricDefinition.newBuilder().setDistinct(Distinct.getDefaultInstance()),
         ThresholdRule.newBuilder().setWindow(Window.WINDOW_DAY).setLimit(3));
     for (String user : new String[] {"x", "y", "x", "z", "z", "z", "x"}) {
       engine.apply(batch().row("m", "a", user, 1, NOON).entry());
     }
-    assertThat(told()).containsExactly(3L);
+    assertThat(fired()).containsExactly(3L);
   }
 }

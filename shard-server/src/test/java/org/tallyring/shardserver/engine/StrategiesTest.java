@@ -101,7 +101,7 @@ final class StrategiesTest {
     return engine.count(UID, "m", interval, bytes(key));
   }
 
-  /** The property that recovery, hand-off and restore rest on. */
+  /** Recovery, hand-off and restore depend on this property. */
   @Property
   void replayAndSnapshotsGiveTheSameBytes(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
@@ -154,9 +154,9 @@ final class StrategiesTest {
     }
   }
 
-  /** What came after the cut is not in it, though it is written down only then. */
+  /** The snapshot is serialized only after the later entries have been applied. */
   @Property
-  void aCutHoldsWhatWasThereWhenItWasMadeWhateverTheStrategy(@ForAll long seed) throws IOException {
+  void aCapturedSnapshotIgnoresLaterEntriesForEveryStrategy(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     RangeEngine range = new RangeEngine(0);
     MetricDefinition[] metrics = new MetricDefinition[3];
@@ -207,7 +207,7 @@ final class StrategiesTest {
   }
 
   @Test
-  void morrisCountersAnswerEveryQuestionWithTheirStandardError() {
+  void morrisQueriesReportTheirStandardError() {
     use(MORRIS);
     for (int i = 0; i < 400; i++) {
       hit("a", 1, NOON + i);
@@ -228,13 +228,13 @@ final class StrategiesTest {
   }
 
   @Test
-  void exactCountsBecomeMorrisCountersAndBackWithoutBeginningAfresh() {
+  void swapsBetweenExactAndMorrisPreserveCounts() {
     use(FIXED);
     hit("a", 100_000, NOON);
     hit("b", 500, NOON - 60 * MINUTE);
     use(MORRIS);
     hit("a", 1, NOON + 1);
-    // The hour before has not been added to: it is as good as it was.
+    // The previous hour had no increment since the swap, so it is still exact.
     assertThat(count(Interval.window(WindowLevel.HOUR, NOON - 60 * MINUTE), "b")).isEqualTo(500);
     assertThat((double) count(HOUR, "a")).isCloseTo(100_000, within(100_000 * 0.0005));
     assertThat((double) count(ALL, "b")).isCloseTo(500, within(2.0));
@@ -245,7 +245,7 @@ final class StrategiesTest {
     use(FIXED);
     hit("a", 5, NOON + 2);
     assertThat(count(ALL, "a")).isEqualTo(estimate + 5);
-    // Exact from here on, but not before: the bucket says so for ever.
+    // New increments are exact, but the bucket keeps its inherited error.
     assertThat(engine.quality(UID, "m", ALL).standardError()).isPositive();
     hit("a", 5, NOON + 60 * MINUTE);
     assertThat(engine.quality(UID, "m", Interval.window(WindowLevel.HOUR, NOON + 60 * MINUTE)))
@@ -283,7 +283,7 @@ final class StrategiesTest {
   }
 
   @Test
-  void hitsBecomeBucketsAndTheRestIsSaidToBeMissing() {
+  void aSwapFromASlidingWindowConvertsHitsAndReportsMissingHistory() {
     use(SLIDING);
     for (int i = 0; i < 60; i++) {
       hit("a", 1, NOON + i * MINUTE);
@@ -300,7 +300,7 @@ final class StrategiesTest {
   }
 
   @Test
-  void bucketsDoNotBecomeHitsAndTheAnswerSaysSinceWhen() {
+  void aSwapToASlidingWindowDropsBucketsAndReportsSince() {
     use(FIXED);
     hit("a", 3, NOON);
     use(SLIDING);
@@ -313,7 +313,7 @@ final class StrategiesTest {
   }
 
   @Test
-  void distinctUsersAreUnitedOverBucketsAndBeginAfresh() {
+  void distinctUsersAreMergedAcrossBucketsAndResetByASwap() {
     use(metric().setDistinct(Distinct.getDefaultInstance()).build());
     for (int minute = 0; minute < 70; minute++) {
       Batches rows = batch();
@@ -328,7 +328,7 @@ final class StrategiesTest {
     Interval span = new Interval(WindowLevel.MINUTE, NOON, NOON + 65 * MINUTE);
     assertThat((double) count(span, "a")).isCloseTo(84, within(2.0));
     assertThat(count(span, "b")).isEqualTo(1);
-    // Who comes for both is one user, whom a sum would count twice.
+    // A user of both keys counts once, whereas a sum would count them twice.
     assertThat(Scans.of(engine).total(UID, "m", span).orElseThrow())
         .isCloseTo(count(span, "a"), within(count(span, "a") / 50));
     Ranking ranking = engine.ranking(UID, "m", span, 5);
@@ -343,7 +343,7 @@ final class StrategiesTest {
   }
 
   @Test
-  void heavyHittersTakeBoundedMemoryAndGiveNoSlotsAway() {
+  void heavyHittersUseBoundedMemoryAndNoKeySlots() {
     use(HITTERS);
     for (int i = 0; i < 5_000; i++) {
       engine.apply(batch().row("m", "rare-" + i, 1, NOON).row("m", "hot", 1, NOON).entry());
@@ -360,7 +360,7 @@ final class StrategiesTest {
   }
 
   @Test
-  void totalsBecomeHeavyHittersAndBackWithTheirError() {
+  void swapsBetweenExactAndHeavyHittersPreserveTotals() {
     use(FIXED);
     hit("a", 1000, NOON);
     hit("b", 10, NOON);

@@ -51,7 +51,7 @@ final class StrategyAccuracyTest {
   private static final String HIGGS = "higgs";
   private static final String KOSARAK = "kosarak-prefix";
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
-  private static final int ROWS_AT_ONCE = 1000;
+  private static final int BATCH_ROWS = 1000;
 
   private final RangeEngine engine = new RangeEngine(0);
   private Batches batch = Batches.batch();
@@ -123,7 +123,7 @@ final class StrategyAccuracyTest {
 
   private void hit(String key, String user, long timeMillis) {
     batch.row("m", key, user, 1, timeMillis);
-    if (++rows % ROWS_AT_ONCE == 0) {
+    if (++rows % BATCH_ROWS == 0) {
       flush();
     }
   }
@@ -209,7 +209,7 @@ final class StrategyAccuracyTest {
         set, large, rms, worst, stated, sum / trueSum - 1);
     assertThat(rms).isLessThan(1.15 * stated);
     assertThat(worst).isLessThan(5 * stated);
-    // A few keys make up much of the sum, so it is not much nearer than they are.
+    // A few keys dominate the sum, so it is not much more accurate than they are.
     assertThat(sum / trueSum).isCloseTo(1, within(0.01));
   }
 
@@ -230,11 +230,11 @@ final class StrategyAccuracyTest {
       long count = engine.count(UID, "m", ALL, bytes(entry.getKey()));
       worst = Math.max(worst, Math.abs(count - entry.getValue()));
     }
-    List<Long> best = truth.values().stream().sorted(Comparator.reverseOrder()).toList();
+    List<Long> sortedCounts = truth.values().stream().sorted(Comparator.reverseOrder()).toList();
     int found = 0;
-    for (int place = 0; place < 100; place++) {
-      Long count = truth.get(new String(ranking.key(place), StandardCharsets.UTF_8));
-      found += count != null && count >= best.get(99) ? 1 : 0;
+    for (int rank = 0; rank < 100; rank++) {
+      Long count = truth.get(new String(ranking.key(rank), StandardCharsets.UTF_8));
+      found += count != null && count >= sortedCounts.get(99) ? 1 : 0;
     }
     System.out.printf(
         "heavy hitters on %s: %d keys, map of 4096, bound %d, worst error %d, %d of the top 100%n",
@@ -315,7 +315,7 @@ final class StrategyAccuracyTest {
     assertThat(rms).isLessThan(error);
   }
 
-  /** A window as the truth names it: a day, an hour, or "-" for all time. */
+  /** Parses a window name from the ground truth: a day, an hour, or "-" for all time. */
   private static Interval interval(String name) {
     if (name.length() == "2012-07-01".length()) {
       long start = LocalDate.parse(name).atStartOfDay(ZoneOffset.UTC).toInstant().toEpochMilli();

@@ -9,12 +9,12 @@ import java.util.List;
 import java.util.function.UnaryOperator;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 
-/** Changes snapshots as nothing in the journal would. */
+/** Corrupts snapshots in ways that no journal entry could. */
 public final class TamperedSnapshot {
 
   private TamperedSnapshot() {}
 
-  /** A chunk with one more in the first count of its first bucket, if it has one. */
+  /** Adds 1 to the first count of the chunk's first non-empty bucket, if there is one. */
   public static byte[] withOneMore(byte[] chunk) {
     boolean[] done = new boolean[1];
     return change(
@@ -30,7 +30,7 @@ public final class TamperedSnapshot {
         });
   }
 
-  /** A chunk whose pieces are changed; those that become the default instance are left out. */
+  /** Maps the pieces of a chunk, omitting those that become the default instance. */
   public static byte[] change(byte[] chunk, UnaryOperator<SnapshotPiece> change) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try {

@@ -23,13 +23,13 @@ import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** A range counts by the clock of a namespace, which is moved by half an hour twice a year. */
+/** Windows follow the namespace's time zone, here one with a 30-minute daylight saving shift. */
 class TimeZoneTest {
 
   private static final ZoneId ISLAND = ZoneId.of("Australia/Lord_Howe");
   private static final long START = Instant.parse("2026-03-20T00:00:00Z").toEpochMilli();
 
-  /** It ends with the clock put back, on 2026-04-04T15:00:00Z. */
+  /** The end of daylight saving time. */
   private static final long SUMMER_END = Instant.parse("2026-04-04T15:00:00Z").toEpochMilli();
 
   private static final long LENGTH = Duration.ofDays(30).toMillis();
@@ -46,12 +46,12 @@ class TimeZoneTest {
     return engine.count(UID, "clicks", interval, bytes("oak"));
   }
 
-  private static String shown(long time, String pattern) {
+  private static String formatLocal(long time, String pattern) {
     return DateTimeFormatter.ofPattern(pattern).format(Instant.ofEpochMilli(time).atZone(ISLAND));
   }
 
   @Test
-  void theFirstDayOfAllComesBackFromASnapshot() {
+  void theEarliestSupportedDaySurvivesASnapshot() {
     define();
     engine.apply(batch().row("clicks", "oak", 1, WindowLevel.MIN_TIME_MILLIS).entry());
     engine = RangeEngine.restore(0, engine.snapshot(8_192));
@@ -76,7 +76,7 @@ class TimeZoneTest {
   }
 
   @Test
-  void windowsAndSpansHoldWhatTheirClockShowed() {
+  void windowsAndSpansFollowLocalTime() {
     define();
     Random random = new Random(7);
     long[] times = random.longs(20_000, START, START + LENGTH).sorted().toArray();
@@ -84,7 +84,7 @@ class TimeZoneTest {
     for (int i = 0; i < times.length; i++) {
       engine.apply(batch().row("clicks", "oak", 1, times[i]).entry());
       for (String pattern : new String[] {"uuuu-MM", "uuuu-MM-dd", "uuuu-MM-dd HH xxx"}) {
-        expected.merge(shown(times[i], pattern), 1L, Long::sum);
+        expected.merge(formatLocal(times[i], pattern), 1L, Long::sum);
       }
       if (i % 5_000 == 0) {
         engine = RangeEngine.restore(0, engine.snapshot(8_192));
@@ -94,17 +94,17 @@ class TimeZoneTest {
     for (long time = START; time < START + LENGTH; time = BUCKETS.end(WindowLevel.HOUR, time)) {
       long hour = BUCKETS.start(WindowLevel.HOUR, time);
       assertThat(count(BUCKETS.window(WindowLevel.HOUR, hour)))
-          .as(shown(time, "uuuu-MM-dd HH:mm xxx"))
-          .isEqualTo(expected.getOrDefault(shown(time, "uuuu-MM-dd HH xxx"), 0L));
+          .as(formatLocal(time, "uuuu-MM-dd HH:mm xxx"))
+          .isEqualTo(expected.getOrDefault(formatLocal(time, "uuuu-MM-dd HH xxx"), 0L));
       long day = BUCKETS.start(WindowLevel.DAY, time);
       assertThat(count(BUCKETS.window(WindowLevel.DAY, day)))
-          .isEqualTo(expected.getOrDefault(shown(time, "uuuu-MM-dd"), 0L));
+          .isEqualTo(expected.getOrDefault(formatLocal(time, "uuuu-MM-dd"), 0L));
     }
     long april = ZonedDateTime.of(LocalDate.of(2026, 4, 1).atStartOfDay(), ISLAND).toEpochSecond();
     assertThat(count(BUCKETS.window(WindowLevel.MONTH, april * 1_000)))
         .isEqualTo(expected.get("2026-04"));
 
-    // Hours are put together of days where that takes fewer, and taken off them.
+    // Spans of hours add or subtract from whole days where that reads fewer buckets.
     for (int i = 0; i < 200; i++) {
       long start = BUCKETS.start(WindowLevel.HOUR, START + random.nextLong(LENGTH));
       long end = BUCKETS.end(WindowLevel.HOUR, start + random.nextLong(LENGTH));

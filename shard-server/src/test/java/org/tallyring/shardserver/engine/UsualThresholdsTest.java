@@ -17,7 +17,7 @@ import org.tallyring.proto.v1.ThresholdRule;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.engine.event.EventQuery;
 
-/** When an hour is busier than is usual for the weekday. */
+/** Threshold rules that compare an hour with the same hour of earlier weeks. */
 class UsualThresholdsTest {
 
   private static final long HOUR = 3_600_000L;
@@ -46,7 +46,7 @@ class UsualThresholdsTest {
     engine.apply(batch().row("m", key, delta, timeMillis).entry());
   }
 
-  /** Four weeks of a key at noon, the oldest first, with another hour that is far busier. */
+  /** Records a key's noon counts for earlier weeks, oldest first, plus a much busier other hour. */
   private void weeks(String key, long... counts) {
     for (int i = 0; i < counts.length; i++) {
       long noon = NOON - (counts.length - i) * WEEK;
@@ -57,7 +57,7 @@ class UsualThresholdsTest {
     }
   }
 
-  private List<ThresholdExceeded> told() {
+  private List<ThresholdExceeded> fired() {
     engine = RangeEngine.restore(0, engine.snapshot(4096));
     return engine
         .events(
@@ -69,42 +69,43 @@ class UsualThresholdsTest {
   }
 
   @Test
-  void anHourIsHeldAgainstTheSameHourOfTheWeekday() {
+  void comparesAnHourWithTheSameHourOfEarlierWeeks() {
     define(50, 3);
     weeks("a", 100, 110, 90, 105);
-    // The median is 102.5, its root 10.1, and the median deviation smaller: 132.9 is still usual.
+    // The median is 102.5. Its square root, 10.1, exceeds the median deviation, so the bound is
+    // 132.9.
     hit("a", 132, NOON);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
     hit("a", 1, NOON + 1);
     hit("a", 100, NOON + 2);
 
-    assertThat(told()).hasSize(1);
-    assertThat(told().get(0).getCount()).isEqualTo(133);
-    assertThat(told().get(0).getUsualCount()).isEqualTo(103);
+    assertThat(fired()).hasSize(1);
+    assertThat(fired().get(0).getCount()).isEqualTo(133);
+    assertThat(fired().get(0).getUsualCount()).isEqualTo(103);
   }
 
   @Test
-  void smallNumbersAndKeysWithoutAPastAreNoNews() {
+  void doesNotFireForSmallCountsOrKeysWithoutHistory() {
     define(50, 3);
     weeks("small", 1, 1, 2, 1);
     hit("small", 49, NOON);
     hit("new", 900, NOON);
     weeks("once", 0, 0, 0, 3);
     hit("once", 900, NOON);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
 
     hit("small", 1, NOON);
-    assertThat(told()).extracting(ThresholdExceeded::getCount).containsExactly(50L);
+    assertThat(fired()).extracting(ThresholdExceeded::getCount).containsExactly(50L);
   }
 
   @Test
-  void weeksThatDifferMuchAllowMuch() {
+  void aVolatileBaselineRaisesTheThreshold() {
     define(50, 2);
     weeks("a", 300, 100, 300, 100);
     // The median is 200, and the deviation 100 times 1.4826.
     hit("a", 496, NOON);
-    assertThat(told()).isEmpty();
+    assertThat(fired()).isEmpty();
     hit("a", 1, NOON);
-    assertThat(told()).hasSize(1);
+    assertThat(fired()).hasSize(1);
   }
 }

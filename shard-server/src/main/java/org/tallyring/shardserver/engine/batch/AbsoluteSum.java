@@ -1,20 +1,20 @@
 package org.tallyring.shardserver.engine.batch;
 
 /**
- * Sums of absolute values that stop at the largest number. No count of a range can be farther from
- * zero than the sum over all its deltas, so one number per range shows that nothing can overflow.
+ * Saturating sums of absolute values. No count can be farther from zero than the sum of its range's
+ * absolute deltas, so one number per range can rule out overflow.
  */
 public final class AbsoluteSum {
 
   private AbsoluteSum() {}
 
-  /** The sum of two such sums. */
+  /** Adds two non-negative sums, saturating at {@link Long#MAX_VALUE}. */
   public static long add(long sum, long other) {
     long total = sum + other;
     return total < 0 ? Long.MAX_VALUE : total;
   }
 
-  /** The absolute value of a delta; the largest number for the one that has none. */
+  /** The absolute value of a delta; {@link Long#MAX_VALUE} for {@link Long#MIN_VALUE}. */
   public static long of(long delta) {
     return delta == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(delta);
   }

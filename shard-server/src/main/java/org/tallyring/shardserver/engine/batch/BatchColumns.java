@@ -17,29 +17,28 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.SourcePart;
 
 /**
- * A {@link RecordBatch} in columns that are used again for the next batch: what its generated class
- * would say, without lists that grow for each column of each batch. Until {@link BatchValidator}
- * has found nothing wrong with it, any number and any length may be anything.
+ * Decodes a {@link RecordBatch} into reusable arrays, avoiding the lists that the generated class
+ * allocates per column and batch. Values and lengths are untrusted until {@link BatchValidator} has
+ * accepted the batch.
  *
- * <p>It reads fields as every parser of protobuf does: in any order, columns in one piece or in
- * many, the last of several values of a field, and fields not known here not at all.
+ * <p>Follows protobuf's parsing rules: fields come in any order, a repeated field may be split, the
+ * last value of a singular field wins, and unknown fields are skipped.
  *
- * <p>Some 70 KiB at most are kept for the next batch, and twice that with labels. Not thread-safe.
+ * <p>Retains at most about 70 KiB between batches, or twice that with labels. Not thread-safe.
  */
 public final class BatchColumns {
 
-  /** The most increments of one row. */
+  /** The maximum number of increments in one row. */
   static final int MAX_REPEATS = 1_000_000;
 
-  /** How long columns are at first. */
-  static final int FIRST_ROWS = 64;
+  static final int INITIAL_ROWS = 64;
 
-  /** How long columns stay; more than the rows of usual batches. */
-  static final int MOST_KEPT_ROWS = 1024;
+  /** The column capacity retained between batches. Typical batches are smaller. */
+  static final int MAX_RETAINED_ROWS = 1024;
 
-  private static final int MOST_KEPT_BYTES = 32 << 10;
+  private static final int MAX_RETAINED_BYTES = 32 << 10;
 
-  private static final int NUMBER = WireFormat.WIRETYPE_VARINT;
+  private static final int VARINT = WireFormat.WIRETYPE_VARINT;
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
   final IntColumn keyLengths = new IntColumn();
@@ -50,9 +49,8 @@ public final class BatchColumns {
   final IntColumn userLengths = new IntColumn();
 
   /**
-   * How many increments each row stands for. Of a popular key a producer has many increments alike
-   * in a batch. It sends them as one row, which is added to the counts once, and still is so many
-   * hits to whoever counts those.
+   * The number of increments in each row. A producer combines identical increments of a hot key
+   * into one row, which updates the counts once but still counts as that many hits.
    */
   public final IntColumn repeats = new IntColumn();
 
@@ -60,28 +58,28 @@ public final class BatchColumns {
   final Slice users = new Slice();
   final Slice eventIds = new Slice();
 
-  /** The whole message; what the slices are slices of. */
+  /** The serialized message, which the slices point into. */
   public byte[] bytes = {};
 
   final IntColumn sourceIndexes = new IntColumn();
   final LongColumn positionOffsets = new LongColumn();
 
-  /** For each row which of the {@link #labelSets} it has, from 1; 0 for none. */
+  /** For each row, a 1-based index into {@link #labelSets}, or 0 for no labels. */
   final IntColumn labelSetIndexes = new IntColumn();
 
-  /** For each row without a key of its own the row that has it; see {@link #keyRow}. */
+  /** For each row without its own key, the row whose key it shares; see {@link #keyRow}. */
   final IntColumn keyRows = new IntColumn();
 
-  /** Where the rows' own keys begin; empty until somebody asks. */
+  /** The offset of each row's own key. Computed on first use. */
   private final IntColumn keyStarts = new IntColumn();
 
-  /** Which row has the key of each; empty if every row has its own. */
+  /** For each row, the row that holds its key. Empty if no keys are shared. */
   private final IntColumn keyOwners = new IntColumn();
 
   private final List<String> metrics = new ArrayList<>();
   private final List<SourcePart> sourceParts = new ArrayList<>();
 
-  /** The numbers of the batch's sets of labels, see {@link ReceivedLabels}. */
+  /** The {@link ReceivedLabels} numbers of the batch's label sets. */
   private final IntColumn labelSets = new IntColumn();
 
   /** Null until some batch has labels. */
@@ -96,17 +94,15 @@ public final class BatchColumns {
   private boolean hasBaseTime;
   private long baseTimeMillis;
 
-  /** Where in the message the bytes of a field are. */
+  /** The location of a field's bytes in the message. */
   static final class Slice {
     private int start;
     private int size;
 
-    /** The place of the first byte. */
     int start() {
       return start;
     }
 
-    /** How many there are. */
     int size() {
       return size;
     }
@@ -124,10 +120,10 @@ public final class BatchColumns {
   }
 
   /**
-   * Takes another batch.
+   * Replaces the contents with a decoded batch.
    *
-   * @param batch a {@link RecordBatch}
-   * @throws InvalidProtocolBufferException if it is none; what is here then has no meaning
+   * @param batch a serialized {@link RecordBatch}
+   * @throws InvalidProtocolBufferException if it is malformed; the contents are then undefined
    */
   public void read(ByteString batch) throws InvalidProtocolBufferException {
     clear();
@@ -140,8 +136,8 @@ public final class BatchColumns {
       for (int tag = input.readTag(); tag != 0; tag = input.readTag()) {
         read(input, tag);
       }
-      if (!compactLabels.isEmpty() && compactLabels.isRight()) {
-        compactLabels.addTo(labelSets, receivedLabelsForAdding(), bytes);
+      if (!compactLabels.isEmpty() && compactLabels.isValid()) {
+        compactLabels.addTo(labelSets, getOrCreateReceivedLabels(), bytes);
       }
     } catch (InvalidProtocolBufferException malformed) {
       throw malformed;
@@ -153,18 +149,18 @@ public final class BatchColumns {
     }
   }
 
-  /** Finds out which rows have the keys of others, as far as the message can be believed. */
+  /** Resolves shared keys. A row with an invalid reference keeps its own empty key. */
   private void findKeyOwners() {
     int rows = keyLengths.size();
     int[] lengths = keyLengths.values();
     int[] shared = keyRows.values();
-    int[] owners = keyOwners.ofSize(rows);
+    int[] owners = keyOwners.resize(rows);
     int next = 0;
     for (int row = 0; row < rows; row++) {
       boolean isShared = lengths[row] == 0 && next < keyRows.size();
       int owner = isShared ? shared[next++] : row;
-      boolean isRight = owner >= 0 && owner < row && lengths[owner] > 0;
-      owners[row] = isRight ? owner : row;
+      boolean isValid = owner >= 0 && owner < row && lengths[owner] > 0;
+      owners[row] = isValid ? owner : row;
     }
   }
 
@@ -198,7 +194,7 @@ public final class BatchColumns {
     keys.clear();
     users.clear();
     eventIds.clear();
-    if (bytes.length > MOST_KEPT_BYTES) {
+    if (bytes.length > MAX_RETAINED_BYTES) {
       bytes = new byte[0];
     }
   }
@@ -207,62 +203,62 @@ public final class BatchColumns {
     switch (tag) {
       case RecordBatch.NAMESPACE_FIELD_NUMBER << 3 | BYTES ->
           namespace = input.readStringRequireUtf8();
-      case RecordBatch.RANGE_ID_FIELD_NUMBER << 3 | NUMBER -> rangeId = input.readUInt32();
-      case RecordBatch.SEQUENCE_FIELD_NUMBER << 3 | NUMBER -> sequence = input.readUInt64();
+      case RecordBatch.RANGE_ID_FIELD_NUMBER << 3 | VARINT -> rangeId = input.readUInt32();
+      case RecordBatch.SEQUENCE_FIELD_NUMBER << 3 | VARINT -> sequence = input.readUInt64();
       case RecordBatch.METRICS_FIELD_NUMBER << 3 | BYTES ->
           metrics.add(input.readStringRequireUtf8());
       case RecordBatch.KEYS_FIELD_NUMBER << 3 | BYTES -> keys.read(input);
       case RecordBatch.KEY_LENGTHS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.KEY_LENGTHS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.KEY_LENGTHS_FIELD_NUMBER << 3 | VARINT ->
           keyLengths.read(input, tag, bytes);
       case RecordBatch.METRIC_INDEXES_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.METRIC_INDEXES_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.METRIC_INDEXES_FIELD_NUMBER << 3 | VARINT ->
           metricIndexes.read(input, tag, bytes);
       case RecordBatch.DELTAS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.DELTAS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.DELTAS_FIELD_NUMBER << 3 | VARINT ->
           deltas.read(input, tag);
-      case RecordBatch.BASE_TIME_MILLIS_FIELD_NUMBER << 3 | NUMBER -> {
+      case RecordBatch.BASE_TIME_MILLIS_FIELD_NUMBER << 3 | VARINT -> {
         baseTimeMillis = input.readInt64();
         hasBaseTime = true;
       }
       case RecordBatch.TIME_OFFSETS_MILLIS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.TIME_OFFSETS_MILLIS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.TIME_OFFSETS_MILLIS_FIELD_NUMBER << 3 | VARINT ->
           timeOffsetsMillis.read(input, tag);
       case RecordBatch.EVENT_IDS_FIELD_NUMBER << 3 | BYTES -> eventIds.read(input);
       case RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | VARINT ->
           eventIdLengths.read(input, tag, bytes);
       case RecordBatch.USERS_FIELD_NUMBER << 3 | BYTES -> users.read(input);
       case RecordBatch.USER_LENGTHS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.USER_LENGTHS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.USER_LENGTHS_FIELD_NUMBER << 3 | VARINT ->
           userLengths.read(input, tag, bytes);
       case RecordBatch.REPEATS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.REPEATS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.REPEATS_FIELD_NUMBER << 3 | VARINT ->
           repeats.read(input, tag, bytes);
       case RecordBatch.SOURCE_PARTS_FIELD_NUMBER << 3 | BYTES ->
           sourceParts.add(
               input.readMessage(SourcePart.parser(), ExtensionRegistryLite.getEmptyRegistry()));
       case RecordBatch.SOURCE_INDEXES_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.SOURCE_INDEXES_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.SOURCE_INDEXES_FIELD_NUMBER << 3 | VARINT ->
           sourceIndexes.read(input, tag, bytes);
       case RecordBatch.POSITION_OFFSETS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.POSITION_OFFSETS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.POSITION_OFFSETS_FIELD_NUMBER << 3 | VARINT ->
           positionOffsets.read(input, tag);
       case RecordBatch.LABEL_SETS_FIELD_NUMBER << 3 | BYTES -> readLabelSet(input);
       case RecordBatch.LABEL_SET_INDEXES_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.LABEL_SET_INDEXES_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.LABEL_SET_INDEXES_FIELD_NUMBER << 3 | VARINT ->
           labelSetIndexes.read(input, tag, bytes);
       case RecordBatch.KEY_ROWS_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.KEY_ROWS_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.KEY_ROWS_FIELD_NUMBER << 3 | VARINT ->
           keyRows.read(input, tag, bytes);
       case RecordBatch.LABEL_NAMES_FIELD_NUMBER << 3 | BYTES -> compactLabels.readName(input);
       case RecordBatch.LABEL_VALUES_FIELD_NUMBER << 3 | BYTES -> compactLabels.readValue(input);
       case RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER << 3 | BYTES,
-          RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER << 3 | NUMBER ->
+          RecordBatch.LABEL_SET_VALUES_FIELD_NUMBER << 3 | VARINT ->
           compactLabels.readSetValues(input, tag, bytes);
       case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
           requestFingerprint = input.readFixed64();
-      default -> pass(input, tag);
+      default -> skipField(input, tag);
     }
   }
 
@@ -270,10 +266,10 @@ public final class BatchColumns {
     int size = input.readRawVarint32();
     int start = input.getTotalBytesRead();
     input.skipRawBytes(size);
-    labelSets.add(receivedLabelsForAdding().numberOf(bytes, start, size));
+    labelSets.add(getOrCreateReceivedLabels().numberOf(bytes, start, size));
   }
 
-  private ReceivedLabels receivedLabelsForAdding() {
+  private ReceivedLabels getOrCreateReceivedLabels() {
     ReceivedLabels received = receivedLabels;
     if (received == null) {
       received = new ReceivedLabels();
@@ -283,13 +279,13 @@ public final class BatchColumns {
   }
 
   /**
-   * Passes over a field that is not wanted. What generated classes take must be taken here, and
-   * they read a field that they do not know: a number of ten bytes that has no end is good enough
-   * for {@code readInt64} sometimes, and never for {@code skipField}.
+   * Skips a field, accepting whatever the generated parser accepts. That parser reads unknown
+   * varints with {@code readInt64}, which sometimes accepts an unterminated 10-byte varint. {@code
+   * CodedInputStream.skipField} never does.
    */
-  static void pass(CodedInputStream input, int tag) throws IOException {
+  static void skipField(CodedInputStream input, int tag) throws IOException {
     switch (WireFormat.getTagWireType(tag)) {
-      case NUMBER -> input.readInt64();
+      case VARINT -> input.readInt64();
       case BYTES -> input.skipField(tag);
       default -> {
         if (!UnknownFieldSet.newBuilder().mergeFieldFrom(tag, input)) {
@@ -299,32 +295,30 @@ public final class BatchColumns {
     }
   }
 
-  /** How many rows there are. */
   public int rows() {
     return keyLengths.size();
   }
 
-  /** The row that has a row's key: an earlier one, or the row itself. */
+  /** The row that holds this row's key: an earlier row, or the row itself. */
   int keyRow(int row) {
     return keyOwners.get(row, row);
   }
 
-  /** Where in {@link #bytes} the key of a row begins. */
+  /** The offset of a row's key in {@link #bytes}. */
   public int keyStart(int row) {
     if (keyStarts.isEmpty()) {
-      keyStarts.sumUp(keyLengths, keys.start());
+      keyStarts.setToPrefixSums(keyLengths, keys.start());
     }
     return keyStarts.get(keyRow(row));
   }
 
-  /** How long the key of a row is. */
   public int keyLength(int row) {
     return keyLengths.get(keyRow(row));
   }
 
-  /** Whether there is anything wrong with sets of labels that name each value once. */
-  boolean hasRightLabelSets() {
-    return compactLabels.isRight();
+  /** Whether the compact label sets, if any, are well-formed. */
+  boolean hasValidLabelSets() {
+    return compactLabels.isValid();
   }
 
   public String namespace() {
@@ -352,17 +346,16 @@ public final class BatchColumns {
     return metrics.get(index);
   }
 
-  /** The index of a row's metric. */
   public int metricIndex(int row) {
     return metricIndexes.get(row, 0);
   }
 
-  /** What one increment of a row adds. */
+  /** The delta of each increment in a row. */
   long delta(int row) {
     return deltas.get(row, 1);
   }
 
-  /** What a row adds to a count: its delta, as often as it occurs. */
+  /** A row's delta multiplied by its repeats. */
   public long amount(int row) {
     return delta(row) * repeats.get(row, 1);
   }
@@ -377,33 +370,33 @@ public final class BatchColumns {
     return userLengths.get(row, 0);
   }
 
-  /** The parts of sources that the rows were read from; none if they have no positions. */
+  /** The source parts that the rows were read from; empty if they have no positions. */
   public List<SourcePart> sourceParts() {
     return sourceParts;
   }
 
-  /** The index of the part that a row was read from. */
+  /** A row's index into {@link #sourceParts}. */
   int sourceIndex(int row) {
     return sourceIndexes.get(row, 0);
   }
 
-  /** The place of a row's labels among the sets of the batch, from 1; 0 if it has none. */
+  /** The 1-based index of a row's label set in the batch, or 0 if it has no labels. */
   int labelSet(int row) {
     return labelSetIndexes.get(row, 0);
   }
 
-  /** How many different sets of labels there are. */
+  /** The number of label sets in the batch. */
   int labelSets() {
     return labelSets.size();
   }
 
   /** The number of a row's labels in {@link #receivedLabels}. */
   public int labels(int row) {
-    int place = labelSet(row);
-    return place == 0 ? ReceivedLabels.NONE : labelSets.get(place - 1);
+    int index = labelSet(row);
+    return index == 0 ? ReceivedLabels.NONE : labelSets.get(index - 1);
   }
 
-  /** The values of a row's labels by their names. */
+  /** A row's label values by label name. */
   Map<String, String> labelValues(int row) {
     int number = labels(row);
     return number == ReceivedLabels.NONE || receivedLabels == null
@@ -411,22 +404,22 @@ public final class BatchColumns {
         : receivedLabels.values(number);
   }
 
-  /** The labels of this batch and of some before; null if none had any. */
+  /** The label sets of this and recent batches; null if none had labels. */
   public @Nullable ReceivedLabels receivedLabels() {
     return receivedLabels;
   }
 
-  /** Whether event times are the batch's own, and not the time at which it is accepted. */
+  /** Whether the batch carries event times. Otherwise the acceptance time is the base time. */
   boolean hasBaseTime() {
     return hasBaseTime;
   }
 
-  /** What time offsets count from in a batch that was accepted at a time. */
+  /** The origin of the time offsets: the batch's base time, or else the acceptance time. */
   long baseTimeMillis(long acceptedAtMillis) {
     return hasBaseTime ? baseTimeMillis : acceptedAtMillis;
   }
 
-  /** What time offsets count from. */
+  /** The origin of the time offsets: the batch's base time, or else the acceptance time. */
   public long baseTimeMillis(AcceptedBatch accepted) {
     return baseTimeMillis(accepted.getAcceptedAtMillis());
   }
@@ -436,7 +429,7 @@ public final class BatchColumns {
     return timeOffsetsMillis.get(row, 0);
   }
 
-  /** The highest event time of a batch that was accepted at a time. */
+  /** The highest event time in the batch. */
   public long highestTimeMillis(AcceptedBatch accepted) {
     if (timeOffsetsMillis.isEmpty()) {
       return baseTimeMillis(accepted);
@@ -448,14 +441,12 @@ public final class BatchColumns {
     return baseTimeMillis(accepted) + highest;
   }
 
-  /** How many increments the rows of a valid batch stand for. */
+  /** The number of increments in a valid batch, including repeats. */
   public long increments() {
     return repeats.isEmpty() ? rows() : repeats.sum();
   }
 
-  /**
-   * The sum of the absolute values of what the rows of a valid batch add, or the largest number.
-   */
+  /** The saturated sum of the absolute amounts of a valid batch. */
   public long absoluteSum() {
     if (deltas.isEmpty()) {
       return increments();
@@ -468,20 +459,19 @@ public final class BatchColumns {
   }
 
   /**
-   * The keys of some rows; of a batch that passed {@link BatchValidator}.
+   * Copies the keys of the given rows of a valid batch.
    *
-   * @param rows rising
+   * @param rows in ascending order
    */
   public List<ByteString> keys(int[] rows) {
     return Arrays.stream(rows).mapToObj(this::key).toList();
   }
 
-  /** A copy of the key of a row. */
+  /** Copies the key of a row. */
   public ByteString key(int row) {
     return copy(keyStart(row), keyLength(row));
   }
 
-  /** A copy of some bytes of the message. */
   ByteString copy(int start, int size) {
     return ByteString.copyFrom(bytes, start, size);
   }

@@ -26,56 +26,54 @@ import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Everything that a batch must fulfil before it may enter the journal, except sessions ({@link
- * #validateSession}) and overflow ({@link RangeEngine#overflowingRows}). A batch without violations
- * can be applied by every later version; {@link RangeEngine#apply} checks nothing again.
+ * Validates a batch before it enters the journal. Sessions ({@link #validateSession}) and overflow
+ * ({@link RangeEngine#overflowingRows}) are checked separately. Every later version must be able to
+ * apply a valid batch, because {@link RangeEngine#apply} does not validate again.
  *
- * <p>Numbers on the wire are hostile: lengths and indexes are unsigned there and negative here, and
- * any sum may overflow. Reusable, not thread-safe.
+ * <p>Input is untrusted: unsigned lengths and indexes can be negative in Java, and any sum may
+ * overflow. Reusable, not thread-safe.
  */
 public final class BatchValidator {
 
-  /** The most rows a batch can have. */
   public static final int MAX_ROWS = 100_000;
 
-  /** The length of a session's id in bytes. */
   public static final int SESSION_ID_BYTES = 16;
 
   /**
-   * How far ahead of the shard's clock an event may be: a bad clock must not push the watermark.
+   * Limits event times ahead of the shard's clock, so that clock skew cannot push the watermark
+   * far.
    */
   public static final long MAX_AHEAD_MILLIS = 5 * 60_000;
 
   private final RangeTable table;
 
   /**
-   * The definition that {@link #hash} and {@link #strategies} are of: mostly the next one's too.
+   * The definition behind {@link #hash} and {@link #strategies}. Consecutive batches usually share
+   * it.
    */
-  private NamespaceDefinition known = NamespaceDefinition.getDefaultInstance();
+  private NamespaceDefinition cachedDefinition = NamespaceDefinition.getDefaultInstance();
 
   private KeyHash hash = new KeyHash("");
   private Map<String, Strategy> strategies = Map.of();
 
-  /** By metric the names of its labels; only of those that have any. */
+  /** Label names by metric, for metrics that have labels. */
   private Map<String, List<String>> labels = Map.of();
 
-  /** By metric the numbers of {@link #checkedLabels} in which nothing was wrong. */
-  private final Map<String, BitSet> rightLabels = new HashMap<>();
+  /** By metric, the label set numbers in {@link #checkedLabels} that have passed validation. */
+  private final Map<String, BitSet> validLabels = new HashMap<>();
 
   private @Nullable ReceivedLabels checkedLabels;
 
-  /** A validator for a cluster with these ranges. */
   public BatchValidator(RangeTable table) {
     this.table = table;
   }
 
   /**
-   * What is wrong with a batch; null if nothing is.
+   * Returns the batch's violation, or null if it is valid.
    *
-   * @param batch a {@link org.tallyring.proto.v1.RecordBatch}, or anything
-   * @param columns take what is in it
-   * @param namespace the definition of the batch's namespace
-   * @param nowMillis the shard's clock, which must also become the time of acceptance
+   * @param batch untrusted bytes of a {@link org.tallyring.proto.v1.RecordBatch}
+   * @param columns receives the decoded batch
+   * @param nowMillis the shard's clock, which must also become the acceptance time
    */
   public @Nullable BatchViolation validate(
       ByteString batch, BatchColumns columns, NamespaceDefinition namespace, long nowMillis) {
@@ -93,9 +91,9 @@ public final class BatchValidator {
   }
 
   /**
-   * What is wrong with a session's id and the sequence of its batch; null if nothing is. An empty
-   * id is no session and leaves the sequence without meaning. Sequences from 2^63 on are refused,
-   * so that sequences can be compared as signed numbers.
+   * Returns the violation of a session id and sequence, or null if they are valid. An empty id
+   * means no session, and the sequence is ignored. Sequences of 2^63 or more are rejected, so that
+   * signed comparison works.
    */
   public static @Nullable BatchViolation validateSession(ByteString sessionId, long sequence) {
     if (sessionId.isEmpty()) {
@@ -178,7 +176,7 @@ public final class BatchValidator {
         : badBatch(column, elements + " elements", "none, or one for each of " + rows + " rows");
   }
 
-  /** Lengths and indexes that would make a reader of the batch run out of bounds. */
+  /** Checks the lengths and indexes that could cause an out-of-bounds read. */
   private static @Nullable BatchViolation elementViolation(BatchColumns columns) {
     BatchViolation bytes = bytesViolation("keys", columns.keys, "key_lengths", columns.keyLengths);
     if (bytes == null) {
@@ -198,7 +196,7 @@ public final class BatchValidator {
           columns.keyRows.size() + " elements",
           "one for each of " + withoutKey + " rows whose key has length 0");
     }
-    if (!columns.hasRightLabelSets()) {
+    if (!columns.hasValidLabelSets()) {
       return badBatch(
           "label_set_values",
           "inconsistent with label_values",
@@ -227,9 +225,9 @@ public final class BatchValidator {
     boolean hasPositions = PositionColumn.isIn(columns);
     for (int row = 0; row < columns.repeats.size(); row++) {
       int repeats = columns.repeats.get(row);
-      boolean alone = hasPositions || columns.eventIdLength(row) > 0;
-      int most = alone ? 1 : BatchColumns.MAX_REPEATS;
-      if (repeats < 1 || repeats > most) {
+      boolean singleIncrement = hasPositions || columns.eventIdLength(row) > 0;
+      int maxRepeats = singleIncrement ? 1 : BatchColumns.MAX_REPEATS;
+      if (repeats < 1 || repeats > maxRepeats) {
         return badBatch(
             "repeats[" + row + "]",
             Integer.toUnsignedString(repeats),
@@ -239,7 +237,7 @@ public final class BatchValidator {
     return hasPositions ? positionViolation(columns) : null;
   }
 
-  /** Positions that do not rise would be taken for those of rows that counted before. */
+  /** Positions must increase within a part, or their rows would be mistaken for duplicates. */
   private static @Nullable BatchViolation positionViolation(BatchColumns columns) {
     List<SourcePart> parts = columns.sourceParts();
     for (int i = 0; i < parts.size(); i++) {
@@ -294,21 +292,21 @@ public final class BatchValidator {
 
   private List<RowViolation> rowViolations(
       BatchColumns columns, NamespaceDefinition namespace, long nowMillis) {
-    remember(namespace);
-    @Nullable Strategy[] ofMetrics = strategies(columns);
-    BitSet[] right = rightLabels(columns);
+    cacheDefinition(namespace);
+    @Nullable Strategy[] metricStrategies = strategies(columns);
+    BitSet[] valid = validLabels(columns);
     List<RowViolation> violations = new ArrayList<>();
     int start = columns.keys.start();
     int userStart = columns.users.start();
     for (int row = 0; row < columns.rows(); row++) {
       int userLength = columns.userLength(row);
       int index = columns.metricIndex(row);
-      Strategy strategy = ofMetrics[index];
+      Strategy strategy = metricStrategies[index];
       RowViolation violation =
           strategy == null
               ? unknownMetric(row, columns.metric(index))
               : keyViolation(columns, start, row, violations);
-      // Without deltas each is 1, which every strategy takes.
+      // The default delta is 1, which every strategy accepts.
       if (violation == null && strategy != null && !columns.deltas.isEmpty()) {
         violation = deltaViolation(columns, row, strategy);
       }
@@ -321,8 +319,8 @@ public final class BatchValidator {
       if (violation == null) {
         violation = eventIdViolation(columns, row);
       }
-      if (violation == null && right.length > 0 && !right[index].get(columns.labels(row))) {
-        violation = labelViolation(columns, row, right[index]);
+      if (violation == null && valid.length > 0 && !valid[index].get(columns.labels(row))) {
+        violation = labelViolation(columns, row, valid[index]);
       }
       if (violation != null) {
         violations.add(violation);
@@ -333,15 +331,15 @@ public final class BatchValidator {
     return violations;
   }
 
-  private void remember(NamespaceDefinition namespace) {
-    if (known.equals(namespace)) {
+  private void cacheDefinition(NamespaceDefinition namespace) {
+    if (cachedDefinition.equals(namespace)) {
       return;
     }
-    known = namespace;
+    cachedDefinition = namespace;
     hash = new KeyHash(namespace.getName());
     strategies = new HashMap<>();
     labels = new HashMap<>();
-    rightLabels.clear();
+    validLabels.clear();
     for (MetricDefinition metric : namespace.getMetricsList()) {
       strategies.put(metric.getName(), Strategy.of(metric));
       if (metric.getLabelsCount() > 0) {
@@ -350,7 +348,7 @@ public final class BatchValidator {
     }
   }
 
-  /** The strategies of the batch's metrics; null for one that the namespace does not have. */
+  /** The strategy of each of the batch's metrics, or null for an unknown metric. */
   private @Nullable Strategy[] strategies(BatchColumns columns) {
     @Nullable Strategy[] found = new Strategy[columns.metricCount()];
     for (int i = 0; i < found.length; i++) {
@@ -359,24 +357,26 @@ public final class BatchValidator {
     return found;
   }
 
-  /** For each of the batch's metrics which labels need no look; empty if no row has labels. */
-  private BitSet[] rightLabels(BatchColumns columns) {
+  /**
+   * For each of the batch's metrics, the label sets known to be valid. Empty if no row has labels.
+   */
+  private BitSet[] validLabels(BatchColumns columns) {
     if (columns.labelSets() == 0) {
       return new BitSet[0];
     }
     if (checkedLabels != columns.receivedLabels()) {
       checkedLabels = columns.receivedLabels();
-      rightLabels.clear();
+      validLabels.clear();
     }
-    BitSet[] right = new BitSet[columns.metricCount()];
-    for (int i = 0; i < right.length; i++) {
+    BitSet[] valid = new BitSet[columns.metricCount()];
+    for (int i = 0; i < valid.length; i++) {
       String metric = columns.metric(i);
-      right[i] =
+      valid[i] =
           labels.containsKey(metric)
-              ? rightLabels.computeIfAbsent(metric, none -> new BitSet())
+              ? validLabels.computeIfAbsent(metric, none -> new BitSet())
               : new BitSet();
     }
-    return right;
+    return valid;
   }
 
   private static RowViolation unknownMetric(int row, String metric) {
@@ -388,15 +388,16 @@ public final class BatchValidator {
   }
 
   /**
-   * What is wrong with a row's key.
+   * Validates a row's key.
    *
-   * @param ownStart where its own key is, if it has one
-   * @param before of the rows before it: while there is none, the keys that they have are right
+   * @param ownStart the offset of the row's own key, if it has one
+   * @param earlier the violations of earlier rows. If there are none, a shared key is already
+   *     validated
    */
   private @Nullable RowViolation keyViolation(
-      BatchColumns columns, int ownStart, int row, List<RowViolation> before) {
+      BatchColumns columns, int ownStart, int row, List<RowViolation> earlier) {
     boolean isShared = columns.keyRow(row) != row;
-    if (isShared && before.isEmpty()) {
+    if (isShared && earlier.isEmpty()) {
       return null;
     }
     int start = isShared ? columns.keyStart(row) : ownStart;
@@ -427,7 +428,7 @@ public final class BatchValidator {
               + delta
               + " (expected: positive; this metric's strategy does not support decrements)");
     }
-    // The least number is refused because its absolute value is none.
+    // Long.MIN_VALUE has no absolute value.
     boolean fits =
         delta != Long.MIN_VALUE && Math.abs(delta) <= Long.MAX_VALUE / columns.repeats.get(row, 1);
     return delta != 0 && fits
@@ -493,29 +494,29 @@ public final class BatchValidator {
   }
 
   /**
-   * What is wrong with a row's labels.
+   * Validates a row's labels.
    *
-   * @param right takes their number if nothing is
+   * @param valid receives the number of the label set if it is valid
    */
-  private @Nullable RowViolation labelViolation(BatchColumns columns, int row, BitSet right) {
-    List<String> ofMetric =
+  private @Nullable RowViolation labelViolation(BatchColumns columns, int row, BitSet valid) {
+    List<String> allowedNames =
         labels.getOrDefault(columns.metric(columns.metricIndex(row)), List.of());
     for (Map.Entry<String, String> label : columns.labelValues(row).entrySet()) {
       String field = "labels." + label.getKey();
       String bad =
-          ofMetric.contains(label.getKey())
+          allowedNames.contains(label.getKey())
               ? LabelRules.violation(field, label.getValue())
               : field
                   + ": unknown label (expected: "
-                  + (ofMetric.isEmpty()
+                  + (allowedNames.isEmpty()
                       ? "no labels, because the metric has none"
-                      : String.join(", ", ofMetric))
+                      : String.join(", ", allowedNames))
                   + ")";
       if (bad != null) {
         return violation(row, ErrorReason.ERROR_REASON_BAD_LABEL, field, bad);
       }
     }
-    right.set(columns.labels(row));
+    valid.set(columns.labels(row));
     return null;
   }
 

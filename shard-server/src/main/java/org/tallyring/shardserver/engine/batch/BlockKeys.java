@@ -4,21 +4,19 @@ import com.google.protobuf.ByteString;
 import java.util.Arrays;
 
 /**
- * The keys of a {@link RowBlock}, where they are in the message: one for each row, or each once if
- * the batch names it once. Then the slot of a key is looked up once for all its rows, and what they
- * add is added once.
+ * The locations of a {@link RowBlock}'s keys in the message. Rows that share a key in the batch
+ * share an entry, so that its slot is looked up once and their deltas are added in one update.
  */
 public final class BlockKeys {
 
   private static final int CAPACITY = RowBlock.CAPACITY;
 
-  /** The message. */
+  /** The serialized batch. */
   public byte[] bytes = {};
 
-  /** How many keys there are. */
   int size;
 
-  /** Where each begins, and how long it is. */
+  /** The offset of each key in {@link #bytes}. */
   final int[] starts = new int[CAPACITY];
 
   final int[] lengths = new int[CAPACITY];
@@ -26,19 +24,22 @@ public final class BlockKeys {
   /** Set by {@link RowBlock#resolve}. */
   final int[] slots = new int[CAPACITY];
 
-  /** Whether rows share keys; what only these need has no room before. */
+  /** Whether rows share keys. The arrays below are allocated only when they do. */
   private boolean areShared;
 
-  /** For each row the place of its key here. */
-  private int[] places = {};
+  /** For each row, the index of its key. */
+  private int[] keyIndexes = {};
 
-  /** For each row of the batch with a key of its own, the first row of the latest block with it. */
+  /**
+   * For each batch row that holds a key, the first row that uses the key in the latest block with
+   * it.
+   */
   private int[] firstRows = {};
 
-  /** What the rows of each key add. */
+  /** The sum of the deltas of each key. */
   private long[] sums = {};
 
-  /** Takes the keys of consecutive rows of a batch, in the order of their first rows. */
+  /** Loads the keys of consecutive rows, in order of first use. */
   void load(BatchColumns columns, int firstRow, int rows) {
     bytes = columns.bytes;
     areShared = !columns.keyRows.isEmpty();
@@ -57,16 +58,16 @@ public final class BlockKeys {
   }
 
   private void loadShared(BatchColumns columns, int firstRow, int rows) {
-    makeRoom(firstRow, rows);
+    ensureCapacity(firstRow, rows);
     size = 0;
     for (int i = 0; i < rows; i++) {
       int row = firstRow + i;
       int owner = columns.keyRow(row);
       if (owner != row && firstRows[owner] >= firstRow) {
-        places[i] = places[firstRows[owner] - firstRow];
+        keyIndexes[i] = keyIndexes[firstRows[owner] - firstRow];
       } else {
         firstRows[owner] = row;
-        places[i] = size;
+        keyIndexes[i] = size;
         starts[size] = columns.keyStart(owner);
         lengths[size] = columns.keyLengths.get(owner);
         size++;
@@ -74,12 +75,12 @@ public final class BlockKeys {
     }
   }
 
-  private void makeRoom(int firstRow, int rows) {
-    if (places.length == 0) {
-      places = new int[CAPACITY];
+  private void ensureCapacity(int firstRow, int rows) {
+    if (keyIndexes.length == 0) {
+      keyIndexes = new int[CAPACITY];
       sums = new long[CAPACITY];
     }
-    if (firstRow == 0 && firstRows.length > BatchColumns.MOST_KEPT_ROWS) {
+    if (firstRow == 0 && firstRows.length > BatchColumns.MAX_RETAINED_ROWS) {
       firstRows = new int[0];
     }
     if (firstRows.length < firstRow + rows) {
@@ -87,51 +88,48 @@ public final class BlockKeys {
     }
   }
 
-  private int place(int row) {
-    return areShared ? places[row] : row;
+  private int keyIndex(int row) {
+    return areShared ? keyIndexes[row] : row;
   }
 
-  /** Where the key of a row begins. */
+  /** The offset of a row's key in {@link #bytes}. */
   public int start(int row) {
-    return starts[place(row)];
+    return starts[keyIndex(row)];
   }
 
-  /** How long it is. */
   public int length(int row) {
-    return lengths[place(row)];
+    return lengths[keyIndex(row)];
   }
 
-  /** A copy of it. */
   ByteString copy(int row) {
     return ByteString.copyFrom(bytes, start(row), length(row));
   }
 
-  /** Gives rows the slots of their keys. */
-  void giveSlots(int[] ofRows, int rows) {
+  /** Writes the slot of each row's key to {@code rowSlots}. */
+  void copySlotsTo(int[] rowSlots, int rows) {
     if (areShared) {
       for (int i = 0; i < rows; i++) {
-        ofRows[i] = slots[places[i]];
+        rowSlots[i] = slots[keyIndexes[i]];
       }
     } else {
-      System.arraycopy(slots, 0, ofRows, 0, rows);
+      System.arraycopy(slots, 0, rowSlots, 0, rows);
     }
   }
 
   /**
-   * Adds all rows to windows, those of a key as one: a sum does not depend on its parts' order.
-   *
-   * @param ofRows the slots of the rows
+   * Adds all rows to the windows. Addition is commutative, so rows that share a key are summed
+   * first.
    */
-  void addTo(RowBlock.Sink windows, int[] ofRows, long[] deltas, int rows) {
+  void addTo(RowBlock.Sink windows, int[] rowSlots, long[] deltas, int rows) {
     if (!areShared) {
-      windows.add(ofRows, deltas, 0, rows);
+      windows.add(rowSlots, deltas, 0, rows);
       return;
     }
     Arrays.fill(sums, 0, size, 0);
     for (int i = 0; i < rows; i++) {
-      int place = places[i];
-      slots[place] = ofRows[i];
-      sums[place] += deltas[i];
+      int keyIndex = keyIndexes[i];
+      slots[keyIndex] = rowSlots[i];
+      sums[keyIndex] += deltas[i];
     }
     windows.add(slots, sums, 0, size);
   }

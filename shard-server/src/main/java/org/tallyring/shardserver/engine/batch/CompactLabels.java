@@ -9,40 +9,40 @@ import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.topology.name.LabelRules;
 
 /**
- * The sets of labels of a batch that names each label and each value once. They are turned into
- * {@link LabelSet}s, as batches have them otherwise, so nothing else has to know two forms.
+ * Decodes the dictionary-encoded label sets of a batch. Converts them to serialized {@link
+ * LabelSet}s, so that other code handles only one representation.
  */
 final class CompactLabels {
 
-  /** As {@link org.tallyring.topology.name.NameRules} have it. */
-  private static final int LONGEST_NAME = 64;
+  /** Must match {@link org.tallyring.topology.name.NameRules}. */
+  private static final int MAX_NAME_BYTES = 64;
 
-  /** The map in the set, and the name in its entry. */
+  /** The tag of the map in a {@link LabelSet}, and of the name in a map entry. */
   private static final int FIRST_FIELD = 1 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  /** The value in an entry. */
+  /** The tag of the value in a map entry. */
   private static final int SECOND_FIELD = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  private static final int LONGEST_SET =
-      LabelRules.MAX_LABELS * (8 + LONGEST_NAME + LabelRules.MAX_LENGTH);
+  private static final int MAX_SET_BYTES =
+      LabelRules.MAX_LABELS * (8 + MAX_NAME_BYTES + LabelRules.MAX_LENGTH);
 
-  /** A set of no labels, or of some that are in no tuple. */
+  /** Marks a set that is empty or does not fit in a tuple. */
   private static final long NO_TUPLE = 0;
 
-  /** Where texts begin, and how long they are. */
+  /** The offsets and lengths of the strings in the message. */
   private final IntColumn nameStarts = new IntColumn();
 
   private final IntColumn nameLengths = new IntColumn();
   private final IntColumn valueStarts = new IntColumn();
   private final IntColumn valueLengths = new IntColumn();
 
-  /** For each set, for each name the number of its value, from 1; 0 for none. */
+  /** For each set and name, the 1-based index of the value, or 0 for none. */
   private final IntColumn values = new IntColumn();
 
-  /** For each name and each value the number of both together, 0 until some set has them. */
+  /** For each name and value, the pair's {@link LabelTuples} number, or 0 until a set uses it. */
   private final IntColumn labels = new IntColumn();
 
-  private final byte[] set = new byte[LONGEST_SET];
+  private final byte[] set = new byte[MAX_SET_BYTES];
 
   void clear() {
     nameStarts.clear();
@@ -54,14 +54,14 @@ final class CompactLabels {
   }
 
   void readName(CodedInputStream input) throws IOException {
-    readText(input, nameStarts, nameLengths);
+    readString(input, nameStarts, nameLengths);
   }
 
   void readValue(CodedInputStream input) throws IOException {
-    readText(input, valueStarts, valueLengths);
+    readString(input, valueStarts, valueLengths);
   }
 
-  private static void readText(CodedInputStream input, IntColumn starts, IntColumn lengths)
+  private static void readString(CodedInputStream input, IntColumn starts, IntColumn lengths)
       throws IOException {
     int length = input.readRawVarint32();
     starts.add(input.getTotalBytesRead());
@@ -73,13 +73,12 @@ final class CompactLabels {
     values.read(input, tag, bytes);
   }
 
-  /** Whether there are no sets. */
   boolean isEmpty() {
     return values.isEmpty();
   }
 
-  /** Whether every set has a value or none for each name, and no text is too long. */
-  boolean isRight() {
+  /** Whether every set has one in-bounds element per name, and no string is too long. */
+  boolean isValid() {
     int names = nameLengths.size();
     if (values.isEmpty()) {
       return true;
@@ -87,7 +86,7 @@ final class CompactLabels {
     if (names == 0 || names > LabelRules.MAX_LABELS || values.size() % names != 0) {
       return false;
     }
-    return areBelow(nameLengths, LONGEST_NAME + 1)
+    return areBelow(nameLengths, MAX_NAME_BYTES + 1)
         && areBelow(valueLengths, LabelRules.MAX_LENGTH + 1)
         && areBelow(values, valueLengths.size() + 1);
   }
@@ -102,16 +101,16 @@ final class CompactLabels {
   }
 
   /**
-   * Adds the numbers of the sets, if they are right.
+   * Appends the number of each label set to {@code sets}. Requires {@link #isValid}.
    *
-   * @param bytes the message
-   * @throws InvalidProtocolBufferException if some text is not in UTF-8
+   * @param bytes the serialized batch
+   * @throws InvalidProtocolBufferException if a string is not valid UTF-8
    */
   void addTo(IntColumn sets, ReceivedLabels received, byte[] bytes)
       throws InvalidProtocolBufferException {
     int names = nameLengths.size();
-    int most = names * valueLengths.size();
-    Arrays.fill(labels.ofSize(most), 0, most, 0);
+    int pairCount = names * valueLengths.size();
+    Arrays.fill(labels.resize(pairCount), 0, pairCount, 0);
     LabelTuples tuples = received.tuples();
     for (int first = 0; first < values.size(); first += names) {
       long tuple = tuple(first, names, tuples, bytes);
@@ -126,7 +125,7 @@ final class CompactLabels {
     }
   }
 
-  /** What the set consists of whose values begin at a place. */
+  /** Packs the set whose values start at index {@code first} into a tuple. */
   private long tuple(int first, int names, LabelTuples tuples, byte[] bytes) {
     long tuple = NO_TUPLE;
     for (int name = 0; name < names; name++) {
@@ -141,14 +140,14 @@ final class CompactLabels {
   }
 
   private int label(int name, int value, LabelTuples tuples, byte[] bytes) {
-    int place = name * valueLengths.size() + value;
-    if (labels.get(place) == 0) {
-      labels.set(place, tuples.label(set, writeLabel(0, name, value, bytes)));
+    int index = name * valueLengths.size() + value;
+    if (labels.get(index) == 0) {
+      labels.set(index, tuples.label(set, writeLabel(0, name, value, bytes)));
     }
-    return labels.get(place);
+    return labels.get(index);
   }
 
-  /** Writes the {@link LabelSet} whose values begin at a place; returns its length. */
+  /** Serializes the set whose values start at index {@code first}, and returns its length. */
   private int write(int first, int names, byte[] bytes) {
     int at = 0;
     for (int name = 0; name < names; name++) {
@@ -163,14 +162,14 @@ final class CompactLabels {
     int valueLength = valueLengths.get(value);
     int entryLength = 2 + nameLength + 1 + sizeOfLength(valueLength) + valueLength;
     int at = writeLength(start, FIRST_FIELD, entryLength);
-    at = writeText(at, FIRST_FIELD, bytes, nameStarts.get(name), nameLength);
-    return writeText(at, SECOND_FIELD, bytes, valueStarts.get(value), valueLength);
+    at = writeString(at, FIRST_FIELD, bytes, nameStarts.get(name), nameLength);
+    return writeString(at, SECOND_FIELD, bytes, valueStarts.get(value), valueLength);
   }
 
-  private int writeText(int at, int field, byte[] bytes, int start, int length) {
-    int textAt = writeLength(at, field, length);
-    System.arraycopy(bytes, start, set, textAt, length);
-    return textAt + length;
+  private int writeString(int at, int field, byte[] bytes, int start, int length) {
+    int stringAt = writeLength(at, field, length);
+    System.arraycopy(bytes, start, set, stringAt, length);
+    return stringAt + length;
   }
 
   private int writeLength(int at, int field, int length) {
@@ -184,7 +183,7 @@ final class CompactLabels {
     return at + 3;
   }
 
-  /** No text and no entry has 2^14 bytes. */
+  /** The size of a varint length. Strings and entries are shorter than 2^14 bytes. */
   private static int sizeOfLength(int length) {
     return length < 0x80 ? 1 : 2;
   }

@@ -7,7 +7,7 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.deduplication.EventId;
 
-/** A cursor over the event ids of a batch. It begins before the first row. */
+/** A cursor over the event ids of a batch, initially before the first row. */
 public final class EventIdColumn {
 
   private static final Hasher64 HASH = Hashing.xxh3_64();
@@ -18,7 +18,7 @@ public final class EventIdColumn {
   private int row = -1;
   private int end;
 
-  /** The ids of a batch that passed {@link BatchValidator}. */
+  /** The batch must have passed {@link BatchValidator}. */
   public EventIdColumn(BatchColumns columns) {
     this.columns = columns;
     bytes = ByteBuffer.wrap(columns.bytes);
@@ -35,7 +35,7 @@ public final class EventIdColumn {
     return !columns.eventIdLengths.isEmpty();
   }
 
-  /** Goes to the next row; its id, or null if it has none. */
+  /** Advances to the next row and returns its id, or null if it has none. */
   public @Nullable EventId next() {
     row++;
     int length = columns.eventIdLength(row);
@@ -45,10 +45,10 @@ public final class EventIdColumn {
   }
 
   /**
-   * For the row at hand, a hash of what rows with one id have in common unless they contradict each
-   * other: metric, delta and event time. Where the batch has no base time its rows have none of
-   * their own: then it is the offset that counts, or two sends of one event would differ by the
-   * moments they are accepted at. Part of the snapshot's layout: it must not change.
+   * Hashes the current row's metric, delta and event time. Rows with the same id and different
+   * hashes conflict. If the batch has no base time, the offset is hashed instead of the time, or a
+   * retry would differ by its acceptance time. The hash is part of the snapshot format and must not
+   * change.
    */
   public long payload() {
     long metricHash = metricHashes[columns.metricIndex(row)];

@@ -8,7 +8,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** The lengths that shards can store before storage format 3. */
+/** The key and label length limits that apply before storage format 3. */
 public final class Format2Limits {
 
   private static final int KEY_BYTES = 512;
@@ -16,7 +16,9 @@ public final class Format2Limits {
 
   private Format2Limits() {}
 
-  /** The rows of a valid batch that such a shard could not store; null if there are none. */
+  /**
+   * Returns a violation for the rows of a valid batch that exceed the limits, or null if none does.
+   */
   public static @Nullable BatchViolation violation(BatchColumns columns) {
     Map<Integer, Boolean> longLabels = new HashMap<>();
     List<RowViolation> rows = new ArrayList<>();

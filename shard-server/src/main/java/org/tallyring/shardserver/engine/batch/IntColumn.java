@@ -5,13 +5,12 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** A column of unsigned 32-bit numbers, used again for one batch after the other. */
+/** A reusable column of unsigned 32-bit integers. */
 public final class IntColumn {
 
   private int[] values = new int[0];
   private int size;
 
-  /** How many numbers there are. */
   public int size() {
     return size;
   }
@@ -24,15 +23,15 @@ public final class IntColumn {
     return values[row];
   }
 
-  /** The numbers, and anything behind them; until others are added. */
+  /** The backing array, which may be longer than the column. Valid until the column grows. */
   int[] values() {
     return values;
   }
 
-  /** Makes it so long, and returns its numbers, to be set. */
-  int[] ofSize(int newSize) {
+  /** Sets the size and returns the backing array for the caller to fill. */
+  int[] resize(int newSize) {
     if (values.length < newSize) {
-      values = new int[Math.max(BatchColumns.FIRST_ROWS, newSize)];
+      values = new int[Math.max(BatchColumns.INITIAL_ROWS, newSize)];
     }
     size = newSize;
     return values;
@@ -42,12 +41,11 @@ public final class IntColumn {
     values[row] = value;
   }
 
-  /** A number of a column that a batch may leave out. */
+  /** Returns a row's value, or {@code absent} if the batch omits the column. */
   public int get(int row, int absent) {
     return size == 0 ? absent : values[row];
   }
 
-  /** How often a number is there. */
   int count(int number) {
     int count = 0;
     for (int row = 0; row < size; row++) {
@@ -56,9 +54,12 @@ public final class IntColumn {
     return count;
   }
 
-  /** Takes the sums of another column's numbers up to each, from a first one on. */
-  void sumUp(IntColumn lengths, int first) {
-    int[] sums = ofSize(lengths.size);
+  /**
+   * Replaces the contents with the exclusive prefix sums of {@code lengths}, starting at {@code
+   * first}.
+   */
+  void setToPrefixSums(IntColumn lengths, int first) {
+    int[] sums = resize(lengths.size);
     int sum = first;
     for (int row = 0; row < size; row++) {
       sums[row] = sum;
@@ -66,7 +67,7 @@ public final class IntColumn {
     }
   }
 
-  /** The sum of the numbers, which are unsigned. */
+  /** Sums the values as unsigned integers. */
   long sum() {
     long sum = 0;
     for (int row = 0; row < size; row++) {
@@ -75,18 +76,18 @@ public final class IntColumn {
     return sum;
   }
 
-  /** Makes it empty, and gives up what a batch of unusual size made it grow to. */
+  /** Empties the column, and releases the array if a large batch grew it. */
   void clear() {
     size = 0;
-    if (values.length > BatchColumns.MOST_KEPT_ROWS) {
+    if (values.length > BatchColumns.MAX_RETAINED_ROWS) {
       values = new int[0];
     }
   }
 
   /**
-   * Takes in one field: a number, or any count of them one after the other.
+   * Appends the values of one packed or unpacked field.
    *
-   * @param bytes what the input reads, from the first one on
+   * @param bytes the array that {@code input} reads, starting at offset 0
    */
   void read(CodedInputStream input, int tag, byte[] bytes) throws IOException {
     if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {
@@ -107,9 +108,10 @@ public final class IntColumn {
   }
 
   /**
-   * Reads numbers of one byte or two, as nearly all are: an input takes five times as long.
+   * The fast path for varints of 1 or 2 bytes, which nearly all are. {@link CodedInputStream} takes
+   * five times as long.
    *
-   * @return where something else is, or the end
+   * @return the offset of the first varint that was not read, or {@code end}
    */
   private int readSmall(byte[] bytes, int start, int end) {
     int[] into = values;
@@ -125,7 +127,7 @@ public final class IntColumn {
         value = value & 0x7F | bytes[at++] << 7;
       }
       if (next == into.length) {
-        into = Arrays.copyOf(into, Math.max(BatchColumns.FIRST_ROWS, 2 * next));
+        into = Arrays.copyOf(into, Math.max(BatchColumns.INITIAL_ROWS, 2 * next));
       }
       into[next++] = value;
     }
@@ -134,10 +136,9 @@ public final class IntColumn {
     return at;
   }
 
-  /** Adds a number. */
   void add(int value) {
     if (size == values.length) {
-      values = Arrays.copyOf(values, Math.max(BatchColumns.FIRST_ROWS, 2 * size));
+      values = Arrays.copyOf(values, Math.max(BatchColumns.INITIAL_ROWS, 2 * size));
     }
     values[size++] = value;
   }

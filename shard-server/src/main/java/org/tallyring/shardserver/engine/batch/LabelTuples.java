@@ -4,42 +4,42 @@ import org.tallyring.shardserver.engine.key.KeyTable;
 import org.tallyring.topology.name.LabelRules;
 
 /**
- * Finds the {@link ReceivedLabels numbers} of sets by what they consist of: each label with its
- * value has a small number here, and those of a set are one {@code long}. Batches name labels and
- * values once, so that few texts are looked at for many sets.
+ * Caches {@link ReceivedLabels} numbers by the contents of a label set. Each name-value pair gets a
+ * small number, and a set's pairs are packed into one {@code long}, the tuple. With
+ * dictionary-encoded labels, a few string lookups then resolve many sets.
  */
 final class LabelTuples {
 
-  /** For each label. */
+  /** Bits per label in a tuple. */
   private static final int BITS = Long.SIZE / LabelRules.MAX_LABELS;
 
-  private static final int FIRST_CAPACITY = 64;
+  private static final int INITIAL_CAPACITY = 64;
 
   // 2^64 / golden ratio: spreads tuples over the top bits.
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
   private final KeyTable labels = new KeyTable("");
 
-  /** Open addressing; 0 is a free place, since a set of no labels is not kept. */
-  private long[] tuples = new long[FIRST_CAPACITY];
+  /** An open-addressing table. 0 marks a free entry, because the empty set is never stored. */
+  private long[] tuples = new long[INITIAL_CAPACITY];
 
-  private int[] numbers = new int[FIRST_CAPACITY];
+  private int[] numbers = new int[INITIAL_CAPACITY];
   private int size;
 
-  /** What all of it takes, about. */
+  /** The estimated heap usage. */
   long bytes() {
     return labels.bytes() + (long) tuples.length * (Long.BYTES + Integer.BYTES);
   }
 
-  /** The number of a label with a value, from 1 on, given where both are in a form of their own. */
+  /** Returns the 1-based number of a serialized name-value pair, assigning one if it is new. */
   int label(byte[] bytes, int length) {
     return labels.slotOfAdded(bytes, 0, length) + 1;
   }
 
   /**
-   * A tuple with one more label.
+   * Appends a label to a tuple.
    *
-   * @param label which {@link #fits}; 0 for none
+   * @param label a number that {@link #fits}, or 0 for none
    */
   static long with(long tuple, int label) {
     return tuple << BITS | label;
@@ -50,43 +50,43 @@ final class LabelTuples {
     return label >>> BITS == 0;
   }
 
-  /** The number of the set that is a tuple; 0 if nobody said. */
+  /** Returns the label set number of a tuple, or 0 if it is not cached. */
   int numberOf(long tuple) {
-    return numbers[place(tuple)];
+    return numbers[index(tuple)];
   }
 
-  /** Says what number the set has that is a tuple, for which there was none. */
+  /** Caches the label set number of a tuple, which must be absent. */
   void put(long tuple, int number) {
     if (2 * size == tuples.length) {
       grow();
     }
-    int place = place(tuple);
-    tuples[place] = tuple;
-    numbers[place] = number;
+    int index = index(tuple);
+    tuples[index] = tuple;
+    numbers[index] = number;
     size++;
   }
 
   private void grow() {
-    long[] before = tuples;
-    int[] numbersBefore = numbers;
-    tuples = new long[2 * before.length];
+    long[] oldTuples = tuples;
+    int[] oldNumbers = numbers;
+    tuples = new long[2 * oldTuples.length];
     numbers = new int[tuples.length];
-    for (int i = 0; i < before.length; i++) {
-      if (before[i] != 0) {
-        int place = place(before[i]);
-        tuples[place] = before[i];
-        numbers[place] = numbersBefore[i];
+    for (int i = 0; i < oldTuples.length; i++) {
+      if (oldTuples[i] != 0) {
+        int index = index(oldTuples[i]);
+        tuples[index] = oldTuples[i];
+        numbers[index] = oldNumbers[i];
       }
     }
   }
 
-  /** The place of a tuple, or the free one where it would go. */
-  private int place(long tuple) {
+  /** Returns the index of a tuple, or of the free entry where it belongs. */
+  private int index(long tuple) {
     int mask = tuples.length - 1;
-    int place = (int) (tuple * SPREAD >>> Integer.SIZE) & mask;
-    while (tuples[place] != tuple && tuples[place] != 0) {
-      place = (place + 1) & mask;
+    int index = (int) (tuple * SPREAD >>> Integer.SIZE) & mask;
+    while (tuples[index] != tuple && tuples[index] != 0) {
+      index = (index + 1) & mask;
     }
-    return place;
+    return index;
   }
 }

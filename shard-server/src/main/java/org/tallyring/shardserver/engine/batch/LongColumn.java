@@ -5,13 +5,12 @@ import com.google.protobuf.WireFormat;
 import java.io.IOException;
 import java.util.Arrays;
 
-/** A column of signed 64-bit numbers, used again for one batch after the other. */
+/** A reusable column of signed 64-bit integers. */
 final class LongColumn {
 
   private long[] values = new long[0];
   private int size;
 
-  /** How many numbers there are. */
   int size() {
     return size;
   }
@@ -20,20 +19,20 @@ final class LongColumn {
     return size == 0;
   }
 
-  /** A number of a column that a batch may leave out. */
+  /** Returns a row's value, or {@code absent} if the batch omits the column. */
   long get(int row, long absent) {
     return size == 0 ? absent : values[row];
   }
 
-  /** Makes it empty, and gives up what a batch of unusual size made it grow to. */
+  /** Empties the column, and releases the array if a large batch grew it. */
   void clear() {
     size = 0;
-    if (values.length > BatchColumns.MOST_KEPT_ROWS) {
+    if (values.length > BatchColumns.MAX_RETAINED_ROWS) {
       values = new long[0];
     }
   }
 
-  /** Takes in one field: a number, or any count of them one after the other. */
+  /** Appends the values of one packed or unpacked field. */
   void read(CodedInputStream input, int tag) throws IOException {
     if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {
       add(input.readSInt64());
@@ -48,7 +47,7 @@ final class LongColumn {
 
   private void add(long value) {
     if (size == values.length) {
-      values = Arrays.copyOf(values, Math.max(BatchColumns.FIRST_ROWS, 2 * size));
+      values = Arrays.copyOf(values, Math.max(BatchColumns.INITIAL_ROWS, 2 * size));
     }
     values[size++] = value;
   }

@@ -12,7 +12,7 @@ import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.shardserver.engine.deduplication.SourcePositions.Part;
 import org.tallyring.topology.source.RowFingerprint;
 
-/** A cursor over the positions that the rows of a batch have in their sources. */
+/** A cursor over the source positions of a batch's rows, which deduplicates rows by position. */
 public final class PositionColumn {
 
   private final BatchColumns columns;
@@ -21,22 +21,22 @@ public final class PositionColumn {
   private final List<Part> parts;
 
   /** By part and metric of the batch, looked up at the first row of each. */
-  private final Map<Integer, Marks> marks = new HashMap<>();
+  private final Map<Integer, PartPositions> partPositions = new HashMap<>();
 
-  /** The hashes of the batch's sets of labels, by their numbers. */
+  /** Label set hashes by {@link ReceivedLabels} number. */
   private final Map<Integer, Long> labelHashes = new HashMap<>();
 
   private int row = -1;
   private int idStart;
   private int idEnd;
 
-  /** Set while the current row takes one back. */
+  /** Non-null if the current row undoes a counted row. */
   private @Nullable CountedPart undone;
 
-  private record Marks(PartPosition own, @Nullable PartPosition shared) {}
+  private record PartPositions(PartPosition own, @Nullable PartPosition shared) {}
 
   /**
-   * The positions of a batch that passed {@link BatchValidator}.
+   * The batch must have passed {@link BatchValidator}.
    *
    * @param perMetric false in storage format 2
    */
@@ -53,7 +53,6 @@ public final class PositionColumn {
     return !columns.sourceParts().isEmpty();
   }
 
-  /** The parts of sources that a batch was read from. */
   public static List<Part> parts(BatchColumns columns) {
     return columns.sourceParts().stream()
         .map(part -> new Part(part.getSource(), part.getPart()))
@@ -61,15 +60,15 @@ public final class PositionColumn {
   }
 
   /**
-   * Goes to the next row, which counts from here on. A row that takes one back counts once, too.
+   * Advances to the next row and marks its position as counted. Undo rows are deduplicated too.
    *
-   * @param keys where its key is
-   * @return whether it counted before
+   * @param keys the array that holds the row's key
+   * @return whether the row is a duplicate
    */
   public boolean nextIsCounted(byte[] keys, int start, int length) {
     row++;
     long position = position(columns, row);
-    Marks known = marks();
+    PartPositions known = partPositions();
     idStart = idEnd;
     idEnd += EventIdColumn.isIn(columns) ? columns.eventIdLength(row) : 0;
     undone = null;
@@ -85,7 +84,7 @@ public final class PositionColumn {
     return false;
   }
 
-  /** Whether some rows of a batch take others back. */
+  /** Whether the batch has rows that undo counted rows. */
   public static boolean hasUndo(BatchColumns columns) {
     return columns.sourceParts().stream().anyMatch(SourcePart::getUndo);
   }
@@ -94,16 +93,14 @@ public final class PositionColumn {
     return isIn(columns) && columns.sourceParts().get(columns.sourceIndex(row)).getUndo();
   }
 
-  /**
-   * If the current row takes one back, the number of deletions of keys before that one was counted.
-   */
+  /** For an undo row, the number of key deletions before the original row was counted. */
   public OptionalInt deletionsBeforeUndone() {
     return undone == null
         ? OptionalInt.empty()
         : OptionalInt.of(undone.deletionsBefore(position(columns, row)));
   }
 
-  /** Notes that the current row is no duplicate of any kind, so that it can be taken back. */
+  /** Records that the current row was counted and is not a duplicate, so that it can be undone. */
   public void noteCounted(long timeMillis, int deletionsBefore) {
     long position = position(columns, row);
     long fingerprint =
@@ -114,7 +111,7 @@ public final class PositionColumn {
             timeMillis,
             labelHash(columns.labels(row)),
             RowFingerprint.ofEventId(columns.bytes, idStart, idEnd - idStart));
-    marks().own.noteCounted(position, fingerprint, deletionsBefore);
+    partPositions().own.noteCounted(position, fingerprint, deletionsBefore);
   }
 
   private long labelHash(int number) {
@@ -124,22 +121,21 @@ public final class PositionColumn {
         : labelHashes.computeIfAbsent(number, same -> RowFingerprint.ofLabels(labels.values(same)));
   }
 
-  private Marks marks() {
+  private PartPositions partPositions() {
     int index = columns.sourceIndex(row) * columns.metricCount() + columns.metricIndex(row);
-    Marks known = marks.get(index);
+    PartPositions known = partPositions.get(index);
     if (known == null) {
       Part part = parts.get(columns.sourceIndex(row));
       String metric = columns.metric(columns.metricIndex(row));
       known =
           perMetric
-              ? new Marks(positions.of(part, metric), positions.shared(part, metric))
-              : new Marks(positions.of(part, SourcePositions.SHARED), null);
-      marks.put(index, known);
+              ? new PartPositions(positions.of(part, metric), positions.shared(part, metric))
+              : new PartPositions(positions.of(part, SourcePositions.SHARED), null);
+      partPositions.put(index, known);
     }
     return known;
   }
 
-  /** The position of a row. */
   static long position(BatchColumns columns, int row) {
     SourcePart part = columns.sourceParts().get(columns.sourceIndex(row));
     return part.getBasePosition() + columns.positionOffsets.get(row, 0);

@@ -10,18 +10,15 @@ import java.util.List;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**
- * A batch as it came, with what must be known of it on its way to its range. Its columns are read
- * there ({@link BatchColumns}), and may be malformed until then.
+ * A serialized batch with the fields that routing and admission need. The range decodes the columns
+ * later ({@link BatchColumns}), so they may be malformed.
  *
- * @param bytes a {@link RecordBatch}
- * @param namespace the namespace of its rows
- * @param rangeId the range of its keys
- * @param sequence the producer's position in the range
- * @param metrics the names of its metrics
- * @param increments how many increments its rows stand for; whatever it says, each row is at least
- *     one
- * @param hasEventIds whether it says anything of event ids
- * @param requestFingerprint 0 unless its session is a request id
+ * @param bytes a serialized {@link RecordBatch}
+ * @param sequence the producer's batch counter for the range
+ * @param increments the number of increments; every row counts at least once, even if its repeats
+ *     are invalid
+ * @param hasEventIds whether the event id column is present
+ * @param requestFingerprint 0 unless the session id is a request id
  * @param rejectionIsFinal whether a rejection of rows also applies to delayed attempts
  */
 public record ReceivedBatch(
@@ -35,10 +32,10 @@ public record ReceivedBatch(
     long requestFingerprint,
     boolean rejectionIsFinal) {
 
-  private static final int NUMBER = WireFormat.WIRETYPE_VARINT;
+  private static final int VARINT = WireFormat.WIRETYPE_VARINT;
   private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
 
-  /** A batch that was made here. */
+  /** Serializes a batch that this process built. */
   public static ReceivedBatch of(RecordBatch batch) {
     try {
       return read(batch.toByteString());
@@ -48,9 +45,9 @@ public record ReceivedBatch(
   }
 
   /**
-   * A batch that came from somewhere.
+   * Parses a batch without validating its columns.
    *
-   * @throws InvalidProtocolBufferException if it can be seen without its columns that it is none
+   * @throws InvalidProtocolBufferException if the message is malformed
    */
   public static ReceivedBatch read(ByteString bytes) throws InvalidProtocolBufferException {
     try {
@@ -75,28 +72,29 @@ public record ReceivedBatch(
       switch (tag) {
         case RecordBatch.NAMESPACE_FIELD_NUMBER << 3 | BYTES ->
             namespace = input.readStringRequireUtf8();
-        case RecordBatch.RANGE_ID_FIELD_NUMBER << 3 | NUMBER -> rangeId = input.readUInt32();
-        case RecordBatch.SEQUENCE_FIELD_NUMBER << 3 | NUMBER -> sequence = input.readUInt64();
+        case RecordBatch.RANGE_ID_FIELD_NUMBER << 3 | VARINT -> rangeId = input.readUInt32();
+        case RecordBatch.SEQUENCE_FIELD_NUMBER << 3 | VARINT -> sequence = input.readUInt64();
         case RecordBatch.METRICS_FIELD_NUMBER << 3 | BYTES ->
             metrics.add(input.readStringRequireUtf8());
-        case RecordBatch.KEY_LENGTHS_FIELD_NUMBER << 3 | BYTES -> increments += numbers(input);
-        case RecordBatch.KEY_LENGTHS_FIELD_NUMBER << 3 | NUMBER -> {
+        case RecordBatch.KEY_LENGTHS_FIELD_NUMBER << 3 | BYTES -> increments += countValues(input);
+        case RecordBatch.KEY_LENGTHS_FIELD_NUMBER << 3 | VARINT -> {
           input.readUInt32();
           increments++;
         }
-        case RecordBatch.REPEATS_FIELD_NUMBER << 3 | BYTES -> increments += moreThanOnes(input);
-        case RecordBatch.REPEATS_FIELD_NUMBER << 3 | NUMBER ->
-            increments += moreThanOne(input.readUInt32());
+        case RecordBatch.REPEATS_FIELD_NUMBER << 3 | BYTES ->
+            increments += sumExtraIncrements(input);
+        case RecordBatch.REPEATS_FIELD_NUMBER << 3 | VARINT ->
+            increments += extraIncrements(input.readUInt32());
         case RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | BYTES,
-            RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | NUMBER -> {
+            RecordBatch.EVENT_ID_LENGTHS_FIELD_NUMBER << 3 | VARINT -> {
           hasEventIds = true;
-          BatchColumns.pass(input, tag);
+          BatchColumns.skipField(input, tag);
         }
         case RecordBatch.REQUEST_FINGERPRINT_FIELD_NUMBER << 3 | WireFormat.WIRETYPE_FIXED64 ->
             requestFingerprint = input.readFixed64();
-        case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | NUMBER ->
+        case RecordBatch.REJECTION_IS_FINAL_FIELD_NUMBER << 3 | VARINT ->
             rejectionIsFinal = input.readBool();
-        default -> BatchColumns.pass(input, tag);
+        default -> BatchColumns.skipField(input, tag);
       }
     }
     return new ReceivedBatch(
@@ -111,29 +109,28 @@ public record ReceivedBatch(
         rejectionIsFinal);
   }
 
-  /** How many numbers a column has. */
-  private static int numbers(CodedInputStream input) throws IOException {
+  private static int countValues(CodedInputStream input) throws IOException {
     int outer = input.pushLimit(input.readRawVarint32());
-    int numbers = 0;
+    int count = 0;
     while (input.getBytesUntilLimit() > 0) {
       input.readUInt32();
-      numbers++;
+      count++;
     }
     input.popLimit(outer);
-    return numbers;
+    return count;
   }
 
-  private static long moreThanOnes(CodedInputStream input) throws IOException {
+  private static long sumExtraIncrements(CodedInputStream input) throws IOException {
     int outer = input.pushLimit(input.readRawVarint32());
-    long more = 0;
+    long extra = 0;
     while (input.getBytesUntilLimit() > 0) {
-      more += moreThanOne(input.readUInt32());
+      extra += extraIncrements(input.readUInt32());
     }
     input.popLimit(outer);
-    return more;
+    return extra;
   }
 
-  private static int moreThanOne(int repeats) {
+  private static int extraIncrements(int repeats) {
     return repeats > 1 && repeats <= BatchColumns.MAX_REPEATS ? repeats - 1 : 0;
   }
 }

@@ -10,22 +10,21 @@ import org.tallyring.shardserver.engine.key.SlotIndex;
 import org.tallyring.topology.hash.KeyHash;
 
 /**
- * The different sets of labels that batches came with of late, numbered from 1. A producer sends
- * the same ones again and again, so what was found out about a set is kept by its number and found
- * out once, and a row costs the look at a number.
+ * Interns the label sets of recent batches, numbered from 1. Producers send the same sets
+ * repeatedly, so callers cache their work per set by number, and a row costs one lookup.
  *
- * <p>Two messages that say the same in other bytes have two numbers. That is only slower.
+ * <p>Different encodings of one set get different numbers, which affects only performance.
  */
 public final class ReceivedLabels {
 
-  /** The number of no labels. */
+  /** The number of the empty label set. */
   public static final int NONE = 0;
 
-  /** So many bytes of sets are kept for later batches. */
-  private static final int MOST_KEPT_BYTES = 32 << 10;
+  /** The limit on the serialized sets that are retained between batches. */
+  private static final int MAX_RETAINED_BYTES = 32 << 10;
 
-  /** More than so many sets need: labels of what turned out to be no set count, too. */
-  private static final int MOST_TUPLE_BYTES = 256 << 10;
+  /** More than the retained sets need, because labels of invalid sets take space too. */
+  private static final int MAX_TUPLE_BYTES = 256 << 10;
 
   private static final byte[] NO_BYTES = {};
 
@@ -35,39 +34,38 @@ public final class ReceivedLabels {
   private final LabelTuples tuples = new LabelTuples();
   private int bytes;
 
-  /** How many numbers there are. */
+  /** The number of label sets, including {@link #NONE}. */
   public int size() {
     return sets.size();
   }
 
-  /** Whether there are enough of them to begin anew with the next batch. */
+  /** Whether this instance should be replaced before the next batch. */
   boolean isFull() {
-    return bytes > MOST_KEPT_BYTES || tuples.bytes() > MOST_TUPLE_BYTES;
+    return bytes > MAX_RETAINED_BYTES || tuples.bytes() > MAX_TUPLE_BYTES;
   }
 
-  /** The numbers of some sets by what they consist of. */
   LabelTuples tuples() {
     return tuples;
   }
 
   /**
-   * The number of a set.
+   * Interns a label set and returns its number.
    *
-   * @param from holds a {@link LabelSet}, or anything
-   * @throws InvalidProtocolBufferException if it is none
+   * @param from holds the untrusted bytes of a {@link LabelSet}
+   * @throws InvalidProtocolBufferException if they are malformed
    */
   int numberOf(byte[] from, int start, int length) throws InvalidProtocolBufferException {
     int tag = (int) hash.hash(from, start, length);
     long[] entries = index.entries(tag);
     int mask = entries.length - 1;
-    for (int place = tag & mask; entries[place] != 0; place = (place + 1) & mask) {
-      int number = (int) entries[place] - 1;
-      if ((int) (entries[place] >>> 32) == tag && isSame(sets.get(number), from, start, length)) {
+    for (int probe = tag & mask; entries[probe] != 0; probe = (probe + 1) & mask) {
+      int number = (int) entries[probe] - 1;
+      if ((int) (entries[probe] >>> 32) == tag && isSame(sets.get(number), from, start, length)) {
         return number;
       }
     }
     byte[] set = Arrays.copyOfRange(from, start, start + length);
-    // Only whether it can be read.
+    // Parsed only to validate it.
     var unused = LabelSet.parseFrom(set);
     index.add(tag, sets.size());
     sets.add(set);
@@ -79,7 +77,7 @@ public final class ReceivedLabels {
     return Arrays.equals(set, 0, set.length, from, start, start + length);
   }
 
-  /** The values of a set by the names of the labels. */
+  /** A set's label values by label name. */
   public Map<String, String> values(int number) {
     try {
       return LabelSet.parseFrom(sets.get(number)).getLabelsMap();

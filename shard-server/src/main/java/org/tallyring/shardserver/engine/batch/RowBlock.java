@@ -6,11 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyTable;
 
 /**
- * A block of consecutive rows of a batch, spread into arrays that are used again for the next
- * block.
+ * Consecutive rows of a batch, decoded into arrays that are reused for the next block.
  *
- * <p>512 rows: enough for cache misses to overlap, few enough for the arrays (about 30 KiB) to stay
- * in the second-level cache and to cost little in each range.
+ * <p>512 rows are enough for cache misses to overlap. The arrays (about 30 KiB) still fit in the L2
+ * cache and cost little per range.
  */
 public final class RowBlock {
 
@@ -21,32 +20,28 @@ public final class RowBlock {
     void add(int[] slots, long[] deltas, int from, int to);
   }
 
-  /** How many rows a block has at most. */
   public static final int CAPACITY = 512;
 
-  /** How many rows there are. */
+  /** The number of rows. */
   public int size;
 
-  /** The keys of the rows. */
   public final BlockKeys keys = new BlockKeys();
 
-  /** How many rows there were before any was given up. */
+  /** The number of rows before any were dropped. */
   private int loaded;
 
   /** Index of each row's metric in the batch. */
   public final int[] metricIndexes = new int[CAPACITY];
 
-  /**
-   * The number of each row's labels, see {@link ReceivedLabels}; without meaning if none has any.
-   */
+  /** Each row's {@link ReceivedLabels} number. Valid only if {@link #isLabelled}. */
   private final int[] labels = new int[CAPACITY];
 
   private boolean isLabelled;
 
-  /** How many increments the range applied before the first row: what coins are made of. */
+  /** The range's increment count before the first row. Seeds the pseudo-random Morris updates. */
   public long firstIncrement;
 
-  /** The users, laid out as the keys are; all empty where the batch has none. */
+  /** The concatenated users of the rows; all empty if the batch has none. */
   private byte[] users = {};
 
   private final int[] userStarts = new int[CAPACITY + 1];
@@ -54,28 +49,28 @@ public final class RowBlock {
   /** The block that holds the users of appended rows; null if this one does. */
   private @Nullable RowBlock source;
 
-  /** Where each row was before rows were moved or appended. */
+  /** Each row's index before rows were moved or appended. */
   private final int[] origins = new int[CAPACITY];
 
-  /** What each row adds: its delta, as often as it occurs. */
+  /** Each row's delta multiplied by its repeats. */
   public final long[] deltas = new long[CAPACITY];
 
-  /** How many increments each row is; without meaning if all are one. */
+  /** The number of increments in each row. Valid only if {@link #isRepeated}. */
   private final int[] repeats = new int[CAPACITY];
 
   private boolean isRepeated;
   public final long[] timesMillis = new long[CAPACITY];
 
-  /** Set by {@link #resolve}; the hashes are scratch. */
+  /** Set by {@link #resolve}, which uses {@link #hashes} as scratch space. */
   public final int[] slots = new int[CAPACITY];
 
   public final long[] hashes = new long[CAPACITY];
 
   /**
-   * Takes the rows from {@code firstRow} on, as many as fit.
+   * Loads up to {@link #CAPACITY} rows, starting at {@code firstRow}.
    *
-   * @param baseTimeMillis what time offsets count from
-   * @param userOffset where in the batch's users the first row's user starts
+   * @param baseTimeMillis the origin of the time offsets
+   * @param userOffset the offset of the first row's user within the batch's users
    */
   public void load(BatchColumns columns, long baseTimeMillis, int firstRow, int userOffset) {
     size = Math.min(CAPACITY, columns.rows() - firstRow);
@@ -102,30 +97,29 @@ public final class RowBlock {
   /** Sets the slot of each row, adding new keys to the table in row order. */
   public void resolve(KeyTable table) {
     table.resolve(keys.bytes, keys.starts, keys.lengths, keys.size, hashes, keys.slots);
-    keys.giveSlots(slots, size);
+    keys.copySlotsTo(slots, size);
   }
 
-  /** Adds rows to windows. */
   public void addTo(Sink windows, int from, int to) {
     if (from == 0 && to == loaded) {
-      // None was given up, so that each still is where its key is known of.
+      // No row was dropped, so row indexes still match those in keys.
       keys.addTo(windows, slots, deltas, to);
     } else {
       windows.add(slots, deltas, from, to);
     }
   }
 
-  /** The number of a row's labels, see {@link ReceivedLabels}. */
+  /** A row's {@link ReceivedLabels} number. */
   public int labels(int row) {
     return isLabelled ? labels[row] : ReceivedLabels.NONE;
   }
 
-  /** Takes out all rows, to be filled by {@link #append}. */
+  /** Empties the block, for use with {@link #append}. */
   public void clear() {
     size = 0;
   }
 
-  /** Takes what a row of another block adds, for another slot. All rows must be of one block. */
+  /** Appends a row of another block under a new slot. All rows must come from the same block. */
   public void append(RowBlock from, int row, int slot) {
     source = from;
     origins[size] = from.origins[row];
@@ -135,7 +129,7 @@ public final class RowBlock {
     size++;
   }
 
-  /** How many increments some consecutive rows are. */
+  /** The number of increments in the rows {@code [from, to)}. */
   public long increments(int from, int to) {
     if (!isRepeated) {
       return to - from;
@@ -148,8 +142,8 @@ public final class RowBlock {
   }
 
   /**
-   * Moves a row to an earlier place, whose own row is given up; its key and user stay where they
-   * are and are found there.
+   * Moves a row to an earlier index, overwriting the row there. Its key and user are not moved, but
+   * found through {@link #origins}.
    */
   public void move(int row, int to) {
     origins[to] = origins[row];
@@ -161,7 +155,7 @@ public final class RowBlock {
     slots[to] = slots[row];
   }
 
-  /** How many bytes the users of this block have. */
+  /** The total length of the block's users. */
   public int userBytes() {
     return userStarts[size];
   }
@@ -185,8 +179,8 @@ public final class RowBlock {
   }
 
   /**
-   * The end, exclusive, of the rows from {@code from} on with its metric and a time in the given
-   * minute.
+   * The exclusive end of the run of rows that starts at {@code from}, has the same metric, and lies
+   * in the given minute.
    */
   public int endOfRun(int from, long minuteStartMillis, long minuteEndMillis) {
     int metric = metricIndexes[from];
@@ -200,7 +194,7 @@ public final class RowBlock {
     return end;
   }
 
-  /** The sum of the absolute values of the deltas, or the largest number. */
+  /** The saturated sum of the absolute deltas. */
   public long absoluteSum() {
     long sum = 0;
     for (int i = 0; i < size; i++) {

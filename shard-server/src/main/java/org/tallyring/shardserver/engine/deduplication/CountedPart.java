@@ -7,8 +7,8 @@ import org.tallyring.proto.internal.v1.SnapshotUndo;
 import org.tallyring.proto.v1.CountedRows;
 
 /**
- * What a range needs to take back the rows of one metric that it counted from a part of a source.
- * It does not have the rows: a reader sends them again, after it has compared their fingerprint.
+ * The state needed to undo the rows of one metric that a range counted from a source part. The rows
+ * are not stored: a reader verifies their fingerprint and sends them again.
  */
 public final class CountedPart {
 
@@ -19,7 +19,7 @@ public final class CountedPart {
   private long fingerprint;
   private long undone = SourcePositions.NOTHING;
 
-  /** The number of deletions of keys before the rows from each position on, if it is not 0. */
+  /** The number of key deletions before the rows from each position on. Absent while it is 0. */
   private final NavigableMap<Long, Integer> deletions = new TreeMap<>();
 
   private int lastDeletions;
@@ -42,9 +42,9 @@ public final class CountedPart {
   }
 
   /**
-   * Notes a row that counted.
+   * Records a counted row.
    *
-   * @return false if the rows can no longer be taken back
+   * @return false if the rows can no longer be undone
    */
   boolean add(long position, long rowFingerprint, int deletionsBefore) {
     rows++;
@@ -56,13 +56,13 @@ public final class CountedPart {
     return deletions.size() <= MAX_MARKS;
   }
 
-  /** The number of deletions of keys before the row at a position was counted. */
+  /** The number of key deletions before the row at a position was counted. */
   public int deletionsBefore(long position) {
     Map.Entry<Long, Integer> mark = deletions.floorEntry(position);
     return mark == null ? 0 : mark.getValue();
   }
 
-  /** Marks the rows up to a position as taken back; false if they already are. */
+  /** Marks the rows up to a position as undone. Returns false if they already are. */
   boolean undo(long position) {
     boolean isNew = position > undone;
     undone = Math.max(undone, position);

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 import org.tallyring.topology.name.EventIdRules;
 
 /**
- * An event id: its bytes from the left, padded with zeros, and their number, which tells ids apart
- * that differ in trailing zeros.
+ * An event id, left-aligned and zero-padded to 16 bytes. The length distinguishes ids that differ
+ * only in trailing zeros.
  *
  * @param high the first eight bytes
  * @param low the last eight bytes
@@ -14,7 +14,6 @@ import org.tallyring.topology.name.EventIdRules;
  */
 public record EventId(long high, long low, int length) {
 
-  /** The most bytes an id can have. */
   public static final int MAX_LENGTH = EventIdRules.MAX_LENGTH;
 
   /** The id in {@code bytes[start, start + length)}. */
@@ -22,23 +21,22 @@ public record EventId(long high, long low, int length) {
     return length == MAX_LENGTH
         ? new EventId(bytes.getLong(start), bytes.getLong(start + Long.BYTES), length)
         : new EventId(
-            number(bytes, start, Math.min(length, Long.BYTES)),
-            number(bytes, start + Long.BYTES, length - Long.BYTES),
+            leftAligned(bytes, start, Math.min(length, Long.BYTES)),
+            leftAligned(bytes, start + Long.BYTES, length - Long.BYTES),
             length);
   }
 
-  /** Its bytes. */
   public ByteString bytes() {
     ByteBuffer bytes = ByteBuffer.allocate(MAX_LENGTH).putLong(high).putLong(low).flip();
     return ByteString.copyFrom(bytes, length);
   }
 
-  /** The number whose top bytes are the given ones. */
-  private static long number(ByteBuffer bytes, int start, int count) {
-    long number = 0;
+  /** Reads {@code count} bytes into the most significant bytes of a long. */
+  private static long leftAligned(ByteBuffer bytes, int start, int count) {
+    long leftAligned = 0;
     for (int i = 0; i < count; i++) {
-      number |= (bytes.get(start + i) & 0xFFL) << (Long.SIZE - Byte.SIZE * (i + 1));
+      leftAligned |= (bytes.get(start + i) & 0xFFL) << (Long.SIZE - Byte.SIZE * (i + 1));
     }
-    return number;
+    return leftAligned;
   }
 }

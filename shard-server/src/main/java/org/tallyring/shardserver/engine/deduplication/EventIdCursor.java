@@ -27,10 +27,10 @@ abstract class EventIdCursor {
   }
 
   /**
-   * The union of runs. Of an id that is in several, the newest entry counts.
+   * Merges runs. If an id is in several, the newest entry wins.
    *
    * @param runs oldest first
-   * @param forgottenBefore ids with earlier ticks are skipped
+   * @param forgottenBefore ids with earlier ticks have expired and are skipped
    */
   static EventIdCursor union(List<? extends EventIdRun> runs, int forgottenBefore) {
     return new Union(runs, forgottenBefore);

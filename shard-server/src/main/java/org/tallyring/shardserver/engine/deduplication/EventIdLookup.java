@@ -8,11 +8,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks the event ids of one batch up in the runs that exist when the batch arrives.
+ * Looks up the event ids of one batch in the runs that exist when the batch arrives.
  *
  * <p>The writer adds the ids, another thread calls {@link #run}, and the writer then uses the
- * result for admission and for apply. The result only saves reads: apply decides the same without
- * it, as it does in a replay. Used by one thread at a time.
+ * result for admission and apply. The result only saves reads: without it, as in a replay, apply
+ * reaches the same verdicts. Used by one thread at a time.
  */
 public final class EventIdLookup {
 
@@ -73,7 +73,7 @@ public final class EventIdLookup {
     probes.clear();
   }
 
-  /** Whether the result covers a run of some ids. */
+  /** Whether this lookup has searched the given run of {@code ids}. */
   boolean covers(EventIds ids, EventIdRun run) {
     return ids == owner && run.generation() <= generation;
   }

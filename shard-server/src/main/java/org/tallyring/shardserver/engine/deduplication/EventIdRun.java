@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 /** An immutable set of event ids, in memory or in a file. Thread-safe. */
 interface EventIdRun {
 
-  /** Numbers the flushes in this process: the newest one whose ids the run holds. */
+  /** The process-local number of the newest flush whose ids the run holds. */
   long generation();
 
   /** The number of entries. */
@@ -14,7 +14,7 @@ interface EventIdRun {
   /** No id in the run has a later tick. */
   int newestTick();
 
-  /** Looks an id up, forgotten or not. May block. */
+  /** Looks up an id, even if it has expired. May block. */
   @Nullable KnownId find(long hash, EventId id, int slot);
 
   /** All entries. May block. */

@@ -5,27 +5,26 @@ import com.dynatrace.hash4j.hashing.Hashing;
 import java.util.Arrays;
 
 /**
- * A part of an {@link EventIdTable}: open addressing with linear probing, at most 3/4 full.
+ * One segment of an {@link EventIdTable}: an open-addressing hash table with linear probing, at
+ * most 75% full.
  *
- * <p>An entry is four numbers side by side, so that a look-up in a large table waits for memory
- * once: the id's first and last eight bytes, padded with zeros; then, from the top, the slot of its
- * key plus one (31 bits), the tick of its acceptance (29) and its length less one (4); then the
- * hash of its payload. The third number without the tick, together with the first two, tells ids
- * apart; it is 0 for a free place, since no slot plus one is.
+ * <p>An entry is four adjacent longs, so that a lookup costs one cache miss. The first two are the
+ * zero-padded id. The third, {@code meta}, holds from its top bit the key's slot plus 1 (31 bits),
+ * the acceptance tick (29) and the id's length minus 1 (4). The fourth is the payload hash. The id
+ * and {@code meta} without the tick identify an entry. {@code meta} is 0 only in a free cell.
  *
- * <p>Entries are removed without leaving marks: those behind move up (Knuth, The Art of Computer
- * Programming, volume 3, 6.4, algorithm R), so that a table that is swept for ever does not slow
- * down.
+ * <p>Removal shifts later entries back instead of leaving tombstones (Knuth, The Art of Computer
+ * Programming, volume 3, 6.4, algorithm R), so continuous sweeping does not slow the table down.
  */
 final class EventIdSegment {
 
-  /** In place of where an entry is. */
+  /** Returned instead of an entry's offset. */
   static final int ABSENT = -1;
 
   private static final Hasher64 HASH = Hashing.xxh3_64();
 
-  private static final int INITIAL_PLACES = 16;
-  private static final int NUMBERS = 4;
+  private static final int INITIAL_CAPACITY = 16;
+  private static final int ENTRY_WORDS = 4;
   private static final int LOW = 1;
   private static final int META = 2;
   private static final int PAYLOAD = 3;
@@ -35,18 +34,18 @@ final class EventIdSegment {
   private static final long LENGTH_MASK = (1L << LENGTH_BITS) - 1;
   private static final long TICK_MASK = EventIdTable.MAX_TICK;
 
-  /** More places than an array has room for, since their number is a power of two. */
-  private static final long PLACE_LIMIT = 1L << 29;
+  /** Exceeds any capacity, because capacities are powers of two and must fit in an array. */
+  private static final long CAPACITY_LIMIT = 1L << 29;
 
   private static final long IDENTITY_MASK = ~(TICK_MASK << LENGTH_BITS);
 
-  private long[] entries = new long[INITIAL_PLACES * NUMBERS];
+  private long[] entries = new long[INITIAL_CAPACITY * ENTRY_WORDS];
   private int size;
 
-  /** Whether a frozen view reads the same array. */
+  /** Whether a frozen view shares the array, which must then be copied before a write. */
   private boolean shared;
 
-  /** The hash that places the id of a key's event. */
+  /** Hashes an event id together with its key's slot. */
   static long hash(EventId id, int slot) {
     return HASH.hashLongLongLongToLong(id.high(), id.low(), identity(id, slot));
   }
@@ -55,7 +54,7 @@ final class EventIdSegment {
     return ((slot + 1L) << (LENGTH_BITS + TICK_BITS)) | (id.length() - 1);
   }
 
-  /** The same hash, from the numbers of an entry. */
+  /** The same hash, from the words of an entry. */
   static long hash(long high, long low, long meta) {
     return HASH.hashLongLongLongToLong(high, low, identityOf(meta));
   }
@@ -76,34 +75,32 @@ final class EventIdSegment {
     return (int) (meta & LENGTH_MASK) + 1;
   }
 
-  /** How many entries there are, forgotten ones included. */
+  /** The number of entries, including expired ones. */
   int size() {
     return size;
   }
 
-  /** How many places there are. */
-  int places() {
-    return entries.length / NUMBERS;
+  int capacity() {
+    return entries.length / ENTRY_WORDS;
   }
 
-  /** What the places take. */
   long bytes() {
     return (long) entries.length * Long.BYTES;
   }
 
-  /** Where an id is, or {@link #ABSENT}. */
+  /** Returns the offset of an id's entry, or {@link #ABSENT}. */
   int find(long hash, EventId id, int slot) {
-    long[] numbers = entries;
-    int mask = places() - 1;
+    long[] words = entries;
+    int mask = capacity() - 1;
     long identity = identity(id, slot);
-    for (int place = (int) hash & mask; ; place = (place + 1) & mask) {
-      int at = place * NUMBERS;
-      long meta = numbers[at + META];
+    for (int cell = (int) hash & mask; ; cell = (cell + 1) & mask) {
+      int at = cell * ENTRY_WORDS;
+      long meta = words[at + META];
       if (meta == 0) {
         return ABSENT;
       }
-      if (numbers[at] == id.high()
-          && numbers[at + LOW] == id.low()
+      if (words[at] == id.high()
+          && words[at + LOW] == id.low()
           && (meta & IDENTITY_MASK) == identity) {
         return at;
       }
@@ -118,12 +115,11 @@ final class EventIdSegment {
     return entries[at + PAYLOAD];
   }
 
-  /** Puts an entry into a cursor. */
   void copyTo(int at, EventIdCursor cursor) {
     cursor.set(entries[at], entries[at + LOW], entries[at + META], entries[at + PAYLOAD]);
   }
 
-  /** A view of the entries as they are, which stays the same, also on another thread. */
+  /** Returns a copy-on-write view that another thread can read. */
   EventIdSegment frozen() {
     EventIdSegment frozen = new EventIdSegment();
     frozen.entries = entries;
@@ -132,31 +128,31 @@ final class EventIdSegment {
     return frozen;
   }
 
-  private void beforeWriting() {
+  private void copyIfShared() {
     if (shared) {
       entries = entries.clone();
       shared = false;
     }
   }
 
-  /** Makes an entry say something new of its id. */
+  /** Replaces the tick and payload of an entry. */
   void set(int at, int tick, long payload) {
-    beforeWriting();
+    copyIfShared();
     entries[at + META] = (entries[at + META] & IDENTITY_MASK) | ((long) tick << LENGTH_BITS);
     entries[at + PAYLOAD] = payload;
   }
 
   /**
-   * Adds an id that is not here.
+   * Adds an id, which must be absent.
    *
-   * @param forgottenBefore entries with earlier ticks need not be kept
+   * @param forgottenBefore entries with earlier ticks have expired and may be dropped
    */
   void add(long hash, EventId id, int slot, long payload, int tick, int forgottenBefore) {
-    beforeWriting();
-    if (size >= places() / 4 * 3) {
-      makeRoom(forgottenBefore);
+    copyIfShared();
+    if (size >= capacity() / 4 * 3) {
+      rehash(forgottenBefore);
     }
-    int at = freePlace((int) hash) * NUMBERS;
+    int at = freeCell((int) hash) * ENTRY_WORDS;
     entries[at] = id.high();
     entries[at + LOW] = id.low();
     entries[at + META] = identity(id, slot) | ((long) tick << LENGTH_BITS);
@@ -164,54 +160,56 @@ final class EventIdSegment {
     size++;
   }
 
-  private int freePlace(int hash) {
-    int mask = places() - 1;
-    int place = hash & mask;
-    while (entries[place * NUMBERS + META] != 0) {
-      place = (place + 1) & mask;
+  private int freeCell(int hash) {
+    int mask = capacity() - 1;
+    int cell = hash & mask;
+    while (entries[cell * ENTRY_WORDS + META] != 0) {
+      cell = (cell + 1) & mask;
     }
-    return place;
-  }
-
-  /** Drops what is forgotten; makes twice the places unless that frees half of what may be used. */
-  private void makeRoom(int forgottenBefore) {
-    long[] old = entries;
-    int known = 0;
-    for (int at = 0; at < old.length; at += NUMBERS) {
-      if (old[at + META] != 0 && tick(at) >= forgottenBefore) {
-        known++;
-      }
-    }
-    int factor = known >= places() / 8 * 3 ? 2 : 1;
-    long[] larger = new long[Math.multiplyExact(old.length, factor)];
-    int mask = larger.length / NUMBERS - 1;
-    for (int at = 0; at < old.length; at += NUMBERS) {
-      if (old[at + META] == 0 || tick(at) < forgottenBefore) {
-        continue;
-      }
-      int place = (int) hashAt(at) & mask;
-      while (larger[place * NUMBERS + META] != 0) {
-        place = (place + 1) & mask;
-      }
-      System.arraycopy(old, at, larger, place * NUMBERS, NUMBERS);
-    }
-    entries = larger;
-    size = known;
+    return cell;
   }
 
   /**
-   * Removes what is forgotten from some places.
-   *
-   * @param place where to begin
-   * @param steps how many steps to make; to look at a place is one, to remove its entry is another
-   * @return where to go on; the number of places at the end
+   * Drops expired entries, and doubles the capacity unless the load falls below half of its limit.
    */
-  int sweep(int place, int steps, int forgottenBefore) {
-    int next = place;
-    for (int step = 0; step < steps && next < places(); step++) {
-      int at = next * NUMBERS;
+  private void rehash(int forgottenBefore) {
+    long[] old = entries;
+    int unexpired = 0;
+    for (int at = 0; at < old.length; at += ENTRY_WORDS) {
+      if (old[at + META] != 0 && tick(at) >= forgottenBefore) {
+        unexpired++;
+      }
+    }
+    int factor = unexpired >= capacity() / 8 * 3 ? 2 : 1;
+    long[] rehashed = new long[Math.multiplyExact(old.length, factor)];
+    int mask = rehashed.length / ENTRY_WORDS - 1;
+    for (int at = 0; at < old.length; at += ENTRY_WORDS) {
+      if (old[at + META] == 0 || tick(at) < forgottenBefore) {
+        continue;
+      }
+      int cell = (int) hashAt(at) & mask;
+      while (rehashed[cell * ENTRY_WORDS + META] != 0) {
+        cell = (cell + 1) & mask;
+      }
+      System.arraycopy(old, at, rehashed, cell * ENTRY_WORDS, ENTRY_WORDS);
+    }
+    entries = rehashed;
+    size = unexpired;
+  }
+
+  /**
+   * Removes expired entries incrementally.
+   *
+   * @param cell the first cell to check
+   * @param steps the work limit; each step skips a cell or removes an entry
+   * @return the cell at which to resume, or the capacity at the end
+   */
+  int sweep(int cell, int steps, int forgottenBefore) {
+    int next = cell;
+    for (int step = 0; step < steps && next < capacity(); step++) {
+      int at = next * ENTRY_WORDS;
       if (entries[at + META] != 0 && tick(at) < forgottenBefore) {
-        // What moves into the place is looked at in the next step.
+        // The next step checks the entry that shifts into this cell.
         remove(next);
       } else {
         next++;
@@ -220,59 +218,56 @@ final class EventIdSegment {
     return next;
   }
 
-  private void remove(int place) {
-    beforeWriting();
-    int mask = places() - 1;
-    int hole = place;
-    int next = (place + 1) & mask;
-    while (entries[next * NUMBERS + META] != 0) {
-      int home = (int) hashAt(next * NUMBERS) & mask;
-      // It may move up unless its probe begins behind the hole.
+  private void remove(int cell) {
+    copyIfShared();
+    int mask = capacity() - 1;
+    int hole = cell;
+    int next = (cell + 1) & mask;
+    while (entries[next * ENTRY_WORDS + META] != 0) {
+      int home = (int) hashAt(next * ENTRY_WORDS) & mask;
+      // The entry can shift back unless its probe sequence starts after the hole.
       if (((next - home) & mask) >= ((next - hole) & mask)) {
-        System.arraycopy(entries, next * NUMBERS, entries, hole * NUMBERS, NUMBERS);
+        System.arraycopy(entries, next * ENTRY_WORDS, entries, hole * ENTRY_WORDS, ENTRY_WORDS);
         hole = next;
       }
       next = (next + 1) & mask;
     }
-    Arrays.fill(entries, hole * NUMBERS, (hole + 1) * NUMBERS, 0);
+    Arrays.fill(entries, hole * ENTRY_WORDS, (hole + 1) * ENTRY_WORDS, 0);
     size--;
   }
 
-  /**
-   * Where the entries are that are not forgotten, in an order that depends on them alone: by hash,
-   * then by id and key.
-   */
-  int[] known(int forgottenBefore) {
-    // Sorted as numbers: the top bits of the hash, then the place. The few whose bits of the hash
-    // are equal are put in order after that.
+  /** Returns the offsets of the unexpired entries in a deterministic order: by hash, id and key. */
+  int[] unexpired(int forgottenBefore) {
+    // Sort primitive longs that pack the top bits of the hash and the cell. An insertion sort then
+    // orders the few ties.
     long[] order = new long[size];
     int count = 0;
-    for (int place = 0; place < places(); place++) {
-      int at = place * NUMBERS;
+    for (int cell = 0; cell < capacity(); cell++) {
+      int at = cell * ENTRY_WORDS;
       if (entries[at + META] != 0 && tick(at) >= forgottenBefore) {
-        order[count++] = (hashAt(at) & -PLACE_LIMIT) | place;
+        order[count++] = (hashAt(at) & -CAPACITY_LIMIT) | cell;
       }
     }
     Arrays.sort(order, 0, count);
-    int[] known = new int[count];
+    int[] unexpired = new int[count];
     for (int i = 0; i < count; i++) {
-      int at = (int) (order[i] & (PLACE_LIMIT - 1)) * NUMBERS;
+      int at = (int) (order[i] & (CAPACITY_LIMIT - 1)) * ENTRY_WORDS;
       int to = i;
       while (to > 0
-          && (order[i] & -PLACE_LIMIT) == (order[to - 1] & -PLACE_LIMIT)
-          && compare(at, known[to - 1]) < 0) {
-        known[to] = known[to - 1];
+          && (order[i] & -CAPACITY_LIMIT) == (order[to - 1] & -CAPACITY_LIMIT)
+          && compare(at, unexpired[to - 1]) < 0) {
+        unexpired[to] = unexpired[to - 1];
         to--;
       }
-      known[to] = at;
+      unexpired[to] = at;
     }
-    return known;
+    return unexpired;
   }
 
   private int compare(int at, int other) {
     int result = Long.compare(hashAt(at), hashAt(other));
-    for (int number = 0; number < META && result == 0; number++) {
-      result = Long.compare(entries[at + number], entries[other + number]);
+    for (int word = 0; word < META && result == 0; word++) {
+      result = Long.compare(entries[at + word], entries[other + word]);
     }
     return result != 0
         ? result

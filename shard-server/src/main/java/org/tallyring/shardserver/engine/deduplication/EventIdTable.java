@@ -4,40 +4,39 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The head of {@link EventIds}: the event ids since the last flush, each with its key's slot, a
- * hash of its payload and when it was accepted.
+ * payload hash and its acceptance time.
  *
- * <p><b>Exact.</b> Ids are kept whole, so two different ones are never taken for one. Only the
- * payload, which decides nothing but whether a repeat is a contradiction, is a 64-bit hash.
+ * <p><b>Exactness.</b> Ids are stored whole, so they never collide. Only the payload is a 64-bit
+ * hash, and it only distinguishes a duplicate from a conflict.
  *
- * <p><b>Forgetting.</b> Time is journal time in ticks of {@value #TICK_MILLIS} ms. An id is known
- * as long as its tick is not before {@link #forgottenBefore}, which only rises: a longer horizon
- * brings nothing back. An id is so known for at least the horizon and at most two ticks longer, and
- * whether it is known never depends on what was swept.
+ * <p><b>Expiry.</b> Time is journal time in ticks of {@value #TICK_MILLIS} ms. An id expires when
+ * its tick is before {@link #forgottenBefore}, which never decreases, so a longer horizon revives
+ * no id. An id is retained for at least the horizon and at most two ticks longer, regardless of
+ * sweeping.
  *
- * <p><b>No long stop.</b> Forgotten entries go in small steps, in proportion to the ids added, so
- * that a sweep has gone once through the table when a quarter as many ids were added as there are
- * places. The table is cut into {@value #SEGMENTS} segments by hash, each of which grows for
- * itself: at 10 million ids one growth copies 160 thousand.
+ * <p><b>Pauses.</b> Expired entries are swept incrementally, in proportion to the ids added: one
+ * full pass per quarter of the capacity. The table is split by hash into {@value #SEGMENTS}
+ * segments that grow separately, so at 10 million ids a resize copies 160,000.
  *
- * <p>An entry takes 32 bytes, so an id takes 43 to 85. Tables that take turns, the oldest of which
- * is dropped as a whole, need no sweep, but every new id must be looked up in each of them: ten
- * were measured at four times the cost of one that is swept.
+ * <p>An entry takes 32 bytes, or 43 to 85 with free space. Rotating tables that expire as a whole
+ * would need no sweep, but every new id would be looked up in each: ten of them were measured at
+ * four times the cost of one swept table.
  */
 public final class EventIdTable {
 
-  /** What the table says of an id and a payload. */
+  /** The result of looking up an id and its payload. */
   public enum Verdict {
-    /** The id is not known. */
+    /** The id is unknown or has expired. */
     NEW,
-    /** The id is known with this payload. */
+    /** A duplicate: the id is known with the same payload. */
     REPEAT,
-    /** The id is known with another payload. */
+    /** A conflict: the id is known with a different payload. */
     CONTRADICTION
   }
 
   public static final int TICK_MILLIS = 8_000;
 
-  /** Ticks have 29 bits, which is until the year 2106. */
+  /** Ticks have 29 bits, which lasts until the year 2106. */
   public static final int MAX_TICK = (1 << 29) - 1;
 
   private static final int SEGMENT_BITS = 6;
@@ -45,7 +44,7 @@ public final class EventIdTable {
   private static final int STEPS_PER_ID = 4;
   private static final int STEPS_PER_BATCH = 64;
 
-  /** For a batch that has nothing else to do: some tenths of a millisecond. */
+  /** Takes a few tenths of a millisecond. */
   private static final int STEPS_PER_EMPTY_BATCH = 1 << 16;
 
   private final @Nullable EventIdSegment[] segments = new @Nullable EventIdSegment[SEGMENTS];
@@ -53,53 +52,52 @@ public final class EventIdTable {
 
   // The sweep's cursor.
   private int sweptSegment;
-  private int sweptPlace;
+  private int sweptCell;
 
-  /** Takes one id. */
+  /** Receives event ids. */
   public interface Visitor {
-    /** Takes one id. */
     void visit(EventId id, int slot, long payload, int tick);
   }
 
-  /** The tick that a time is in. */
+  /** The tick that contains a journal time. */
   public static int tickOf(long journalTimeMillis) {
     return (int) Math.min(Math.max(journalTimeMillis, 0) / TICK_MILLIS, MAX_TICK);
   }
 
-  /** Ids with earlier ticks are forgotten. */
+  /** Ids with earlier ticks have expired. */
   public int forgottenBefore() {
     return forgottenBefore;
   }
 
-  /** What {@link #forgottenBefore()} becomes when a batch is accepted at a time. */
+  /** The value of {@link #forgottenBefore()} after a batch accepted at the given time. */
   public int forgottenBefore(long journalTimeMillis, long horizonMillis) {
-    // Rounded up: a horizon that ends within a tick lets no id of that tick go early.
+    // Round up, so that a horizon that ends within a tick expires no id early.
     int horizonTicks = (int) ((horizonMillis + TICK_MILLIS - 1) / TICK_MILLIS);
     return Math.max(forgottenBefore, tickOf(journalTimeMillis) - horizonTicks);
   }
 
   /**
-   * Lets time pass, at the beginning of a batch, and sweeps a little.
+   * Advances the expiry tick at the start of a batch, and sweeps incrementally.
    *
-   * @param ids how many ids the batch has
+   * @param ids the number of ids in the batch
    */
   public void advance(long journalTimeMillis, long horizonMillis, int ids) {
     forgottenBefore = forgottenBefore(journalTimeMillis, horizonMillis);
     sweep(STEPS_PER_BATCH + STEPS_PER_ID * ids);
   }
 
-  /** Sweeps on, when nothing else is to be done. */
+  /** Runs a longer sweep, for an empty batch. */
   public void sweepOn() {
     sweep(STEPS_PER_EMPTY_BATCH);
   }
 
   /**
-   * Notes an id, unless it is known with this payload.
+   * Adds an id, unless it is a duplicate.
    *
-   * <p>A known id with another payload is replaced: the owner that let it into the journal must
-   * have found that it is forgotten, by a horizon that has grown since.
+   * <p>A known id with a different payload is replaced. The owner that journaled it must have seen
+   * it as expired, under a horizon that has grown since.
    *
-   * @return whether its increment counts
+   * @return whether the increment should be counted
    */
   public boolean add(EventId id, int slot, long payload, int tick) {
     long hash = EventIdSegment.hash(id, slot);
@@ -116,7 +114,7 @@ public final class EventIdTable {
     return true;
   }
 
-  /** How many ids are held, forgotten ones that were not swept yet included. */
+  /** The number of ids, including expired ones that have not been swept. */
   public long size() {
     long size = 0;
     for (EventIdSegment segment : segments) {
@@ -125,7 +123,7 @@ public final class EventIdTable {
     return size;
   }
 
-  /** What the table takes, about. */
+  /** The estimated heap usage. */
   public long bytes() {
     long bytes = 0;
     for (EventIdSegment segment : segments) {
@@ -135,8 +133,8 @@ public final class EventIdTable {
   }
 
   /**
-   * A view of the ids as they are, which stays the same while this table is added to, also on
-   * another thread. Each segment is copied when it is next written.
+   * Returns a copy-on-write view that another thread can read. Each segment is copied on its next
+   * write.
    */
   public EventIdTable frozen() {
     EventIdTable frozen = new EventIdTable();
@@ -157,39 +155,39 @@ public final class EventIdTable {
         : new KnownId(segment.payload(at), segment.tick(at));
   }
 
-  /** The ids that have not expired. The table must not change meanwhile. */
+  /** Iterates over the unexpired ids. The table must not change meanwhile. */
   EventIdCursor cursor() {
     return new EventIdCursor() {
       private int nextSegment;
       private @Nullable EventIdSegment segment;
-      private int[] known = {};
+      private int[] unexpired = {};
       private int next;
 
       @Override
       boolean next() {
-        while (segment == null || next == known.length) {
+        while (segment == null || next == unexpired.length) {
           if (nextSegment == SEGMENTS) {
             return false;
           }
           segment = segments[nextSegment++];
-          known = segment == null ? new int[0] : segment.known(forgottenBefore);
+          unexpired = segment == null ? new int[0] : segment.unexpired(forgottenBefore);
           next = 0;
         }
-        segment.copyTo(known[next++], this);
+        segment.copyTo(unexpired[next++], this);
         return true;
       }
     };
   }
 
-  /** Sets what a snapshot says. */
+  /** Restores the expiry tick from a snapshot. */
   public void restoreForgottenBefore(int restored) {
     forgottenBefore = restored;
   }
 
   /**
-   * Adds what a snapshot says.
+   * Restores an id from a snapshot.
    *
-   * @return false if the id is here already
+   * @return false if the id is already present
    */
   public boolean restore(EventId id, int slot, long payload, int tick) {
     long hash = EventIdSegment.hash(id, slot);
@@ -203,14 +201,14 @@ public final class EventIdTable {
 
   private void sweep(int steps) {
     int left = steps;
-    // Removals within a segment that is done are not counted: they are fewer than its places.
+    // Removals in a finished segment are not charged; its capacity bounds them.
     for (int rounds = 0; left > 0 && rounds < SEGMENTS; rounds++) {
       EventIdSegment segment = segments[sweptSegment];
       if (segment != null) {
-        int from = sweptPlace;
-        sweptPlace = segment.sweep(from, left, forgottenBefore);
-        left -= Math.max(1, sweptPlace - from);
-        if (sweptPlace < segment.places()) {
+        int from = sweptCell;
+        sweptCell = segment.sweep(from, left, forgottenBefore);
+        left -= Math.max(1, sweptCell - from);
+        if (sweptCell < segment.capacity()) {
           return;
         }
         if (segment.size() == 0) {
@@ -218,7 +216,7 @@ public final class EventIdTable {
         }
       }
       sweptSegment = (sweptSegment + 1) % SEGMENTS;
-      sweptPlace = 0;
+      sweptCell = 0;
     }
   }
 
@@ -232,7 +230,7 @@ public final class EventIdTable {
     return segment;
   }
 
-  /** By the top bits; the low bits place an id within its segment. */
+  /** Uses the top bits, because the low bits select the cell within a segment. */
   private static int segmentOf(long hash) {
     return (int) (hash >>> (Long.SIZE - SEGMENT_BITS));
   }

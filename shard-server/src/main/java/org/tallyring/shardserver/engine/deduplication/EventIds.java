@@ -14,27 +14,26 @@ import org.tallyring.shardserver.engine.key.Tombstone;
 import org.tallyring.shardserver.history.HistoryFiles;
 
 /**
- * The event ids of one namespace in one range: a mutable head, and immutable runs that flushes made
- * of earlier heads. The newest entry of an id counts. Where an id is stored never changes a
- * verdict.
+ * The event ids of one namespace in one range: a mutable head, and immutable runs flushed from
+ * earlier heads. The newest entry of an id wins. Where an id is stored never changes a verdict.
  *
- * <p>An id is stored with the slot of its key. Keys of heavy hitters have no slot, so for those a
- * 128-bit hash of key and id is stored under {@link #KEYLESS}. A key can change between the two
- * forms when its metric's strategy is swapped, so lookups try both.
+ * <p>An id is stored with the slot of its key. Heavy-hitter keys have no slot, so a 128-bit hash of
+ * key and id is stored under {@link #KEYLESS} instead. A strategy swap can move a key between the
+ * two forms, so lookups try both.
  */
 public final class EventIds {
 
   /** The slot under which the ids of keys without a slot are stored. */
   public static final int KEYLESS = Integer.MAX_VALUE - 1;
 
-  /** The payload of an id whose increment was taken back. It hides the id in older runs. */
+  /** The payload of an id whose increment was undone. It hides the id in older runs. */
   private static final long UNDONE = 0;
 
   private static final Hasher128 KEYLESS_HASH = Hashing.xxh3_128();
 
   private EventIdTable head = new EventIdTable();
 
-  /** Oldest first. Replaced and never changed, because lookups and flushes share it. */
+  /** Oldest first. Copy-on-write, because lookups and flushes share the list. */
   private List<EventIdRun> runs = List.of();
 
   private long generation;
@@ -45,7 +44,9 @@ public final class EventIds {
     return keyless(id, Tombstone.of(bytes, keyStart, keyLength));
   }
 
-  /** The form of an id under {@link #KEYLESS}. It needs only the hash that a deleted key leaves. */
+  /**
+   * The {@link #KEYLESS} form of an id. It needs only the key's hash, which a tombstone retains.
+   */
   public static EventId keyless(EventId id, byte[] tombstone) {
     HashValue128 hash =
         KEYLESS_HASH
@@ -59,9 +60,7 @@ public final class EventIds {
         hash.getMostSignificantBits(), hash.getLeastSignificantBits(), EventId.MAX_LENGTH);
   }
 
-  /**
-   * Whether some id is stored without a slot: one of heavy hitters, or a restored deleted key's.
-   */
+  /** Whether any id is stored without a slot, as for heavy hitters and restored deleted keys. */
   public boolean hasKeyless() {
     return keyless;
   }
@@ -71,7 +70,7 @@ public final class EventIds {
     return head.forgottenBefore();
   }
 
-  /** What {@link #forgottenBefore()} becomes when a batch is accepted at a time. */
+  /** The value of {@link #forgottenBefore()} after a batch accepted at the given time. */
   public int forgottenBefore(long journalTimeMillis, long horizonMillis) {
     return head.forgottenBefore(journalTimeMillis, horizonMillis);
   }
@@ -113,31 +112,30 @@ public final class EventIds {
   }
 
   /**
-   * What is known of a row's id. Runs that the lookup does not cover are read, which blocks.
+   * Classifies a row's id. Blocks to read any run that the lookup does not cover.
    *
    * @param slot the slot of the key, negative if it has none
-   * @param forgottenThen see {@link #forgottenBefore(long, long)}
+   * @param expiryTick see {@link #forgottenBefore(long, long)}
    */
   public Verdict verdict(
       EventId id,
       int slot,
       byte[] key,
       long payload,
-      int forgottenThen,
+      int expiryTick,
       @Nullable EventIdLookup lookup) {
-    Verdict bySlot = slot < 0 ? Verdict.NEW : verdict(id, slot, payload, forgottenThen, lookup);
+    Verdict bySlot = slot < 0 ? Verdict.NEW : verdict(id, slot, payload, expiryTick, lookup);
     if (bySlot == Verdict.REPEAT || !keyless) {
       return bySlot;
     }
-    Verdict byHash =
-        verdict(keyless(id, key, 0, key.length), KEYLESS, payload, forgottenThen, lookup);
+    Verdict byHash = verdict(keyless(id, key, 0, key.length), KEYLESS, payload, expiryTick, lookup);
     return byHash == Verdict.NEW ? bySlot : byHash;
   }
 
   private Verdict verdict(
-      EventId id, int slot, long payload, int forgottenThen, @Nullable EventIdLookup lookup) {
+      EventId id, int slot, long payload, int expiryTick, @Nullable EventIdLookup lookup) {
     KnownId known = find(id, slot, lookup);
-    if (known == null || known.tick() < forgottenThen || known.payload() == UNDONE) {
+    if (known == null || known.tick() < expiryTick || known.payload() == UNDONE) {
       return Verdict.NEW;
     }
     return known.payload() == payload ? Verdict.REPEAT : Verdict.CONTRADICTION;
@@ -156,11 +154,11 @@ public final class EventIds {
   }
 
   /**
-   * Notes the id of a row, unless it is known with this payload. See {@link EventIdTable#add}.
+   * Adds a row's id, unless it is a duplicate. See {@link EventIdTable#add}.
    *
    * @param slot the slot of the key, negative if it has none
-   * @param key called only if a form without a slot is involved
-   * @return whether the row counts
+   * @param key called only if keyless ids are involved
+   * @return whether the row should be counted
    */
   public boolean add(
       EventId id,
@@ -185,7 +183,10 @@ public final class EventIds {
         : head.add(keyless(id, bytes, 0, bytes.length), KEYLESS, payload, tick);
   }
 
-  /** Makes an id new again. It keeps its tick, so that it expires with the entry that it hides. */
+  /**
+   * Marks an id as undone, so that it can be counted again. The marker keeps the tick, so that it
+   * expires with the entry that it hides.
+   */
   public void forget(EventId id, int slot, @Nullable EventIdLookup lookup) {
     KnownId known = find(id, slot, lookup);
     if (known != null && known.tick() >= forgottenBefore()) {
@@ -194,12 +195,12 @@ public final class EventIds {
     }
   }
 
-  /** Whether any id is held, expired or not. */
+  /** Whether there are no ids, not even expired ones. */
   public boolean isEmpty() {
     return runs.isEmpty() && head.size() == 0;
   }
 
-  /** The heap that the ids take, approximately. */
+  /** The estimated heap usage. */
   public long bytes() {
     long bytes = head.bytes();
     for (EventIdRun run : runs) {
@@ -227,7 +228,7 @@ public final class EventIds {
     runs = Stream.concat(runs.stream(), Stream.of(run)).toList();
   }
 
-  /** A view that stays the same while ids are added, also on another thread. */
+  /** Returns a view that later additions do not change, and that another thread can read. */
   public FrozenEventIds frozen() {
     return new FrozenEventIds(
         this, runs, new FrozenRun(head.frozen(), generation + 1, newestTick), keyless);
@@ -251,15 +252,15 @@ public final class EventIds {
     return runs.stream().filter(StoredRun.class::isInstance).map(StoredRun.class::cast);
   }
 
-  /** Sets what a snapshot says. */
+  /** Restores the expiry tick from a snapshot. */
   public void restoreForgottenBefore(int restored) {
     head.restoreForgottenBefore(restored);
   }
 
   /**
-   * Adds an id that a snapshot holds.
+   * Restores an id from a snapshot.
    *
-   * @return false if the head has it already
+   * @return false if the head already has it
    */
   public boolean restore(EventId id, int slot, long payload, int tick) {
     keyless |= slot == KEYLESS;
@@ -267,7 +268,7 @@ public final class EventIds {
     return head.restore(id, slot, payload, tick);
   }
 
-  /** Adds a run that a snapshot names, as the newest one. */
+  /** Restores a run that a snapshot references, as the newest run. */
   public void restore(HistoryFiles files, EventIdRunReference reference) {
     keyless |= reference.getKeyless();
     append(new StoredRun(files, reference, ++generation));

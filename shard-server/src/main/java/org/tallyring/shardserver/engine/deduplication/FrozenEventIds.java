@@ -24,7 +24,7 @@ public final class FrozenEventIds {
   private final boolean keyless;
   private List<EventIdRun> runs;
 
-  /** What {@link #flush} has merged, and its result. */
+  /** The runs that {@link #flush} has merged into {@link #output}. */
   private List<EventIdRun> inputs = List.of();
 
   private @Nullable StoredRun output;
@@ -42,9 +42,9 @@ public final class FrozenEventIds {
   }
 
   /**
-   * Visits the ids that have not expired, in an order that depends on them alone.
+   * Visits the unexpired ids in a deterministic order.
    *
-   * @param stored whether to include those in files, which blocks
+   * @param stored whether to include the ids in files, which blocks
    */
   public void forEach(boolean stored, EventIdTable.Visitor visitor) {
     List<EventIdRun> visited = new ArrayList<>(runs);
@@ -86,7 +86,7 @@ public final class FrozenEventIds {
     }
   }
 
-  /** Merges the runs on the heap with stored runs from an index on. */
+  /** Merges the runs on the heap with some of the stored runs from index {@code mergeable} on. */
   private void merge(
       List<EventIdRunReference> stored,
       int mergeable,
@@ -107,12 +107,12 @@ public final class FrozenEventIds {
     runs = replaced(runs);
   }
 
-  /** Gives the result of {@link #flush} to the live ids. On the range's writer. */
+  /** Installs the result of {@link #flush} in the live ids. Must run on the range's writer. */
   public void install() {
     owner.replaceRuns(this::replaced);
   }
 
-  /** Inputs may have expired since the flush began, so the output takes the newest one's place. */
+  /** Replaces the inputs with the output. Some inputs may have expired since the flush began. */
   private List<EventIdRun> replaced(List<EventIdRun> before) {
     List<EventIdRun> after = new ArrayList<>();
     int position = -1;

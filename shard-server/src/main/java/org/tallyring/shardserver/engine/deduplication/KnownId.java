@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.engine.deduplication;
 
 /**
- * What is remembered of an event id.
+ * The stored entry of an event id.
  *
  * @param payload the hash of its increment
- * @param tick when it was accepted
+ * @param tick its acceptance time
  */
 record KnownId(long payload, int tick) {}

@@ -10,14 +10,14 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Up to where a range has counted a part of a source.
+ * The position up to which a range has counted a source part.
  *
- * <p>After a restore, a range has keys of several earlier ranges. Each of those had its own
- * position, which is kept until this range has passed it.
+ * <p>After a restore, a range can hold keys of several original ranges. The position of each is
+ * retained until this range has passed it.
  */
 public final class PartPosition {
 
-  private record Earlier(
+  private record RestoredPosition(
       String namespace, KeyHash hash, RangeTable table, int rangeId, long position) {
 
     boolean covers(byte[] keys, int start, int length) {
@@ -26,33 +26,32 @@ public final class PartPosition {
   }
 
   private long position = SourcePositions.NOTHING;
-  private final List<Earlier> earlier = new ArrayList<>(0);
+  private final List<RestoredPosition> restoredPositions = new ArrayList<>(0);
 
-  /** Null if the counted rows cannot be taken back. */
+  /** Null if the counted rows cannot be undone. */
   private @Nullable CountedPart counted;
 
   PartPosition(boolean undoable) {
     counted = undoable ? new CountedPart() : null;
   }
 
-  /** Notes a row that counted. See {@link CountedPart#add}. */
+  /** Records a counted row. See {@link CountedPart#add}. */
   public void noteCounted(long at, long fingerprint, int deletionsBefore) {
     if (counted != null && !counted.add(at, fingerprint, deletionsBefore)) {
       counted = null;
     }
   }
 
-  /** Marks a row as taken back; null if it was not counted or is taken back already. */
+  /** Marks a row as undone. Returns null if it was not counted, is already undone, or cannot be. */
   public @Nullable CountedPart undo(long at) {
     return counted != null && at <= position && counted.undo(at) ? counted : null;
   }
 
-  /** Whether every counted row was taken back. */
+  /** Whether every counted row has been undone. */
   boolean isUndone() {
     return counted != null && counted.isUndoneUpTo(position);
   }
 
-  /** Notes that the counted rows cannot be taken back. */
   void forbidUndo() {
     counted = null;
   }
@@ -70,15 +69,15 @@ public final class PartPosition {
     return position;
   }
 
-  /** The positions of earlier ranges, each of which holds for only some keys. */
+  /** The positions of the original ranges, each of which applies to only some keys. */
   List<Long> restored() {
-    return earlier.stream().map(Earlier::position).toList();
+    return restoredPositions.stream().map(RestoredPosition::position).toList();
   }
 
   /** The highest position that was counted for a key. */
   public long of(byte[] keys, int start, int length) {
     long highest = position;
-    for (Earlier each : earlier) {
+    for (RestoredPosition each : restoredPositions) {
       if (each.position > highest && each.covers(keys, start, length)) {
         highest = each.position;
       }
@@ -90,24 +89,24 @@ public final class PartPosition {
   public void advance(long to) {
     if (to > position) {
       position = to;
-      if (!earlier.isEmpty()) {
-        earlier.removeIf(each -> each.position <= to);
+      if (!restoredPositions.isEmpty()) {
+        restoredPositions.removeIf(each -> each.position <= to);
       }
     }
   }
 
-  /** The number of positions that this holds. */
+  /** The number of stored positions. */
   int size() {
-    return 1 + earlier.size();
+    return 1 + restoredPositions.size();
   }
 
-  /** Completes a template once for each position. */
+  /** Emits one message per position, based on {@code template}. */
   void store(SnapshotSourcePosition.Builder template, Consumer<SnapshotSourcePosition> stored) {
     if (counted != null) {
       template.setUndo(counted.stored());
     }
     stored.accept(template.setPosition(position).build());
-    for (Earlier each : earlier) {
+    for (RestoredPosition each : restoredPositions) {
       stored.accept(
           template
               .setPosition(each.position)
@@ -123,8 +122,8 @@ public final class PartPosition {
     if (stored.getRangeCount() == 0) {
       advance(stored.getPosition());
     } else if (stored.getPosition() > position) {
-      earlier.add(
-          new Earlier(
+      restoredPositions.add(
+          new RestoredPosition(
               stored.getNamespace(),
               new KeyHash(stored.getNamespace()),
               new RangeTable(stored.getRangeCount()),

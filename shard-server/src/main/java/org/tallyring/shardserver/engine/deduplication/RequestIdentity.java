@@ -3,7 +3,7 @@ package org.tallyring.shardserver.engine.deduplication;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request id was used for. A retry has the same identity.
+ * Identifies the request that used a request id. A retry has the same identity.
  *
  * @param fingerprint a hash of the request's increments; never 0
  */

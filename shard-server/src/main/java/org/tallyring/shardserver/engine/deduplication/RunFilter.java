@@ -29,7 +29,7 @@ final class RunFilter {
     return Math.toIntExact(ids / IDS_PER_BLOCK + 1);
   }
 
-  /** The block of a hash. It rises with the hash, so a sorted run fills the blocks in order. */
+  /** The block of a hash. Monotonic in the hash, so a sorted run fills the blocks in order. */
   static int blockOf(long hash, int blocks) {
     return (int) (((hash >>> Integer.SIZE) * blocks) >>> Integer.SIZE);
   }

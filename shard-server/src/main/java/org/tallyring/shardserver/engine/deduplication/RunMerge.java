@@ -19,24 +19,24 @@ record RunMerge(int first, int level, long maxCount) {
   private static final int FAN_IN = 8;
 
   /**
-   * The merge for a flush.
+   * Plans the merge for a flush.
    *
    * @param stored oldest first
    */
   static RunMerge of(List<EventIdRunReference> stored, long newIds) {
     RunMerge merge = new RunMerge(stored.size(), 0, newIds);
-    for (RunMerge next = merge.raised(stored); next.first < merge.first; ) {
+    for (RunMerge next = merge.promoted(stored); next.first < merge.first; ) {
       merge = next;
-      next = merge.raised(stored);
+      next = merge.promoted(stored);
     }
     return merge;
   }
 
   /**
-   * This merge with the other runs of its level, if the level is full: it has {@value #FAN_IN}
+   * Extends this merge to the other runs of its level if the level is full: it has {@value #FAN_IN}
    * runs, or no room for another within {@link #MAX_IDS}.
    */
-  private RunMerge raised(List<EventIdRunReference> stored) {
+  private RunMerge promoted(List<EventIdRunReference> stored) {
     int start = first;
     long count = maxCount;
     while (start > 0

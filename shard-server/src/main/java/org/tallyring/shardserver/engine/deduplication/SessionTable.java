@@ -9,50 +9,47 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.strategy.FreezableTree;
 
 /**
- * The last sequence of each producer's session: what makes a repeated batch recognisable.
+ * Tracks the last sequence of each producer session, to deduplicate retried batches.
  *
- * <p>A session idle for more than an hour of journal time is forgotten. Time is looked at in
- * sweeps, at most one a minute of journal time, so that replay forgets at exactly the same places.
- * Forgetting has two steps. A sweep makes idle sessions <em>forgotten</em>: they count as unknown
- * to {@link #lastSequence}. The next sweep deletes them. In between, the next batch of a forgotten
- * session is still applied, because the owner may have accepted it, on the strength of an answer
- * from before the sweep, while earlier entries were on their way into the journal: one of those
- * must not turn an accepted batch into a hole. No entry stays on its way for the minute between two
- * sweeps.
+ * <p>A session expires after an hour of journal time without a batch. Expiry is evaluated in
+ * sweeps, at most one per minute of journal time, so a replay expires sessions at the same
+ * positions. It has two phases. One sweep makes an idle session <em>expired</em>, and {@link
+ * #lastSequence} reports it as unknown. The next sweep makes it <em>deleted</em>. In between, its
+ * next batch is still applied: the owner may have admitted that batch while the entry that
+ * triggered the sweep was in flight. No entry stays in flight for the minute between two sweeps.
  *
- * <p>"Forgotten" needs no mark: it follows from the time of the last sweep, and "deleted" from that
- * of the one before. So what is deleted is taken out bit by bit, with the batches after a sweep: a
- * request id is a session, too, and an hour of them can be hundreds of thousands.
+ * <p>Neither phase needs a flag, because both follow from the times of the last two sweeps. Deleted
+ * sessions are removed incrementally by later batches: each request id is a session too, so an hour
+ * can accumulate hundreds of thousands.
  */
 public final class SessionTable {
 
-  /** What {@link #lastSequence} says of a session that is not known. */
+  /** The {@link #lastSequence} of an unknown session. */
   static final long UNKNOWN = -1;
 
   static final long IDLE_MILLIS = 3_600_000;
   static final long SWEEP_INTERVAL_MILLIS = 60_000;
 
-  /** A map entry, its id, the session and its request. */
+  /** The heap size of a map entry with its id, session and request. */
   private static final int SESSION_BYTES = 176;
 
-  /** Sessions lie in as many maps, by hash, each of which is copied when a view has it. */
-  private static final int PARTS = 256;
+  /** Sessions are partitioned by hash into this many maps, each of which is copy-on-write. */
+  private static final int PARTITIONS = 256;
 
-  private final FreezableTree<Map<ByteString, Session>> parts;
+  private final FreezableTree<Map<ByteString, Session>> partitions;
   private long sweptAtMillis;
 
   /** Sessions whose last batch was before this are deleted. */
   private long deletedBeforeMillis = Long.MIN_VALUE;
 
-  // What is deleted is taken out of this part next, and of so many after it.
-  private int nextPart;
-  private int partsToClean;
+  // The cleanup cursor: the next partition to purge, and how many remain.
+  private int nextPartition;
+  private int partitionsToClean;
 
   private record Session(long sequence, long appliedAtMillis, @Nullable RequestIdentity request) {}
 
-  /** Takes one session. */
+  /** Receives sessions. */
   public interface Visitor {
-    /** Takes one session. */
     void visit(
         ByteString sessionId,
         long sequence,
@@ -60,18 +57,17 @@ public final class SessionTable {
         @Nullable RequestIdentity request);
   }
 
-  /** No sessions. */
   public SessionTable() {
-    parts = new FreezableTree<>(HashMap::new);
+    partitions = new FreezableTree<>(HashMap::new);
   }
 
   private SessionTable(SessionTable other) {
-    parts = other.parts.frozen();
+    partitions = other.partitions.frozen();
     sweptAtMillis = other.sweptAtMillis;
     deletedBeforeMillis = other.deletedBeforeMillis;
   }
 
-  /** A view of the sessions as they are, which stays the same, also on another thread. */
+  /** Returns a copy-on-write view that another thread can read. */
   public SessionTable frozen() {
     return new SessionTable(this);
   }
@@ -79,20 +75,22 @@ public final class SessionTable {
   /** The last sequence applied, or {@link #UNKNOWN}. */
   public long lastSequence(ByteString sessionId) {
     Session session = find(sessionId);
-    return session == null || isForgotten(session) ? UNKNOWN : session.sequence;
-  }
-
-  /** The request that a session was; null if the session is unknown or a producer's. */
-  public @Nullable RequestIdentity request(ByteString sessionId) {
-    Session session = find(sessionId);
-    return session == null || isForgotten(session) ? null : session.request;
+    return session == null || isExpired(session) ? UNKNOWN : session.sequence;
   }
 
   /**
-   * Notes that a batch is applied.
+   * The request that a session id stands for; null for an unknown session or a producer session.
+   */
+  public @Nullable RequestIdentity request(ByteString sessionId) {
+    Session session = find(sessionId);
+    return session == null || isExpired(session) ? null : session.request;
+  }
+
+  /**
+   * Records an applied batch.
    *
-   * @throws IllegalStateException if it does not follow the session's last one, which means that
-   *     the journal lacks an entry
+   * @throws IllegalStateException if its sequence does not follow the session's last one, which
+   *     means that the journal is missing an entry
    */
   public void advance(
       ByteString sessionId,
@@ -101,7 +99,7 @@ public final class SessionTable {
       @Nullable RequestIdentity request) {
     Session last = find(sessionId);
     boolean follows = last != null && sequence == last.sequence + 1;
-    boolean begins = sequence == 1 && (last == null || isForgotten(last));
+    boolean begins = sequence == 1 && (last == null || isExpired(last));
     if (!follows && !begins) {
       throw new IllegalStateException(
           "sequence: "
@@ -110,53 +108,55 @@ public final class SessionTable {
               + (last == null ? 1 : last.sequence + 1)
               + "); the journal is missing an entry of this producer session");
     }
-    // A new id is copied: the one given may be a view that would keep a whole entry in memory.
+    // Copy a new id, because it may be a view that pins a whole journal entry in memory.
     ByteString key = last == null ? ByteString.copyFrom(sessionId.toByteArray()) : sessionId;
     put(key, new Session(sequence, journalTimeMillis, request));
   }
 
-  /** Forgets idle sessions, unless the last sweep was less than a minute ago. Once a batch. */
+  /**
+   * Expires idle sessions, unless the last sweep was less than a minute ago. Call once per batch.
+   */
   public void sweep(long journalTimeMillis) {
     if (journalTimeMillis - sweptAtMillis >= SWEEP_INTERVAL_MILLIS) {
       deletedBeforeMillis = sweptAtMillis - IDLE_MILLIS;
       sweptAtMillis = journalTimeMillis;
-      partsToClean = PARTS;
+      partitionsToClean = PARTITIONS;
     }
-    if (partsToClean > 0) {
-      partsToClean--;
-      clean(nextPart);
-      nextPart = (nextPart + 1) % PARTS;
+    if (partitionsToClean > 0) {
+      partitionsToClean--;
+      clean(nextPartition);
+      nextPartition = (nextPartition + 1) % PARTITIONS;
     }
   }
 
   private void clean(int index) {
-    Map<ByteString, Session> held = parts.get(index);
+    Map<ByteString, Session> held = partitions.get(index);
     if (held == null || held.values().stream().noneMatch(this::isDeleted)) {
       return;
     }
-    Map<ByteString, Session> part = parts.forWriting(index, HashMap::new);
-    part.values().removeIf(this::isDeleted);
-    if (part.isEmpty()) {
-      parts.remove(index);
+    Map<ByteString, Session> partition = partitions.forWriting(index, HashMap::new);
+    partition.values().removeIf(this::isDeleted);
+    if (partition.isEmpty()) {
+      partitions.remove(index);
     }
   }
 
-  /** What the sessions take, about; those that are deleted and not yet taken out as well. */
+  /** The estimated heap usage, including deleted sessions that have not been removed yet. */
   public long bytes() {
     long[] sessions = {0};
-    parts.forEach((index, part) -> sessions[0] += part.size());
+    partitions.forEach((index, partition) -> sessions[0] += partition.size());
     return sessions[0] * SESSION_BYTES;
   }
 
-  /** When the last sweep was, in journal time. */
+  /** The journal time of the last sweep. */
   public long sweptAtMillis() {
     return sweptAtMillis;
   }
 
-  /** Shows all sessions held, by id. */
+  /** Visits all sessions that are not deleted, in id order. */
   public void forEach(Visitor visitor) {
     List<Map.Entry<ByteString, Session>> held = new ArrayList<>();
-    parts.forEach((index, part) -> held.addAll(part.entrySet()));
+    partitions.forEach((index, partition) -> held.addAll(partition.entrySet()));
     held.removeIf(entry -> isDeleted(entry.getValue()));
     held.sort(Map.Entry.comparingByKey(ByteString.unsignedLexicographicalComparator()));
     held.forEach(
@@ -168,7 +168,7 @@ public final class SessionTable {
                 entry.getValue().request));
   }
 
-  /** Sets what a snapshot says. */
+  /** Restores a session from a snapshot. */
   public void restore(
       ByteString sessionId,
       long sequence,
@@ -177,32 +177,32 @@ public final class SessionTable {
     put(sessionId, new Session(sequence, appliedAtMillis, request));
   }
 
-  /** Sets what a snapshot says. */
+  /** Restores the time of the last sweep from a snapshot. */
   public void restoreSweptAt(long restored) {
     sweptAtMillis = restored;
   }
 
   private @Nullable Session find(ByteString sessionId) {
-    Map<ByteString, Session> part = parts.get(partOf(sessionId));
-    Session session = part == null ? null : part.get(sessionId);
+    Map<ByteString, Session> partition = partitions.get(partitionOf(sessionId));
+    Session session = partition == null ? null : partition.get(sessionId);
     return session == null || isDeleted(session) ? null : session;
   }
 
   private void put(ByteString sessionId, Session session) {
-    parts.forWriting(partOf(sessionId), HashMap::new).put(sessionId, session);
+    partitions.forWriting(partitionOf(sessionId), HashMap::new).put(sessionId, session);
   }
 
-  /** By the top bits of the hash, once spread; a part itself uses the low ones. */
-  private static int partOf(ByteString sessionId) {
+  /** Uses the top bits of the mixed hash, because each partition's map uses the low bits. */
+  private static int partitionOf(ByteString sessionId) {
     return (int)
-        (Integer.toUnsignedLong(sessionId.hashCode() * 0x9E3779B9) * PARTS >>> Integer.SIZE);
+        (Integer.toUnsignedLong(sessionId.hashCode() * 0x9E3779B9) * PARTITIONS >>> Integer.SIZE);
   }
 
   private boolean isDeleted(Session session) {
     return session.appliedAtMillis < deletedBeforeMillis;
   }
 
-  private boolean isForgotten(Session session) {
+  private boolean isExpired(Session session) {
     return sweptAtMillis - session.appliedAtMillis > IDLE_MILLIS;
   }
 }

@@ -17,27 +17,27 @@ import org.tallyring.proto.v1.MetricPosition;
 import org.tallyring.proto.v1.SourcePosition;
 
 /**
- * Up to where a range has counted the parts of sources, per metric. A reader sends the rows of a
- * part in order, so everything up to the highest applied position is counted.
+ * The positions up to which a range has counted each source part, per metric. A reader sends a
+ * part's rows in order, so everything up to the highest applied position has been counted.
  *
- * <p>Storage format 2 has one position per part, which all metrics share. It does not say for which
- * metric the rows were counted, so it covers all that existed when the range switched formats.
+ * <p>Storage format 2 has one position per part, which all metrics share. It does not record the
+ * metric, so it covers all metrics that existed when the range switched formats.
  */
 public final class SourcePositions {
 
-  /** In place of a position: nothing was counted. */
+  /** The position before anything was counted. */
   public static final long NOTHING = -1;
 
-  /** In place of a metric: the position that metrics share. */
+  /** The metric name of a position that metrics share. */
   public static final String SHARED = "";
 
-  /** The most parts of sources that a range remembers of a namespace. */
+  /** The maximum number of source parts per namespace and range. */
   public static final int MAX_PARTS = 10_000;
 
   private static final int PART_BYTES = 250;
   private static final int POSITION_BYTES = 200;
 
-  /** A part of a source. */
+  /** A partition of a source. */
   public record Part(String source, String part) {}
 
   private final Map<Part, SortedMap<String, PartPosition>> parts = new LinkedHashMap<>();
@@ -45,7 +45,7 @@ public final class SourcePositions {
   /** The metrics that shared positions cover; empty while they cover all. */
   private final SortedSet<String> sharedBy = new TreeSet<>();
 
-  /** How many parts would be remembered with some others. */
+  /** The number of parts after adding {@code others}. */
   public int sizeWith(List<Part> others) {
     return parts.size()
         + (int) others.stream().distinct().filter(part -> !parts.containsKey(part)).count();
@@ -68,14 +68,14 @@ public final class SourcePositions {
     return sharedBy.isEmpty() || sharedBy.contains(metric);
   }
 
-  /** Keeps shared positions from covering metrics that are created later. */
+  /** Prevents shared positions from covering metrics that are created later. */
   public void limitSharedTo(List<String> metrics) {
     if (sharedBy.isEmpty() && parts.values().stream().anyMatch(each -> each.containsKey(SHARED))) {
       sharedBy.addAll(metrics);
     }
   }
 
-  /** Forgets the positions of a deleted metric, so that a new one of its name starts at 0. */
+  /** Drops the positions of a deleted metric, so that a new metric with its name starts over. */
   public void remove(String metric) {
     boolean wasLastSharer = sharedBy.remove(metric) && sharedBy.isEmpty();
     for (SortedMap<String, PartPosition> byMetric : parts.values()) {
@@ -87,14 +87,14 @@ public final class SourcePositions {
     parts.values().removeIf(Map::isEmpty);
   }
 
-  /** Notes that the rows of a metric cannot be taken back. */
+  /** Marks the rows of a metric as no longer undoable. */
   public void forbidUndo(String metric) {
     parts.values().stream()
         .flatMap(byMetric -> Stream.ofNullable(byMetric.get(metric)))
         .forEach(PartPosition::forbidUndo);
   }
 
-  /** Forgets the positions of a part whose rows were all taken back. */
+  /** Drops the positions of a part whose rows have all been undone. */
   public void resetUndone(Part part) {
     parts.computeIfPresent(
         part,
@@ -104,7 +104,7 @@ public final class SourcePositions {
         });
   }
 
-  /** What each of some metrics has counted from a part. */
+  /** Returns the rows that each of the metrics has counted from a part. */
   public List<CountedRows.Builder> counted(Part part, List<String> metrics) {
     List<CountedRows.Builder> counted = new ArrayList<>();
     for (String metric : metrics) {
@@ -166,7 +166,7 @@ public final class SourcePositions {
     return (long) parts.size() * PART_BYTES + positions * POSITION_BYTES;
   }
 
-  /** Everything, as a snapshot stores it. */
+  /** All positions, in their snapshot form. */
   public List<SnapshotSourcePosition> stored() {
     List<SnapshotSourcePosition> stored = new ArrayList<>();
     parts.forEach(
@@ -184,9 +184,9 @@ public final class SourcePositions {
   }
 
   /**
-   * Adds a position from a snapshot.
+   * Restores a position from a snapshot.
    *
-   * @throws IllegalArgumentException if it names an impossible earlier range
+   * @throws IllegalArgumentException if it refers to an invalid original range
    */
   public void restore(SnapshotSourcePosition stored) {
     of(new Part(stored.getSource(), stored.getPart()), stored.getMetric()).restore(stored);

@@ -25,7 +25,7 @@ final class StoredRun implements EventIdRun {
   /** The cost of a small read, between a page of the cache and a block from a bookie. */
   private static final int BYTES_PER_SMALL_READ = 16 << 10;
 
-  /** An attempt to map reads the whole filter, so it must be rare compared with other reads. */
+  /** A mapping attempt reads the whole filter, so it must be rare compared with other reads. */
   private static final int READS_BETWEEN_ATTEMPTS = 64;
 
   private final HistoryFiles files;
@@ -218,7 +218,8 @@ final class StoredRun implements EventIdRun {
     if (!mapped.hasRemaining()) {
       return null;
     }
-    // The memory budget does not count filters, so one on the heap must yield to the counts.
+    // The memory budget excludes filters, so the garbage collector must be able to drop one on the
+    // heap.
     filterAndIndex = mapped.isDirect() ? () -> mapped : new SoftReference<>(mapped)::get;
     return mapped;
   }

@@ -26,17 +26,17 @@ import org.tallyring.shardserver.engine.counts.SnapshotFormat;
 import org.tallyring.topology.window.Interval;
 
 /**
- * What happened in a range, newest events only. The one door through which the engine tells
- * anything: a product of {@link RangeEngine#apply} and never of a question.
+ * A bounded log of a range's most recent events, and the engine's only channel for notifications.
+ * Only {@link RangeEngine#apply} emits events; queries never do.
  *
- * <p><b>Numbers.</b> Events are numbered from 1 for the range's whole life, and the last number is
- * in the snapshot. So an event has the same number whoever applied the entry, a watcher can go on
- * at another owner, and how many events are missing between two numbers is a subtraction.
+ * <p><b>Numbering.</b> Events are numbered from 1 over the range's lifetime, and the snapshot
+ * stores the last number. An event therefore has the same number on every owner, so a subscriber
+ * can resume at a new owner and compute how many events it missed.
  *
- * <p><b>Bounds.</b> {@value #MAX_EVENTS} events and {@value #MAX_BYTES} bytes are kept, the oldest
- * go first. Threshold events have {@value #MAX_THRESHOLD_EVENTS} places of their own, which others
- * cannot take, and are in the snapshot: they are what somebody waits for, and rare. The others are
- * gone with the process, but for those that replay tells again.
+ * <p><b>Retention.</b> The log retains {@value #MAX_EVENTS} events and {@value #MAX_BYTES} bytes,
+ * and evicts the oldest first. Threshold events are rare and drive alerts, so they have a separate
+ * buffer of {@value #MAX_THRESHOLD_EVENTS} and are stored in the snapshot. Other events are lost on
+ * restart, unless the replay emits them again.
  */
 public final class EventLog {
 
@@ -45,29 +45,29 @@ public final class EventLog {
   private static final int MAX_THRESHOLD_EVENTS = 1024;
   private static final int MAX_THRESHOLD_BYTES = 1 << 19;
 
-  /** Events that compete for the same room, oldest first. */
-  private static final class Shelf {
+  /** A FIFO buffer of events, bounded by count and size. */
+  private static final class BoundedBuffer {
     private final int maxEvents;
     private final int maxBytes;
     private final ArrayDeque<Event> events = new ArrayDeque<>();
     private int bytes;
 
-    /** The highest number of an event that had to go; 0 for none. */
+    /** The number of the last evicted event; 0 for none. */
     private long droppedNumber;
 
-    Shelf(int maxEvents, int maxBytes) {
+    BoundedBuffer(int maxEvents, int maxBytes) {
       this.maxEvents = maxEvents;
       this.maxBytes = maxBytes;
     }
 
-    void add(Event event, Map<Long, Event> kept) {
+    void add(Event event, Map<Long, Event> retained) {
       events.add(event);
       bytes += event.getSerializedSize();
-      kept.put(event.getNumber(), event);
+      retained.put(event.getNumber(), event);
       while (events.size() > maxEvents || bytes > maxBytes) {
         Event oldest = events.remove();
         bytes -= oldest.getSerializedSize();
-        kept.remove(oldest.getNumber());
+        retained.remove(oldest.getNumber());
         droppedNumber = oldest.getNumber();
       }
     }
@@ -76,26 +76,26 @@ public final class EventLog {
   private final int rangeId;
   private final HitSample hits;
 
-  /** All that are kept, by number. */
-  private final TreeMap<Long, Event> kept = new TreeMap<>();
+  /** The events of both buffers, by number. */
+  private final TreeMap<Long, Event> retained = new TreeMap<>();
 
-  private final Shelf thresholds = new Shelf(MAX_THRESHOLD_EVENTS, MAX_THRESHOLD_BYTES);
-  private final Shelf others = new Shelf(MAX_EVENTS, MAX_BYTES);
+  private final BoundedBuffer thresholds =
+      new BoundedBuffer(MAX_THRESHOLD_EVENTS, MAX_THRESHOLD_BYTES);
+  private final BoundedBuffer others = new BoundedBuffer(MAX_EVENTS, MAX_BYTES);
   private long lastNumber;
   private long journalTimeMillis;
 
-  /** No events yet. */
   public EventLog(int rangeId) {
     this.rangeId = rangeId;
     this.hits = new HitSample(rangeId);
   }
 
-  /** Sets the journal time of the events to come. */
+  /** Sets the journal time of subsequent events. */
   public void journalTime(long millis) {
     journalTimeMillis = millis;
   }
 
-  /** Entries of a metric were given up to keep it within its bounds. */
+  /** Logs that a metric dropped entries to stay within its bounds. */
   public void pruned(String namespace, String metric, long entries) {
     add(
         event(EventKind.EVENT_KIND_PRUNED, namespace)
@@ -103,7 +103,6 @@ public final class EventLog {
             .setPruned(Pruned.newBuilder().setEntries(entries)));
   }
 
-  /** A metric counts with another strategy from here on. */
   public void strategySwapped(String namespace, String metric, String from, String to) {
     add(
         event(EventKind.EVENT_KIND_STRATEGY_SWAPPED, namespace)
@@ -111,7 +110,7 @@ public final class EventLog {
             .setStrategySwapped(StrategySwapped.newBuilder().setFrom(from).setTo(to)));
   }
 
-  /** A metric's strategy started afresh. */
+  /** Logs that a metric's strategy restarted with empty state. */
   public void strategyReset(String namespace, String metric, String strategy) {
     add(
         event(EventKind.EVENT_KIND_STRATEGY_RESET, namespace)
@@ -119,7 +118,7 @@ public final class EventLog {
             .setStrategyReset(StrategyReset.newBuilder().setStrategy(strategy)));
   }
 
-  /** A window in which something was counted became final. */
+  /** Logs that a window with counts became final. */
   public void windowSealed(String namespace, String metric, Interval window) {
     add(
         event(EventKind.EVENT_KIND_WINDOW_SEALED, namespace)
@@ -131,7 +130,7 @@ public final class EventLog {
                     .setEndMillis(window.endMillis())));
   }
 
-  /** A late batch changed a final window. */
+  /** Logs that a late batch changed a final window. */
   public void windowCorrected(String namespace, String metric, Interval window, long revision) {
     add(
         event(EventKind.EVENT_KIND_WINDOW_CORRECTED, namespace)
@@ -145,10 +144,10 @@ public final class EventLog {
   }
 
   /**
-   * A count reached the limit of a rule.
+   * Logs that a count reached the limit of a rule.
    *
-   * @param time the window or span that it is the count of
-   * @param usual what the count usually is there, if the rule is about that
+   * @param time the window or span of the count
+   * @param usual the baseline count, if the rule compares with one
    */
   public void thresholdExceeded(
       String namespace,
@@ -177,17 +176,17 @@ public final class EventLog {
                     .setCount(count)
                     .setEventTimeMillis(eventTimeMillis))
             .build(),
-        kept);
+        retained);
   }
 
-  /** A definition took effect. */
+  /** Logs that a definition took effect. */
   public void metricsUpdated(String namespace, long revision) {
     add(
         event(EventKind.EVENT_KIND_METRICS_UPDATED, namespace)
             .setMetricsUpdated(MetricsUpdated.newBuilder().setRevision(revision)));
   }
 
-  /** A namespace is from here on what a snapshot says. */
+  /** Logs that a namespace was restored from a named snapshot. */
   public void snapshotRestored(String namespace, String snapshot, long keys) {
     add(
         event(EventKind.EVENT_KIND_SNAPSHOT_RESTORED, namespace)
@@ -202,12 +201,11 @@ public final class EventLog {
       if (event.getNamespace().equals(namespace) && keys.test(event.getKey())) {
         events.remove();
         thresholds.bytes -= event.getSerializedSize();
-        kept.remove(event.getNumber());
+        retained.remove(event.getNumber());
       }
     }
   }
 
-  /** The sample of the increments. */
   public HitSample hits() {
     return hits;
   }
@@ -222,7 +220,7 @@ public final class EventLog {
 
   private void add(Event.Builder event) {
     lastNumber++;
-    others.add(event.setNumber(lastNumber).build(), kept);
+    others.add(event.setNumber(lastNumber).build(), retained);
   }
 
   /** The number of the newest event; 0 before the first. */
@@ -231,23 +229,25 @@ public final class EventLog {
   }
 
   /**
-   * What a watcher has not seen yet. Events that it does not want are passed over. Those that are
-   * gone count as missed only if some of a kind that it wants may be among them.
+   * Returns the events that a subscriber has not seen yet and that match its filter. Evicted events
+   * count as missed only if they may include a requested kind.
    */
   public EventPage read(EventQuery query) {
     long after =
-        query.beginsWithKept() ? beforeNewest(query) : Math.min(query.afterNumber(), lastNumber);
+        query.startsWithBacklog()
+            ? numberBeforeBacklog(query)
+            : Math.min(query.afterNumber(), lastNumber);
     long afterHit = Math.min(query.afterHit(), hits.taken());
     List<Event> events = new ArrayList<>();
-    long passed = 0;
+    long scanned = 0;
     long upTo = after;
     boolean more = false;
-    for (Event event : kept.tailMap(after, false).values()) {
+    for (Event event : retained.tailMap(after, false).values()) {
       if (events.size() == query.limit()) {
         more = true;
         break;
       }
-      passed++;
+      scanned++;
       upTo = event.getNumber();
       if (query.wants(event)) {
         events.add(event);
@@ -271,23 +271,23 @@ public final class EventLog {
       }
     }
     boolean wantedDropped =
-        !query.beginsWithKept()
+        !query.startsWithBacklog()
             && ((query.wantsThresholds() && thresholds.droppedNumber > after)
                 || (query.wantsOthers() && others.droppedNumber > after));
     return new EventPage(
         events,
-        wantedDropped ? upTo - after - passed : 0,
+        wantedDropped ? upTo - after - scanned : 0,
         hits.missed(afterHit, upToHit),
         upTo,
         upToHit,
         more);
   }
 
-  /** The number before the first of the newest events that a watcher wants to begin with. */
-  private long beforeNewest(EventQuery query) {
+  /** The number just before the backlog that a new subscriber requested. */
+  private long numberBeforeBacklog(EventQuery query) {
     long before = lastNumber;
     int found = 0;
-    for (Event event : kept.descendingMap().values()) {
+    for (Event event : retained.descendingMap().values()) {
       if (query.wants(event)) {
         before = event.getNumber() - 1;
         if (++found == query.kept()) {
@@ -298,25 +298,25 @@ public final class EventLog {
     return before;
   }
 
-  /** The threshold events that are kept, by number. */
+  /** The retained threshold events, in order. */
   public Collection<Event> thresholdEvents() {
     return thresholds.events;
   }
 
-  /** The highest number of a threshold event that is not kept any more; 0 for none. */
+  /** The number of the last evicted threshold event; 0 for none. */
   public long droppedThresholdNumber() {
     return thresholds.droppedNumber;
   }
 
-  /** Sets what a snapshot says. Events that are not in it count as dropped. */
+  /** Restores the numbering from a snapshot. Events that it does not contain count as evicted. */
   public void restoreNumbers(long last, long droppedThreshold) {
     lastNumber = last;
     others.droppedNumber = last;
     thresholds.droppedNumber = droppedThreshold;
   }
 
-  /** Adds a threshold event that a snapshot holds. */
+  /** Restores a threshold event from a snapshot. */
   public void restoreThreshold(Event event) {
-    thresholds.add(event, kept);
+    thresholds.add(event, retained);
   }
 }

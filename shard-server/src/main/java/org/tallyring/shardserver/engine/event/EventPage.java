@@ -4,14 +4,14 @@ import java.util.List;
 import org.tallyring.proto.v1.Event;
 
 /**
- * Events of a range, as many as one query takes.
+ * One page of a range's events.
  *
- * @param events in order; the sampled hits last
- * @param missed how many events before these are not kept any more
- * @param missedHits how many sampled hits are not
- * @param number where to go on, see {@link EventQuery#afterNumber}
- * @param hit where to go on, see {@link EventQuery#afterHit}
- * @param more whether there is more already
+ * @param events in order, with the sampled hits last
+ * @param missed the number of earlier events that were evicted before they were read
+ * @param missedHits the same for sampled hits
+ * @param number the next {@link EventQuery#afterNumber}
+ * @param hit the next {@link EventQuery#afterHit}
+ * @param more whether another page is already available
  */
 public record EventPage(
     List<Event> events, long missed, long missedHits, long number, long hit, boolean more) {}

@@ -5,16 +5,15 @@ import org.tallyring.proto.v1.Event;
 import org.tallyring.proto.v1.EventKind;
 
 /**
- * What a watcher of a range asks for.
+ * A subscriber's request for the events of a range.
  *
- * @param afterNumber the number of the last event that it knows of, or {@link #NEWEST}
- * @param afterHit where it is among the sampled hits of this tenure, or {@link #NEWEST}
- * @param namespace the only namespace it wants; empty for all
- * @param kinds what it wants
- * @param hitRate which share of the increments it wants as hits, 0 to 1
- * @param limit how many events it takes at most
- * @param kept how many of the newest events that are kept it wants besides, if it asks for {@link
- *     #NEWEST}
+ * @param afterNumber the number of the last event that it has seen, or {@link #NEWEST}
+ * @param afterHit its position among the sampled hits of this ownership term, or {@link #NEWEST}
+ * @param namespace the namespace to filter by; empty for all
+ * @param kinds the event kinds to return
+ * @param hitRate the fraction of increments to return as hits, 0 to 1
+ * @param limit the maximum number of events per page
+ * @param kept with {@link #NEWEST}, how many retained events to return first as a backlog
  */
 public record EventQuery(
     long afterNumber,
@@ -25,10 +24,10 @@ public record EventQuery(
     int limit,
     int kept) {
 
-  /** Asks for what comes from now on. */
+  /** The position for subscribing to future events. */
   public static final long NEWEST = Long.MAX_VALUE;
 
-  /** Asks for nothing from before it began. */
+  /** Creates a query without a backlog. */
   public EventQuery(
       long afterNumber,
       long afterHit,
@@ -39,13 +38,12 @@ public record EventQuery(
     this(afterNumber, afterHit, namespace, kinds, hitRate, limit, 0);
   }
 
-  /** The same watcher, further on. */
+  /** The same query at a later position. */
   public EventQuery after(long number, long hit) {
     return new EventQuery(number, hit, namespace, kinds, hitRate, limit, kept);
   }
 
-  /** Whether it begins with events that are kept. */
-  boolean beginsWithKept() {
+  boolean startsWithBacklog() {
     return afterNumber == NEWEST && kept > 0;
   }
 

@@ -10,40 +10,38 @@ import org.tallyring.proto.v1.HitRecorded;
 import org.tallyring.shardserver.engine.batch.BatchColumns;
 
 /**
- * A sample of the increments, for whoever watches now. It is not part of the state: the rate is the
- * highest that a watcher asks for, and what nobody took is gone.
+ * Samples increments for current subscribers. The sample is not part of the range's state: its rate
+ * is the highest that any subscriber requests, and unread hits are lost.
  *
- * <p>Whether an increment is in a sample follows from its number in the range. So two watchers of
- * one rate see the same hits, a watcher of a lower rate sees some of them, and a new owner goes on
- * with the same choice.
+ * <p>Sampling is a function of an increment's number in the range. Subscribers with the same rate
+ * therefore see the same hits, a lower rate sees a subset, and a new owner makes the same choices.
  */
 public final class HitSample {
 
   private static final int MAX_HITS = 1024;
 
   private final int rangeId;
-  private final TreeMap<Long, Event> kept = new TreeMap<>();
+  private final TreeMap<Long, Event> retained = new TreeMap<>();
   private long taken;
   private double rate;
 
-  /** An empty sample at the rate 0. */
   HitSample(int rangeId) {
     this.rangeId = rangeId;
   }
 
-  /** Sets the share of increments that is kept; at 0 nothing is. */
+  /** Sets the fraction of increments to sample. 0 also clears the sample. */
   public void rate(double newRate) {
     rate = newRate;
     if (newRate == 0) {
-      kept.clear();
+      retained.clear();
     }
   }
 
   /**
    * Samples the rows of a batch.
    *
-   * @param firstNumber the number of the first row that counts, among all increments of the range
-   * @param duplicates the rows that do not count
+   * @param firstNumber the number of the first counted row among all increments of the range
+   * @param duplicates the rows to skip
    */
   public void sample(
       AcceptedBatch accepted,
@@ -58,7 +56,7 @@ public final class HitSample {
     for (int row = 0; row < columns.rows(); row++) {
       boolean counts = !duplicates.get(row);
       if (counts && isSampled(number, rate)) {
-        keep(
+        retain(
             Event.newBuilder()
                 .setKind(EventKind.EVENT_KIND_HIT_RECORDED)
                 .setRangeId(rangeId)
@@ -81,36 +79,36 @@ public final class HitSample {
         .build();
   }
 
-  private void keep(Event hit) {
+  private void retain(Event hit) {
     taken++;
-    kept.put(taken, hit);
-    if (kept.size() > MAX_HITS) {
-      kept.pollFirstEntry();
+    retained.put(taken, hit);
+    if (retained.size() > MAX_HITS) {
+      retained.pollFirstEntry();
     }
   }
 
-  /** How many hits were taken in this tenure. */
+  /** The number of hits sampled in this ownership term. */
   public long taken() {
     return taken;
   }
 
-  /** The hits after one of them, numbered by {@link #taken}. */
+  /** The retained hits after a position, keyed by their position in {@link #taken}. */
   Map<Long, Event> after(long hit) {
-    return kept.tailMap(hit, false);
+    return retained.tailMap(hit, false);
   }
 
-  /** How many hits after one of them, up to another, are not kept any more. */
+  /** The number of evicted hits in {@code (after, upTo]}. */
   long missed(long after, long upTo) {
-    return upTo - after - kept.subMap(after, false, upTo, true).size();
+    return upTo - after - retained.subMap(after, false, upTo, true).size();
   }
 
-  /** Whether a watcher of the given rate gets this hit. */
-  boolean isSampled(Event hit, double ofRate) {
-    return isSampled(hit.getNumber(), ofRate);
+  /** Whether a subscriber with the given rate receives this hit. */
+  boolean isSampled(Event hit, double sampleRate) {
+    return isSampled(hit.getNumber(), sampleRate);
   }
 
-  private boolean isSampled(long number, double ofRate) {
-    return (mix(number * 64 + rangeId) >>> 11) * 0x1.0p-53 < ofRate;
+  private boolean isSampled(long number, double sampleRate) {
+    return (mix(number * 64 + rangeId) >>> 11) * 0x1.0p-53 < sampleRate;
   }
 
   /** Stafford's variant 13 of MurmurHash3's finalizer, as in {@code SplittableRandom}. */

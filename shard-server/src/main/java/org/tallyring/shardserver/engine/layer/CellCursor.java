@@ -8,10 +8,9 @@ public abstract class CellCursor {
   /** The current cell's slot in the high half and its combination in the low half. */
   protected long cell;
 
-  /** The current cell's count. */
   protected long count;
 
-  /** The number that orders a cell. */
+  /** Packs a slot and a combination into a cell's sort key. */
   public static long cellOf(int slot, int combination) {
     return (long) slot << Integer.SIZE | combination;
   }
@@ -24,17 +23,14 @@ public abstract class CellCursor {
   /** Moves to the next cell; false at the end. */
   public abstract boolean next();
 
-  /** The current cell's slot. */
   public final int slot() {
     return (int) (cell >>> Integer.SIZE);
   }
 
-  /** The current cell's combination. */
   public final int combination() {
     return (int) cell;
   }
 
-  /** The current cell's count. */
   public final long count() {
     return count;
   }

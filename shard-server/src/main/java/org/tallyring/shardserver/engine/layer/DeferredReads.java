@@ -38,7 +38,7 @@ public final class DeferredReads implements HistoryReads {
     return lookups.merge(layers, 1, Integer::sum) > LOOKUPS_PER_SCAN;
   }
 
-  /** Whether the last attempt got no placeholder. */
+  /** Whether the last attempt needed no placeholder. */
   public boolean isComplete() {
     return missing.isEmpty();
   }

@@ -4,10 +4,11 @@ import java.util.stream.IntStream;
 import org.tallyring.shardserver.engine.key.SlotInts;
 
 /**
- * The deletions of keys in a namespace up to some moment, numbered from 1. Immutable.
+ * An immutable view of a namespace's key deletions, which are numbered from 1.
  *
- * <p>A slot can get another key at once, while layers still have cells of the deleted one. So each
- * slot has the number of its last deletion, and each layer knows how many came before it.
+ * <p>A freed slot can be reused while layers still have cells of the deleted key. Each slot
+ * therefore stores the number of its last deletion, and each layer the number of deletions that
+ * preceded it.
  */
 public final class Deletions {
 
@@ -34,7 +35,7 @@ public final class Deletions {
     return bySlot.get(slot);
   }
 
-  /** The slots that were deleted after some number of deletions. */
+  /** The slots whose last deletion has a number above {@code before}. */
   int[] slotsAfter(int before) {
     return IntStream.range(0, bySlot.limit()).filter(slot -> of(slot) > before).toArray();
   }

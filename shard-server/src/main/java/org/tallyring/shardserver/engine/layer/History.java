@@ -4,7 +4,7 @@ import java.util.function.Supplier;
 import org.tallyring.shardserver.history.HistoryFiles;
 import org.tallyring.shardserver.history.StorageFormat;
 
-/** An engine's access to its history files. Belongs to the range's writer. */
+/** An engine's access to its history files. Confined to the range's writer. */
 public final class History {
 
   private final HistoryFiles files;
@@ -17,7 +17,6 @@ public final class History {
     this.files = files;
   }
 
-  /** The files. */
   public HistoryFiles files() {
     return files;
   }
@@ -27,12 +26,10 @@ public final class History {
     return isAtLeast(StorageFormat.V3);
   }
 
-  /** The range's storage format. */
   public int format() {
     return format;
   }
 
-  /** Whether the range uses a storage format or a newer one. */
   public boolean isAtLeast(int other) {
     return format >= other;
   }
@@ -42,7 +39,7 @@ public final class History {
     format = Math.max(format, newFormat);
   }
 
-  /** How layers are read now: deferred inside {@link #attempt}, blocking otherwise. */
+  /** The current read mode: deferred inside {@link #attempt}, blocking otherwise. */
   public HistoryReads reads() {
     return reads;
   }

@@ -2,7 +2,7 @@ package org.tallyring.shardserver.engine.layer;
 
 import java.util.function.Supplier;
 
-/** Decides when a computation over layers runs. */
+/** Runs a computation over layers immediately, or defers it to another thread. */
 public interface HistoryReads {
 
   /** Runs each task at once. Thread-safe. */
@@ -22,7 +22,9 @@ public interface HistoryReads {
    */
   <T> T get(Object key, Supplier<T> task, T placeholder);
 
-  /** Notes a point lookup in some layers; true once one scan of them is the cheaper plan. */
+  /**
+   * Records a point lookup in the given layers. Returns true once a single scan would be cheaper.
+   */
   default boolean prefersScan(Object layers) {
     return false;
   }

@@ -23,13 +23,13 @@ public interface Layer {
   /** The sum of all counts, or {@link RunningTotal#UNKNOWN}. */
   long total();
 
-  /** The bytes that the layer takes on the heap, approximately. */
+  /** The estimated heap usage. */
   long heapBytes();
 
   /** Where the layer is stored; null if it is on the heap. */
   @Nullable LayerReference reference();
 
-  /** The same cells under another identity, for another bucket. */
+  /** Returns a layer with the same cells but a new identity, for use in another bucket. */
   Layer copy();
 
   /** Visits all cells in any order. */

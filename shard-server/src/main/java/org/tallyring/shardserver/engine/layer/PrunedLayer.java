@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.internal.v1.LayerReference;
 
 /**
- * A layer without the cells of keys that were deleted after it was written. A deletion so reads no
- * file. The next flush replaces this with a layer that lacks the cells.
+ * A view of a layer that hides the cells of keys deleted after it was written, so that a deletion
+ * reads no file. The next flush rewrites the layer without those cells.
  */
 public final class PrunedLayer implements Layer {
 
@@ -23,9 +23,9 @@ public final class PrunedLayer implements Layer {
   }
 
   /**
-   * A layer as it reads after some deletions.
+   * Applies deletions to a layer.
    *
-   * @param before how many of them it already reflects
+   * @param before the number of deletions that the layer already reflects
    */
   public static Layer of(Layer layer, int before, Deletions deletions) {
     if (layer instanceof PrunedLayer pruned) {
@@ -51,9 +51,9 @@ public final class PrunedLayer implements Layer {
   }
 
   /**
-   * Whether the base has a cell of a deleted key. Blocks.
+   * Whether the base layer has a cell of a deleted key. Blocks.
    *
-   * @param slots those that this layer hides
+   * @param slots the slots that this view hides
    */
   boolean hidesAny(int[] slots) {
     if (slots.length <= MAX_LOOKUPS) {

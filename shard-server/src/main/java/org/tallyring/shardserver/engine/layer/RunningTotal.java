@@ -1,18 +1,17 @@
 package org.tallyring.shardserver.engine.layer;
 
 /**
- * The sum of a bucket's counts as one number that goes along with additions, so that nobody has to
- * look at every count for it. Where it would leave 64 bits it is {@link #UNKNOWN} from then on, and
- * whoever wants it adds the counts up.
+ * Arithmetic for a bucket's running total, which saves scanning its counts. After a 64-bit overflow
+ * the total stays {@link #UNKNOWN}, and callers must sum the counts.
  */
 public final class RunningTotal {
 
-  /** In place of a sum. */
+  /** Marks a total that is not available. */
   public static final long UNKNOWN = Long.MIN_VALUE;
 
   private RunningTotal() {}
 
-  /** The sum of two sums. */
+  /** Adds two totals. Returns {@link #UNKNOWN} if either is unknown or the sum overflows. */
   public static long add(long total, long other) {
     long sum = total + other;
     return total == UNKNOWN || other == UNKNOWN || overflow(total, other, sum) < 0 ? UNKNOWN : sum;
@@ -30,7 +29,7 @@ public final class RunningTotal {
     return overflow < 0 ? UNKNOWN : total;
   }
 
-  /** Negative if a sum has another sign than both its parts. */
+  /** Negative if the sum's sign differs from that of both operands. */
   private static long overflow(long total, long other, long sum) {
     return (total ^ sum) & (other ^ sum);
   }

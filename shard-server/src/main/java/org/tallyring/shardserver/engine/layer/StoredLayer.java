@@ -19,7 +19,6 @@ public final class StoredLayer implements Layer {
   private final HistoryFiles files;
   private final LayerReference reference;
 
-  /** The layer that a snapshot names. */
   public StoredLayer(HistoryFiles files, LayerReference reference) {
     this.files = files;
     this.reference = reference;

@@ -17,7 +17,7 @@ import org.tallyring.shardserver.engine.key.KeyStore;
 import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.layer.Layer;
 
-/** The exact counts of one bucket, frozen, as pieces of a snapshot. */
+/** Serializes the frozen exact counts of one bucket as snapshot pieces. */
 final class BucketPieces {
 
   private static final int COUNT_BYTES = 5 + 10;
@@ -33,8 +33,8 @@ final class BucketPieces {
   /**
    * Freezes a bucket.
    *
-   * @param sets what the slots of the head stand for; null to write the slots as they are
-   * @param checkpoint null to write the contents of history files too
+   * @param sets maps the head's slots to keys and combinations; null to write the slots unchanged
+   * @param checkpoint null to inline the contents of history files
    */
   BucketPieces(
       int metricIndex,
@@ -60,18 +60,18 @@ final class BucketPieces {
   }
 
   /**
-   * Writes counts by slot. There is at least one piece, since an empty bucket can have a revision.
+   * Writes counts by slot, in at least one piece, because an empty bucket can have a revision.
    *
-   * @param as makes a piece of some of the counts
+   * @param setContent stores a group of counts in a piece
    */
   void writeBySlot(
-      BiConsumer<SnapshotPiece.Builder, SnapshotBucket.Builder> as,
+      BiConsumer<SnapshotPiece.Builder, SnapshotBucket.Builder> setContent,
       Consumer<SnapshotPiece> pieces) {
     SnapshotBucket.Builder counts = header.toBuilder();
     Runnable emit =
         () -> {
           SnapshotPiece.Builder piece = SnapshotPiece.newBuilder();
-          as.accept(piece, counts);
+          setContent.accept(piece, counts);
           pieces.accept(piece.build());
           counts.clearSlots().clearCounts();
         };
@@ -126,7 +126,7 @@ final class BucketPieces {
         checkpoint.name(reference.getFile());
       }
     }
-    for (List<LayerReference> some :
+    for (List<LayerReference> group :
         Lists.partition(references, maxContentBytes / REFERENCE_BYTES)) {
       pieces.accept(
           SnapshotPiece.newBuilder()
@@ -136,7 +136,7 @@ final class BucketPieces {
                       .setLabelled(labelled)
                       .setWindow(header.getWindow())
                       .setStartMillis(header.getStartMillis())
-                      .addAllLayers(some))
+                      .addAllLayers(group))
               .build());
     }
   }

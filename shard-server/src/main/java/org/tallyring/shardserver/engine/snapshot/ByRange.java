@@ -4,12 +4,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.range.RangeTable;
 
-/** One object for each range that any was asked for. */
+/** Holds one lazily created object per range. */
 final class ByRange<T> {
 
-  /** Takes them. */
   interface Visitor<T> {
-    /** Takes one. */
     void visit(int rangeId, T object);
   }
 
@@ -21,7 +19,7 @@ final class ByRange<T> {
     this.factory = factory;
   }
 
-  /** That of a range, made if there is none. */
+  /** Returns the object of a range, creating it if needed. */
   @SuppressWarnings("unchecked")
   T of(int rangeId) {
     Object object = objects[rangeId];
@@ -32,14 +30,13 @@ final class ByRange<T> {
     return (T) object;
   }
 
-  /** Makes those of all ranges. */
-  void ofAll() {
+  void createAll() {
     for (int range = 0; range < objects.length; range++) {
       of(range);
     }
   }
 
-  /** Shows those that there are, by range. */
+  /** Visits the existing objects in range order. */
   void forEach(Visitor<T> visitor) {
     for (int range = 0; range < objects.length; range++) {
       if (objects[range] != null) {

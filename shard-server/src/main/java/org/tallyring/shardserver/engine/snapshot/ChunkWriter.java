@@ -7,14 +7,13 @@ import java.io.UncheckedIOException;
 import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 
-/** Puts pieces of a snapshot into chunks, none straddling two. */
+/** Packs snapshot pieces into chunks. No piece spans two chunks. */
 final class ChunkWriter {
 
   private final int maxChunkBytes;
   private final Consumer<byte[]> chunks;
   private final ByteArrayOutputStream chunk = new ByteArrayOutputStream();
 
-  /** No chunk yet. */
   ChunkWriter(int maxChunkBytes, Consumer<byte[]> chunks) {
     this.chunks = chunks;
     this.maxChunkBytes = maxChunkBytes;
@@ -42,7 +41,7 @@ final class ChunkWriter {
     }
   }
 
-  /** Passes the last chunk on. */
+  /** Emits the last chunk. */
   void end() {
     endChunk();
   }

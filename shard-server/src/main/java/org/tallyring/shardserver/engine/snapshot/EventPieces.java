@@ -18,15 +18,15 @@ import org.tallyring.shardserver.engine.state.RuleEvaluator;
 import org.tallyring.shardserver.engine.state.SpanEvaluator;
 import org.tallyring.shardserver.engine.strategy.FreezableTree;
 
-/** What a snapshot says of events, written and read. */
+/** Writes and reads the snapshot pieces for the event log, window sealing and threshold state. */
 final class EventPieces {
 
-  // Bounds of what protobuf makes of one element, or of one without those in it.
+  // Upper bounds of the encoded size of an element, excluding its nested elements.
   private static final int ELEMENT_OVERHEAD_BYTES = 4;
   private static final int SEALING_BYTES = 24;
   private static final int FIRED_BYTES = 96;
   private static final int SLOT_BYTES = 5;
-  private static final int TOLD_BYTES = SLOT_BYTES + 10;
+  private static final int FIRED_SPAN_BYTES = SLOT_BYTES + 10;
 
   private final int maxContentBytes;
   private final Consumer<SnapshotEvents> write;
@@ -39,10 +39,10 @@ final class EventPieces {
   }
 
   /**
-   * What a state has to say of events as it is now, to be written later, also on another thread.
+   * Captures the current event state.
    *
-   * @param maxContentBytes how large the content of a piece may be
-   * @return writes the pieces
+   * @param maxContentBytes the size limit of a piece's content
+   * @return a writer of the pieces, which can run later on another thread
    */
   static Consumer<Consumer<SnapshotEvents>> cut(EngineState state, int maxContentBytes) {
     List<Consumer<EventPieces>> steps = new ArrayList<>();
@@ -58,22 +58,23 @@ final class EventPieces {
           .thresholds()
           .windows()
           .forEach(
-              watch ->
-                  watch
+              evaluator ->
+                  evaluator
                       .fired()
                       .forEach(
                           (startMillis, slots) -> {
                             List<Integer> copy = List.copyOf(slots);
-                            String rule = watch.rule().getName();
+                            String rule = evaluator.rule().getName();
                             steps.add(pieces -> pieces.addFired(uid, rule, startMillis, copy));
                           }));
       namespace
           .thresholds()
           .spans()
           .forEach(
-              watch -> {
-                FreezableTree<Long> told = watch.frozenTold();
-                steps.add(pieces -> pieces.addTold(uid, watch.rule().getName(), told));
+              evaluator -> {
+                FreezableTree<Long> firedSpans = evaluator.frozenTold();
+                steps.add(
+                    pieces -> pieces.addFiredSpans(uid, evaluator.rule().getName(), firedSpans));
               });
     }
     return write -> {
@@ -86,13 +87,13 @@ final class EventPieces {
   private void addThresholds(long lastNumber, long droppedNumber, List<Event> events) {
     piece.setLastNumber(lastNumber).setDroppedThresholdNumber(droppedNumber);
     for (Event event : events) {
-      makeRoom(event.getSerializedSize() + ELEMENT_OVERHEAD_BYTES);
+      reserve(event.getSerializedSize() + ELEMENT_OVERHEAD_BYTES);
       piece.addThresholdEvents(event);
     }
   }
 
   private void addSealing(long namespaceUid, long untilMillis) {
-    makeRoom(SEALING_BYTES);
+    reserve(SEALING_BYTES);
     piece.addSealings(
         SnapshotSealing.newBuilder()
             .setNamespaceUid(namespaceUid)
@@ -102,7 +103,7 @@ final class EventPieces {
   private void addFired(long namespaceUid, String rule, long startMillis, List<Integer> slots) {
     int from = 0;
     while (from < slots.size()) {
-      makeRoom(FIRED_BYTES + rule.length() + SLOT_BYTES);
+      reserve(FIRED_BYTES + rule.length() + SLOT_BYTES);
       int room = (maxContentBytes - bytes) / SLOT_BYTES + 1;
       int to = Math.min(slots.size(), from + room);
       bytes += (to - from - 1) * SLOT_BYTES;
@@ -116,30 +117,30 @@ final class EventPieces {
     }
   }
 
-  private void addTold(long namespaceUid, String rule, FreezableTree<Long> ends) {
-    SnapshotToldSpans.Builder told = SnapshotToldSpans.newBuilder();
+  private void addFiredSpans(long namespaceUid, String rule, FreezableTree<Long> ends) {
+    SnapshotToldSpans.Builder firedSpans = SnapshotToldSpans.newBuilder();
     ends.forEach(
         (slot, end) -> {
-          if (told.getSlotsCount() == 0 || bytes + TOLD_BYTES > maxContentBytes) {
-            endTold(told);
-            makeRoom(FIRED_BYTES + rule.length() + TOLD_BYTES);
-            told.setNamespaceUid(namespaceUid).setRule(rule);
+          if (firedSpans.getSlotsCount() == 0 || bytes + FIRED_SPAN_BYTES > maxContentBytes) {
+            flushFiredSpans(firedSpans);
+            reserve(FIRED_BYTES + rule.length() + FIRED_SPAN_BYTES);
+            firedSpans.setNamespaceUid(namespaceUid).setRule(rule);
           } else {
-            bytes += TOLD_BYTES;
+            bytes += FIRED_SPAN_BYTES;
           }
-          told.addSlots(slot).addEndsMillis(end);
+          firedSpans.addSlots(slot).addEndsMillis(end);
         });
-    endTold(told);
+    flushFiredSpans(firedSpans);
   }
 
-  private void endTold(SnapshotToldSpans.Builder told) {
-    if (told.getSlotsCount() > 0) {
-      piece.addToldSpans(told);
-      told.clear();
+  private void flushFiredSpans(SnapshotToldSpans.Builder firedSpans) {
+    if (firedSpans.getSlotsCount() > 0) {
+      piece.addToldSpans(firedSpans);
+      firedSpans.clear();
     }
   }
 
-  private void makeRoom(int needed) {
+  private void reserve(int needed) {
     if (bytes + needed > maxContentBytes) {
       end();
     }
@@ -155,9 +156,9 @@ final class EventPieces {
   }
 
   /**
-   * Takes a piece in; the namespaces are there already.
+   * Restores a piece. Its namespaces must already be restored.
    *
-   * @throws IllegalArgumentException if it does not fit to them
+   * @throws IllegalArgumentException if the piece is inconsistent with them
    */
   static void read(EngineState state, SnapshotEvents piece) {
     if (piece.getLastNumber() != 0) {
@@ -179,28 +180,28 @@ final class EventPieces {
             slot >= 0 && slot < namespace.keys().size(),
             "the snapshot has a threshold of an unknown key");
       }
-      watch(namespace.thresholds().windows(), fired.getRule())
+      evaluator(namespace.thresholds().windows(), fired.getRule())
           .restore(fired.getStartMillis(), fired.getSlotsList());
     }
-    for (SnapshotToldSpans told : piece.getToldSpansList()) {
-      NamespaceCounts namespace = namespace(state, told.getNamespaceUid());
-      SpanEvaluator watch = watch(namespace.thresholds().spans(), told.getRule());
+    for (SnapshotToldSpans firedSpans : piece.getToldSpansList()) {
+      NamespaceCounts namespace = namespace(state, firedSpans.getNamespaceUid());
+      SpanEvaluator evaluator = evaluator(namespace.thresholds().spans(), firedSpans.getRule());
       require(
-          told.getSlotsCount() == told.getEndsMillisCount(),
+          firedSpans.getSlotsCount() == firedSpans.getEndsMillisCount(),
           "the snapshot has a threshold without its time");
-      for (int i = 0; i < told.getSlotsCount(); i++) {
-        int slot = told.getSlots(i);
+      for (int i = 0; i < firedSpans.getSlotsCount(); i++) {
+        int slot = firedSpans.getSlots(i);
         require(
             slot >= 0 && slot < namespace.keys().size(),
             "the snapshot has a threshold of an unknown key");
-        watch.restore(slot, told.getEndsMillis(i));
+        evaluator.restore(slot, firedSpans.getEndsMillis(i));
       }
     }
   }
 
-  private static <W extends RuleEvaluator> W watch(Stream<W> watches, String rule) {
-    return watches
-        .filter(watch -> watch.rule().getName().equals(rule))
+  private static <W extends RuleEvaluator> W evaluator(Stream<W> evaluators, String rule) {
+    return evaluators
+        .filter(evaluator -> evaluator.rule().getName().equals(rule))
         .findFirst()
         .orElseThrow(
             () -> new IllegalArgumentException("the snapshot has an unknown rule: " + rule));

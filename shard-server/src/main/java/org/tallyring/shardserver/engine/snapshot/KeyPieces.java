@@ -16,10 +16,10 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.state.SnapshotChecks;
 import org.tallyring.topology.name.KeyRules;
 
-/** The slots of a namespace, frozen, as pieces of a snapshot. */
+/** Writes the frozen key slots of a namespace as snapshot pieces, and reads them back. */
 final class KeyPieces {
 
-  /** What the columns of a slot take at most, besides its key. */
+  /** Upper bounds of the encoded size of a slot's columns, excluding its key. */
   private static final int LENGTH_BYTES = 3;
 
   private static final int NUMBER_BYTES = 5;
@@ -34,8 +34,8 @@ final class KeyPieces {
   /**
    * Freezes the slots.
    *
-   * @param portable whether they will be dealt out to other ranges. A tombstone does not say where
-   *     its key belongs, so its slot is written as a free one
+   * @param portable whether the keys will be redistributed to other ranges. A tombstone does not
+   *     identify its key's range, so its slot is then written as free
    */
   KeyPieces(NamespaceCounts namespace, boolean portable) {
     KeyActivity activity = namespace.activity();
@@ -47,7 +47,7 @@ final class KeyPieces {
     this.portable = portable;
   }
 
-  /** The tombstone of a slot that is written as a free one; null for any other. */
+  /** The tombstone of a slot that is written as free; null for any other slot. */
   byte @Nullable [] omittedTombstone(int slot) {
     if (!portable || deleted.deletions().of(slot) == 0) {
       return null;
@@ -98,9 +98,9 @@ final class KeyPieces {
   }
 
   /**
-   * Appends slots to those of a namespace.
+   * Appends the slots in a piece to a namespace.
    *
-   * @throws IllegalArgumentException if the piece is damaged
+   * @throws IllegalArgumentException if the piece is corrupt
    */
   static void read(NamespaceCounts namespace, SnapshotKeys piece, long ttlStartMillis) {
     checkColumns(piece);
@@ -128,7 +128,7 @@ final class KeyPieces {
         namespace.deletedKeys().restoreTick(slot, piece.getDeletedAt(tombstones++));
       }
       if (activity != null) {
-        // A snapshot from before the TTL does not say when its keys were active.
+        // A snapshot taken before the TTL was set has no activity days.
         activity.note(
             slot,
             piece.getLastDaysCount() == 0
@@ -140,7 +140,7 @@ final class KeyPieces {
     SnapshotChecks.requireEqual("keys", start, bytes.length);
   }
 
-  /** Rejects a piece whose columns do not fit each other. */
+  /** Rejects a piece whose column lengths are inconsistent. */
   static void checkColumns(SnapshotKeys piece) {
     int count = piece.getKeyLengthsCount();
     require(

@@ -30,18 +30,21 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.shardserver.engine.strategy.UserSketch;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The counts by labels of one metric as pieces of a snapshot. */
+/**
+ * Writes and reads the snapshot pieces for one metric's counts by label. The read methods throw
+ * {@link IllegalArgumentException} for a corrupt piece.
+ */
 final class LabelPieces {
 
-  /** What a set's length takes at most. */
+  /** The maximum encoded size of a label set's length. */
   private static final int LENGTH_BYTES = 3;
 
-  /** What the number of a value takes at most. */
+  /** The maximum encoded size of a label value's number. */
   private static final int VALUE_BYTES = 5;
 
   private LabelPieces() {}
 
-  /** Writes the sets of a metric in slot order. */
+  /** Writes the label sets of a metric in slot order. */
   static void writeSets(
       int metricIndex, LabelSets.Frozen sets, int maxContentBytes, Consumer<SnapshotPiece> pieces) {
     ByteString.Output bytes = ByteString.newOutput();
@@ -68,11 +71,7 @@ final class LabelPieces {
     }
   }
 
-  /**
-   * Adds sets to those of a metric.
-   *
-   * @throws IllegalArgumentException if they are damaged, as everything here
-   */
+  /** Appends the label sets in a piece to their metric. */
   static void readSets(NamespaceCounts namespace, SnapshotLabelSets piece) {
     LabelledCounts labelled = labelled(namespace, piece.getMetricIndex());
     byte[] bytes = piece.getSets().toByteArray();
@@ -86,9 +85,9 @@ final class LabelPieces {
   }
 
   /**
-   * Adds counts of sets.
+   * Adds counts by label set.
    *
-   * @return the sum of their absolute values, or the largest number
+   * @return the saturated sum of their absolute values
    */
   static long readBucket(NamespaceCounts namespace, SnapshotBucket piece) {
     int count = piece.getSlotsCount();
@@ -116,15 +115,16 @@ final class LabelPieces {
   /**
    * Adds counts or sketches by key and combination.
    *
-   * @return the sum of their absolute values, or the largest number
+   * @return the saturated sum of the absolute counts
    */
   static long readCells(NamespaceCounts namespace, SnapshotLabelledCells piece) {
     checkCells(piece);
     LabelledCounts labelled = labelled(namespace, piece.getMetricIndex());
-    boolean ofUsers = labelled.counts().countsUsers();
-    require(ofUsers || namespace.history().isEnabled(), "the snapshot needs storage format 3");
+    boolean countsDistinct = labelled.counts().countsUsers();
     require(
-        (ofUsers ? piece.getCountsCount() : piece.getSketchesCount()) == 0,
+        countsDistinct || namespace.history().isEnabled(), "the snapshot needs storage format 3");
+    require(
+        (countsDistinct ? piece.getCountsCount() : piece.getSketchesCount()) == 0,
         "the snapshot has counts by label of another strategy");
     LabelSets sets = labelled.sets();
     int[] combinations =
@@ -161,7 +161,7 @@ final class LabelPieces {
     return absoluteSum;
   }
 
-  /** Rejects a piece whose columns do not fit each other. */
+  /** Rejects a piece whose columns are inconsistent. */
   static void checkCells(SnapshotLabelledCells piece) {
     int count = piece.getSlotsCount();
     require(
@@ -187,13 +187,13 @@ final class LabelPieces {
     // The metric's own pieces come before these.
     buckets.restoreFinestFrom(namespace.metrics().get(metricIndex).buckets().finestFromMillis());
     if (buckets.find(level, start) == null) {
-      // As for the counts of keys: what was sealed must not need many times its memory here.
+      // Compress the earlier buckets now, or restoring them would take many times their memory.
       namespace.seal();
     }
     return buckets.forWriting(level, start);
   }
 
-  /** Freezes the numbering of a metric's combinations and its daily limits, to be written. */
+  /** Freezes a metric's combination numbering and daily limits, and returns their writer. */
   static Consumer<Consumer<SnapshotPiece>> dictionary(
       int metricIndex, LabelSets.Frozen sets, DailyLabelLimits limits, int maxContentBytes) {
     List<Supplier<List<DayValues>>> days = new ArrayList<>();
@@ -231,11 +231,11 @@ final class LabelPieces {
   private static List<DayValues> dayValues(long start, int label, int[] values, int perMessage) {
     return Lists.partition(Ints.asList(values), perMessage).stream()
         .map(
-            some ->
+            group ->
                 DayValues.newBuilder()
                     .setStartMillis(start)
                     .setLabel(label)
-                    .addAllValues(some)
+                    .addAllValues(group)
                     .build())
         .toList();
   }

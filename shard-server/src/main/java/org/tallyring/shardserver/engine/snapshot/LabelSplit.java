@@ -16,8 +16,8 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * The part of {@link NamespaceSplit} that is about labels: a set goes where its key goes, and
- * counts with it. As slots of keys, those of sets count on through all parts.
+ * Redistributes counts by label for {@link NamespaceSplit}. A label set and its counts follow their
+ * key. Like key slots, set slots are numbered consecutively across all parts.
  */
 final class LabelSplit {
 
@@ -25,16 +25,18 @@ final class LabelSplit {
   private final KeyHash hash;
   private final NamespaceSplit.Sink sink;
 
-  /** By metric, how many sets each range has by now. */
+  /** By metric, the number of sets assigned to each range so far. */
   private final Map<Integer, int[]> setCounts = new HashMap<>();
 
-  /** By metric, where the sets of the present part go. */
+  /** By metric, the targets of the current part's sets. */
   private final Map<Integer, SlotTargets> targets = new HashMap<>();
 
   private SlotTargets keyTargets = new SlotTargets();
   private boolean sawCells;
 
-  /** Set for parts after one with cells, which give sets slots that cannot be predicted here. */
+  /**
+   * Non-null after a part with cells, because cells assign set slots that cannot be predicted here.
+   */
   private @Nullable LabelSetConversion conversion;
 
   LabelSplit(RangeTable table, KeyHash hash, NamespaceSplit.Sink sink) {
@@ -46,7 +48,7 @@ final class LabelSplit {
   /**
    * Begins the next part.
    *
-   * @param targetsOfKeys where the part's keys go
+   * @param targetsOfKeys the targets of the part's keys
    */
   void begin(SlotTargets targetsOfKeys) {
     targets.clear();
@@ -54,14 +56,14 @@ final class LabelSplit {
     conversion = sawCells ? new LabelSetConversion() : null;
   }
 
-  /** Notes the next key of the part. */
+  /** Records the next key of the part. */
   void addKey(byte[] bytes, int start, int length) {
     if (conversion != null) {
       conversion.addKey(bytes, start, length);
     }
   }
 
-  /** Deals out counts by key and combination. */
+  /** Redistributes counts by key and combination. */
   void addCells(SnapshotLabelledCells piece, int metric) {
     LabelPieces.checkCells(piece);
     // Ranges write sketches as cells in every format, and never as sets.
@@ -94,9 +96,9 @@ final class LabelSplit {
   }
 
   /**
-   * Deals out sets.
+   * Redistributes label sets.
    *
-   * @param metric the metric's index in every range
+   * @param metric the metric's index in every target range
    */
   void addSets(SnapshotLabelSets piece, int metric) {
     if (conversion != null) {
@@ -107,7 +109,7 @@ final class LabelSplit {
     SlotTargets slots = targets.computeIfAbsent(metric, none -> new SlotTargets());
     ByRange<SnapshotLabelSets.Builder> sets =
         new ByRange<>(table, () -> SnapshotLabelSets.newBuilder().setMetricIndex(metric));
-    ByRange<ByteString.Output> texts = new ByRange<>(table, ByteString::newOutput);
+    ByRange<ByteString.Output> buffers = new ByRange<>(table, ByteString::newOutput);
     byte[] bytes = piece.getSets().toByteArray();
     int start = 0;
     for (int length : piece.getSetLengthsList()) {
@@ -116,7 +118,7 @@ final class LabelSplit {
       int range = table.rangeOf(hash.hash(bytes, start, keyLength));
       slots.add(range, counts[range]++);
       sets.of(range).addSetLengths(length);
-      texts.of(range).write(bytes, start, length);
+      buffers.of(range).write(bytes, start, length);
       start += length;
     }
     require(start == bytes.length, "the snapshot's labels are truncated");
@@ -125,11 +127,11 @@ final class LabelSplit {
             sink.accept(
                 range,
                 SnapshotPiece.newBuilder()
-                    .setLabelSets(built.setSets(texts.of(range).toByteString()))
+                    .setLabelSets(built.setSets(buffers.of(range).toByteString()))
                     .build()));
   }
 
-  /** Deals out counts by sets. */
+  /** Redistributes counts by label set. */
   void addBucket(SnapshotBucket piece, int metric) {
     int count = piece.getSlotsCount();
     require(piece.getCountsCount() == count, "the snapshot's counts are incomplete");

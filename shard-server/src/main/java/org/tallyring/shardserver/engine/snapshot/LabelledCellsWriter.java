@@ -9,7 +9,7 @@ import org.tallyring.proto.internal.v1.SnapshotBucket;
 import org.tallyring.proto.internal.v1.SnapshotLabelledCells;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 
-/** Puts the counts by label of one bucket into pieces that each carry their own combinations. */
+/** Writes one bucket's counts by label as pieces that each list their own combinations. */
 final class LabelledCellsWriter {
 
   private static final int CELL_BYTES = 5 + 3;
@@ -27,8 +27,8 @@ final class LabelledCellsWriter {
   /**
    * Starts the first piece.
    *
-   * @param bucket names the metric and the window
-   * @param combinations the values of a combination, by its number
+   * @param bucket identifies the metric and the window
+   * @param combinations returns the label values for a combination number
    */
   LabelledCellsWriter(
       SnapshotBucket bucket,

@@ -14,7 +14,9 @@ import org.tallyring.shardserver.engine.layer.CellCursor;
 import org.tallyring.shardserver.engine.state.LabelSets;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
-/** The sketches by label of one bucket of a distinct metric, frozen, as pieces of a snapshot. */
+/**
+ * Serializes the frozen sketches by label of one bucket of a distinct metric as snapshot pieces.
+ */
 final class LabelledSketches {
 
   private final SnapshotBucket header;
@@ -33,7 +35,7 @@ final class LabelledSketches {
     this.sets = sets;
   }
 
-  /** Writes them by key and combination, because a restore gives the sets other slots. */
+  /** Writes the sketches by key and combination, because a restore assigns new set slots. */
   void write(int maxContentBytes, Consumer<SnapshotPiece> pieces) {
     Map<Long, Integer> setsByCell = new TreeMap<>();
     LabelSetStore store = sets.store();

@@ -23,15 +23,14 @@ import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Puts a namespace together of pieces that {@link NamespaceSplit} made of several ranges'
+ * Assembles a namespace from the pieces that {@link NamespaceSplit} produced from several ranges'
  * snapshots.
  *
- * <p>Counts belong to keys, and a key is in one range, so they are taken over as they are. What
- * belongs to a range as a whole is merged so that nothing is promised that does not hold for all of
- * its keys: the highest watermark, the latest edges of what is kept, the latest moments since which
- * counts are whole, the largest errors.
+ * <p>Each key belongs to one range, so counts are copied unchanged. Range-wide state is merged
+ * conservatively, so that it holds for all keys: the highest watermark, the latest retention
+ * cutoffs, the latest times since which counts are complete, and the largest errors.
  *
- * <p>Nothing in a piece is trusted. After an exception the namespace must not be used.
+ * <p>Pieces are untrusted. The namespace must not be used after an exception.
  */
 public final class NamespaceMerge {
 
@@ -41,7 +40,6 @@ public final class NamespaceMerge {
   private final long ttlStartMillis;
   private long absoluteSum;
 
-  /** Adds to a namespace. */
   NamespaceMerge(NamespaceCounts namespace, long ttlStartMillis) {
     this.namespace = namespace;
     this.ttlStartMillis = ttlStartMillis;
@@ -54,7 +52,7 @@ public final class NamespaceMerge {
     return merge.absoluteSum();
   }
 
-  /** What was added, as a bound of what any count, also of a span, can have grown by. */
+  /** An upper bound of the growth of any count, including the count of a span. */
   long absoluteSum() {
     return absoluteSum;
   }
@@ -62,7 +60,7 @@ public final class NamespaceMerge {
   /**
    * Adds a piece.
    *
-   * @throws IllegalArgumentException if it is damaged or does not belong here
+   * @throws IllegalArgumentException if it is corrupt or is not a namespace piece
    */
   void add(SnapshotPiece piece) {
     switch (piece.getContentCase()) {
@@ -156,7 +154,7 @@ public final class NamespaceMerge {
           SnapshotReader.isSlotOfEventId(namespace, slot),
           "the snapshot has counts of an unknown key");
       if (tick >= table.forgottenBefore()) {
-        // An earlier restore has copied ids without a key to every part.
+        // An earlier restore may have copied keyless ids to every part.
         require(
             table.restore(EventId.of(ids, start, length), slot, piece.getPayloads(i), tick)
                 || slot == EventIds.KEYLESS,
@@ -181,7 +179,7 @@ public final class NamespaceMerge {
       absoluteSum = AbsoluteSum.add(absoluteSum, AbsoluteSum.of(counts[i]));
     }
     if (metric.buckets().find(level, start) == null) {
-      // As in a snapshot's reader: what was sealed must not need many times its memory here.
+      // Compress the earlier buckets now, or restoring them would take many times their memory.
       namespace.seal();
     }
     BucketCounts bucket = metric.buckets().forWriting(level, start);
@@ -191,10 +189,10 @@ public final class NamespaceMerge {
     }
   }
 
-  /** The start, if a bucket can begin there. */
+  /** Returns {@code start} after checking that it is a valid bucket boundary. */
   static long checkedStart(MetricCounts metric, WindowLevel level, long start) {
     BucketWidth width = metric.buckets().width();
-    // East of Greenwich the first day of all begins before the first time that is counted.
+    // In time zones east of UTC, the first day starts before the minimum event time.
     require(
         start >= WindowLevel.MIN_TIME_MILLIS - DAY_MILLIS
             && start < WindowLevel.MAX_TIME_MILLIS
@@ -216,7 +214,7 @@ public final class NamespaceMerge {
     return slot;
   }
 
-  /** A copy of a part of some bytes, so that a small part does not keep all of them. */
+  /** Copies a substring, so that it does not pin the whole buffer. */
   static ByteString copy(ByteString bytes, int start, int length) {
     return ByteString.copyFrom(bytes.substring(start, start + length).toByteArray());
   }

@@ -19,23 +19,22 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Deals a namespace's snapshot, range by range of the cluster it was taken in, out to the ranges of
- * another cluster, or of another name: both change where a key belongs.
+ * Redistributes a namespace's snapshot over the ranges of the restore target. The snapshot has one
+ * part per original range. A different range count or namespace name changes the range of a key.
  *
- * <p>Counts go with their keys. What belongs to a range as a whole and is a sum (revisions, late
- * increments, hits) goes to one range, {@link #home}, so that the sums over all ranges stay what
- * they are. What is a bound (the watermark, edges, errors) goes to every range, since a key with it
- * may.
+ * <p>Counts follow their keys. Range-wide sums (revisions, late increments, hits) go to one range,
+ * {@link #home}, which preserves the totals over all ranges. Range-wide bounds (the watermark,
+ * retention cutoffs, errors) go to every range, because any range may receive an affected key.
  *
- * <p>Slots count on through all parts, so a range's pieces need nothing but each other. Not
- * thread-safe. The input is not trusted: what cannot be dealt out is refused.
+ * <p>Slots are numbered consecutively across all parts, so each range's pieces are self-contained.
+ * Not thread-safe. The input is untrusted, and invalid pieces are rejected.
  */
 public final class NamespaceSplit {
 
-  /** Takes pieces. */
+  /** Receives the redistributed pieces. */
   @FunctionalInterface
   public interface Sink {
-    /** Takes the next piece of a range. */
+    /** Receives the next piece of a range. */
     void accept(int rangeId, SnapshotPiece piece);
   }
 
@@ -45,13 +44,13 @@ public final class NamespaceSplit {
   private final Sink sink;
   private final LabelSplit labels;
 
-  /** How many keys each range has by now. */
+  /** The number of keys assigned to each range so far. */
   private final int[] keyCounts;
 
-  /** All metrics so far, in the order in which every range knows them. */
+  /** All metrics seen so far, in the order that every target range uses. */
   private final Set<String> metrics = new LinkedHashSet<>();
 
-  // Of the present part.
+  // The state of the current part.
   private int parts;
   private int part;
   private String partName = "";
@@ -62,14 +61,14 @@ public final class NamespaceSplit {
 
   private record Bucket(int metric, int window, long startMillis) {}
 
-  /** The bucket of the last piece: its revision is told once. */
+  /** The bucket of the last piece, so that each bucket's revision is emitted once. */
   private @Nullable Bucket lastBucket;
 
   /**
-   * Nothing dealt out yet.
+   * Creates a split.
    *
-   * @param namespace the name that the namespace will have
-   * @param table the ranges that there are where it will be
+   * @param namespace the name of the restored namespace
+   * @param table the ranges of the target cluster
    */
   public NamespaceSplit(String namespace, RangeTable table, Sink sink) {
     this.name = namespace;
@@ -80,7 +79,7 @@ public final class NamespaceSplit {
     this.keyCounts = new int[table.rangeCount()];
   }
 
-  /** How many keys there were so far. */
+  /** The number of keys redistributed so far. */
   public long keys() {
     long keys = 0;
     for (int count : keyCounts) {
@@ -92,8 +91,8 @@ public final class NamespaceSplit {
   /**
    * Begins the next part.
    *
-   * @param part the range that it is of
-   * @param parts how many ranges there were
+   * @param part the id of the original range
+   * @param parts the number of original ranges
    */
   public void begin(int part, int parts) {
     this.part = part;
@@ -106,9 +105,9 @@ public final class NamespaceSplit {
   }
 
   /**
-   * Deals out a chunk of the present part.
+   * Redistributes a chunk of the current part.
    *
-   * @throws IllegalArgumentException if it is damaged
+   * @throws IllegalArgumentException if it is corrupt
    */
   public void add(byte[] chunk) {
     SnapshotPieces.read(chunk, this::add);
@@ -124,10 +123,10 @@ public final class NamespaceSplit {
       case BUCKET -> addBucket(piece.getBucket());
       case STRATEGY -> {
         int metric = metricIndex(piece.getStrategy().getMetricIndex());
-        // Hits have no bucket; as the window that there is not they differ from all others.
+        // Hits have no bucket. The default window number distinguishes them from all real buckets.
         boolean first =
             !piece.getStrategy().hasMetric()
-                && isFirstOf(
+                && startsBucket(
                     metric,
                     piece.getStrategy().getBucket().getWindow(),
                     piece.getStrategy().getBucket().getStartMillis());
@@ -186,7 +185,7 @@ public final class NamespaceSplit {
     }
   }
 
-  /** Where the keys of the present part were. */
+  /** Identifies the original range of the current part. */
   private SnapshotSourcePosition origin() {
     return SnapshotSourcePosition.newBuilder()
         .setRangeCount(parts)
@@ -199,7 +198,7 @@ public final class NamespaceSplit {
     KeyPieces.checkColumns(piece);
     byte[] bytes = piece.getKeys().toByteArray();
     ByRange<SnapshotKeys.Builder> keys = new ByRange<>(table, SnapshotKeys::newBuilder);
-    ByRange<ByteString.Output> texts = new ByRange<>(table, ByteString::newOutput);
+    ByRange<ByteString.Output> buffers = new ByRange<>(table, ByteString::newOutput);
     int start = 0;
     for (int i = 0; i < piece.getKeyLengthsCount(); i++) {
       int length = piece.getKeyLengths(i);
@@ -215,7 +214,7 @@ public final class NamespaceSplit {
       if (piece.getLastDaysCount() > 0) {
         keys.of(range).addLastDays(piece.getLastDays(i));
       }
-      texts.of(range).write(bytes, start, length);
+      buffers.of(range).write(bytes, start, length);
       start += length;
     }
     require(start == bytes.length, "the snapshot's keys are truncated");
@@ -224,7 +223,7 @@ public final class NamespaceSplit {
             sink.accept(
                 range,
                 SnapshotPiece.newBuilder()
-                    .setKeys(built.setKeys(texts.of(range).toByteString()))
+                    .setKeys(built.setKeys(buffers.of(range).toByteString()))
                     .build()));
   }
 
@@ -239,7 +238,7 @@ public final class NamespaceSplit {
         new ByRange<>(
             table,
             () -> SnapshotEventIds.newBuilder().setForgottenBefore(piece.getForgottenBefore()));
-    ByRange<ByteString.Output> texts = new ByRange<>(table, ByteString::newOutput);
+    ByRange<ByteString.Output> buffers = new ByRange<>(table, ByteString::newOutput);
     byte[] bytes = piece.getIds().toByteArray();
     int start = 0;
     for (int i = 0; i < count; i++) {
@@ -251,7 +250,7 @@ public final class NamespaceSplit {
         start += length;
         continue;
       }
-      // Without its key, an id could belong to any range.
+      // A keyless id could belong to any range.
       boolean keyless = slot == EventIds.KEYLESS;
       int first = keyless ? 0 : targets.range(slot);
       int last = keyless ? table.rangeCount() - 1 : first;
@@ -261,19 +260,19 @@ public final class NamespaceSplit {
             .addSlots(keyless ? slot : targets.slot(slot))
             .addPayloads(piece.getPayloads(i))
             .addAcceptedAt(piece.getAcceptedAt(i));
-        texts.of(range).write(bytes, start, length);
+        buffers.of(range).write(bytes, start, length);
       }
       start += length;
     }
     require(start == bytes.length, "the snapshot's ids are truncated");
-    // What is forgotten is a bound.
-    ids.ofAll();
+    // Every range needs the expiry tick.
+    ids.createAll();
     ids.forEach(
         (range, built) ->
             sink.accept(
                 range,
                 SnapshotPiece.newBuilder()
-                    .setEventIds(built.setIds(texts.of(range).toByteString()))
+                    .setEventIds(built.setIds(buffers.of(range).toByteString()))
                     .build()));
   }
 
@@ -289,7 +288,7 @@ public final class NamespaceSplit {
                     .setMetricIndex(metric)
                     .setWindow(piece.getWindow())
                     .setStartMillis(piece.getStartMillis()));
-    if (isFirstOf(metric, piece.getWindow(), piece.getStartMillis())) {
+    if (startsBucket(metric, piece.getWindow(), piece.getStartMillis())) {
       buckets.of(home).setRevision(piece.getRevision());
     }
     for (int i = 0; i < count; i++) {
@@ -300,18 +299,18 @@ public final class NamespaceSplit {
         (range, built) -> sink.accept(range, SnapshotPiece.newBuilder().setBucket(built).build()));
   }
 
-  /** Whether a piece is about another bucket than the one before; a bucket may have several. */
-  private boolean isFirstOf(int metric, int window, long startMillis) {
+  /** Whether a piece starts a new bucket. A bucket may span several pieces. */
+  private boolean startsBucket(int metric, int window, long startMillis) {
     Bucket bucket = new Bucket(metric, window, startMillis);
     boolean first = !bucket.equals(lastBucket);
     lastBucket = bucket;
     return first;
   }
 
-  private int metricIndex(int ofPart) {
+  private int metricIndex(int indexInPart) {
     require(
-        ofPart >= 0 && ofPart < metricIndexes.length,
+        indexInPart >= 0 && indexInPart < metricIndexes.length,
         "the snapshot has counts of an unknown metric");
-    return metricIndexes[ofPart];
+    return metricIndexes[indexInPart];
   }
 }

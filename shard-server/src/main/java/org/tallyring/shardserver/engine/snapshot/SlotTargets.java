@@ -2,18 +2,16 @@ package org.tallyring.shardserver.engine.snapshot;
 
 import java.util.Arrays;
 
-/**
- * Where the slots of one part of a snapshot go: to which range, and which slot they become there.
- */
+/** Maps each slot of one snapshot part to its target range and its slot in that range. */
 final class SlotTargets {
 
-  private static final int NOWHERE = -1;
+  private static final int NO_RANGE = -1;
 
   private int[] ranges = new int[64];
   private int[] slots = new int[64];
   private int size;
 
-  /** Says where the next slot goes. */
+  /** Appends the target of the next slot. */
   void add(int range, int slot) {
     if (size == ranges.length) {
       ranges = Arrays.copyOf(ranges, 2 * size);
@@ -24,18 +22,18 @@ final class SlotTargets {
     size++;
   }
 
-  /** Says that the next slot has no key. */
+  /** Appends a slot without a key. */
   void addFree() {
-    add(NOWHERE, 0);
+    add(NO_RANGE, 0);
   }
 
   /** Whether a slot exists and has no key. */
   boolean isFree(int slot) {
-    return slot >= 0 && slot < size && ranges[slot] == NOWHERE;
+    return slot >= 0 && slot < size && ranges[slot] == NO_RANGE;
   }
 
   /**
-   * The range.
+   * The target range of a slot.
    *
    * @throws IllegalArgumentException if the part has no such slot
    */
@@ -43,13 +41,13 @@ final class SlotTargets {
     return ranges[checked(slot)];
   }
 
-  /** The slot there. */
+  /** The slot in the target range. */
   int slot(int slot) {
     return slots[checked(slot)];
   }
 
   private int checked(int slot) {
-    if (slot < 0 || slot >= size || ranges[slot] == NOWHERE) {
+    if (slot < 0 || slot >= size || ranges[slot] == NO_RANGE) {
       throw new IllegalArgumentException("the snapshot has counts of an unknown key");
     }
     return slot;

@@ -6,23 +6,22 @@ import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.SnapshotPiece;
 
 /**
- * The state of a range at one place of its journal, still to be written down. Making it takes a
- * little of the writer's time; {@link #write} is for another thread, while the range goes on: what
- * it reads is frozen.
+ * A range's state, frozen at one journal position but not yet serialized. Capturing it takes little
+ * of the writer's time. {@link #write} can then run on another thread while the range continues.
  */
 public final class SnapshotCut {
 
-  /** What a snapshot consists of, in its order. */
+  /** The contents of a snapshot, in order. */
   static final class Parts {
 
     private final List<Consumer<Consumer<SnapshotPiece>>> writers = new ArrayList<>();
 
-    /** Adds a piece. */
+    /** Adds a finished piece. */
     void now(SnapshotPiece piece) {
       writers.add(pieces -> pieces.accept(piece));
     }
 
-    /** Adds something that gives pieces later, on another thread, from what is frozen. */
+    /** Adds a writer that produces pieces from frozen state later, on another thread. */
     void later(Consumer<Consumer<SnapshotPiece>> writer) {
       writers.add(writer);
     }
@@ -37,10 +36,10 @@ public final class SnapshotCut {
   }
 
   /**
-   * Writes it down; once.
+   * Serializes the state. Call it only once.
    *
-   * @return length-delimited {@code SnapshotPiece}s; none straddles two chunks
-   * @throws IllegalArgumentException if a piece that cannot be divided is larger than a chunk
+   * @return chunks of length-delimited {@code SnapshotPiece}s; no piece spans two chunks
+   * @throws IllegalArgumentException if an indivisible piece is larger than a chunk
    */
   public List<byte[]> write() {
     List<byte[]> chunks = new ArrayList<>();
@@ -48,7 +47,7 @@ public final class SnapshotCut {
     return chunks;
   }
 
-  /** As {@link #write()}, with only one chunk in memory at a time. */
+  /** Like {@link #write()}, but holds only one chunk in memory at a time. */
   public void write(Consumer<byte[]> consumer) {
     ChunkWriter chunks = new ChunkWriter(maxChunkBytes, consumer);
     forEachPiece(chunks::write);

@@ -12,9 +12,9 @@ final class SnapshotPieces {
   private SnapshotPieces() {}
 
   /**
-   * Gives all pieces in some bytes to a consumer, in order.
+   * Passes each piece to the consumer, in order.
    *
-   * @throws IllegalArgumentException if they cannot be read
+   * @throws IllegalArgumentException if the bytes are malformed
    */
   static void read(byte[] bytes, Consumer<SnapshotPiece> consumer) {
     ByteArrayInputStream in = new ByteArrayInputStream(bytes);
@@ -29,7 +29,6 @@ final class SnapshotPieces {
     }
   }
 
-  /** As {@link #read(byte[], Consumer)}. */
   static void read(ByteString bytes, Consumer<SnapshotPiece> consumer) {
     read(bytes.toByteArray(), consumer);
   }

@@ -40,8 +40,8 @@ import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Reads what {@link SnapshotWriter} wrote, and trusts nothing in it: a damaged snapshot must fail
- * here, where the one before it can be taken, not give wrong counts later.
+ * Reads and validates the output of {@link SnapshotWriter}. A corrupt snapshot must fail here,
+ * while recovery can still fall back to the previous one, instead of producing wrong counts later.
  */
 public final class SnapshotReader {
 
@@ -54,9 +54,9 @@ public final class SnapshotReader {
   }
 
   /**
-   * The state in a snapshot.
+   * Restores the state in a snapshot.
    *
-   * @throws IllegalArgumentException if it cannot be read, or is of another range or layout
+   * @throws IllegalArgumentException if it is malformed, or belongs to another range or layout
    */
   public static EngineState read(int rangeId, List<byte[]> chunks, HistoryFiles files) {
     SnapshotReader reader = new SnapshotReader(rangeId, files);
@@ -65,7 +65,7 @@ public final class SnapshotReader {
     return reader.state;
   }
 
-  /** Whether two snapshots, cut into chunks of the same size, are of the same state. */
+  /** Whether two snapshots are byte-identical, as those of equal states and chunk sizes are. */
   public static boolean isSame(List<byte[]> one, List<byte[]> other) {
     if (one.size() != other.size()) {
       return false;
@@ -89,18 +89,22 @@ public final class SnapshotReader {
       case SESSIONS -> readSessions(piece.getSessions());
       case REJECTION -> state.rejections.add(piece.getRejection());
       case NAMESPACE -> namespace = readNamespace(piece.getNamespace());
-      case KEYS -> KeyPieces.read(begun(), piece.getKeys(), state.ttlStartMillis());
-      case EVENT_IDS -> readEventIds(begun(), piece.getEventIds());
-      case SOURCES -> piece.getSources().getPositionsList().forEach(begun().sources()::restore);
-      case BUCKET -> readBucket(begun(), piece.getBucket());
-      case STRATEGY -> readStrategy(begun(), piece.getStrategy());
-      case LABEL_SETS -> LabelPieces.readSets(begun(), piece.getLabelSets());
-      case LABELLED_BUCKET -> LabelPieces.readBucket(begun(), piece.getLabelledBucket());
-      case LABELLED_CELLS -> LabelPieces.readCells(begun(), piece.getLabelledCells());
-      case LABEL_DICTIONARY -> LabelPieces.readDictionary(begun(), piece.getLabelDictionary());
-      case LAYERS -> readLayers(begun(), piece.getLayers());
+      case KEYS -> KeyPieces.read(currentNamespace(), piece.getKeys(), state.ttlStartMillis());
+      case EVENT_IDS -> readEventIds(currentNamespace(), piece.getEventIds());
+      case SOURCES ->
+          piece.getSources().getPositionsList().forEach(currentNamespace().sources()::restore);
+      case BUCKET -> readBucket(currentNamespace(), piece.getBucket());
+      case STRATEGY -> readStrategy(currentNamespace(), piece.getStrategy());
+      case LABEL_SETS -> LabelPieces.readSets(currentNamespace(), piece.getLabelSets());
+      case LABELLED_BUCKET -> LabelPieces.readBucket(currentNamespace(), piece.getLabelledBucket());
+      case LABELLED_CELLS -> LabelPieces.readCells(currentNamespace(), piece.getLabelledCells());
+      case LABEL_DICTIONARY ->
+          LabelPieces.readDictionary(currentNamespace(), piece.getLabelDictionary());
+      case LAYERS -> readLayers(currentNamespace(), piece.getLayers());
       case EVENT_ID_RUN ->
-          begun().eventIdsForWriting().restore(state.history.files(), piece.getEventIdRun());
+          currentNamespace()
+              .eventIdsForWriting()
+              .restore(state.history.files(), piece.getEventIdRun());
       case EVENTS -> EventPieces.read(state, piece.getEvents());
       case CONTENT_NOT_SET ->
           throw new IllegalArgumentException("the snapshot has a piece of an unknown type");
@@ -144,31 +148,34 @@ public final class SnapshotReader {
     }
   }
 
-  private NamespaceCounts readNamespace(SnapshotNamespace begin) {
-    int metrics = begin.getMetricsCount();
-    requireEqual("lateCorrections", begin.getLateCorrectionsCount(), metrics);
-    requireEqual("lateIncrements", begin.getLateIncrementsCount(), metrics);
-    requireEqual("beyondRetention", begin.getBeyondRetentionCount(), metrics);
-    requireEqual("keptFromMillis", begin.getKeptFromMillisCount(), RetentionCutoffs.LEVELS.length);
-    NamespaceCounts restored = new NamespaceCounts(begin.getUid(), begin.getName(), state.history);
+  private NamespaceCounts readNamespace(SnapshotNamespace header) {
+    int metrics = header.getMetricsCount();
+    requireEqual("lateCorrections", header.getLateCorrectionsCount(), metrics);
+    requireEqual("lateIncrements", header.getLateIncrementsCount(), metrics);
+    requireEqual("beyondRetention", header.getBeyondRetentionCount(), metrics);
+    requireEqual("keptFromMillis", header.getKeptFromMillisCount(), RetentionCutoffs.LEVELS.length);
+    NamespaceCounts restored =
+        new NamespaceCounts(header.getUid(), header.getName(), state.history);
     restored.restore(
-        begin.hasDefinition() ? begin.getDefinition() : null, begin.getWatermarkMillis());
+        header.hasDefinition() ? header.getDefinition() : null, header.getWatermarkMillis());
     for (int i = 0; i < RetentionCutoffs.LEVELS.length; i++) {
-      restored.edges().restore(RetentionCutoffs.LEVELS[i], begin.getKeptFromMillis(i));
+      restored.edges().restore(RetentionCutoffs.LEVELS[i], header.getKeptFromMillis(i));
     }
     for (int i = 0; i < metrics; i++) {
       restored
-          .metricForWriting(begin.getMetrics(i))
+          .metricForWriting(header.getMetrics(i))
           .restore(
-              begin.getLateCorrections(i), begin.getLateIncrements(i), begin.getBeyondRetention(i));
+              header.getLateCorrections(i),
+              header.getLateIncrements(i),
+              header.getBeyondRetention(i));
     }
     requireEqual("distinct metrics", restored.metrics().size(), metrics);
-    if (begin.hasRestore()) {
-      state.restores.restore(new NamespaceRestores.Restore(restored, begin.getRestore()));
+    if (header.hasRestore()) {
+      state.restores.restore(new NamespaceRestores.Restore(restored, header.getRestore()));
       return restored;
     }
     require(
-        state.namespaces.put(begin.getUid(), restored) == null,
+        state.namespaces.put(header.getUid(), restored) == null,
         "the snapshot has a duplicate namespace");
     return restored;
   }
@@ -214,8 +221,8 @@ public final class SnapshotReader {
     NamespaceMerge.checkedStart(metric, level, start);
     MetricBuckets buckets = metric.buckets();
     if (buckets.find(level, start) == null) {
-      // A new bucket begins, so the one before is complete and may be sealed: a state that was
-      // mostly sealed must not need many times its memory on the way back.
+      // The previous bucket is complete, so compress it now. Otherwise a mostly compressed state
+      // would need many times its memory during recovery.
       boolean sealing = true;
       while (sealing) {
         sealing = namespace.seal();
@@ -282,7 +289,7 @@ public final class SnapshotReader {
     return namespace.metrics().get(index);
   }
 
-  private NamespaceCounts begun() {
+  private NamespaceCounts currentNamespace() {
     if (namespace == null) {
       throw new IllegalArgumentException("the snapshot has keys or counts before any namespace");
     }

@@ -32,20 +32,20 @@ import org.tallyring.shardserver.engine.strategy.Strategy;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Cuts a state into the pieces of a snapshot, in an order that depends on the state alone, so that
- * equal states give equal bytes. Counts of 0 are left out.
+ * Serializes a state as snapshot pieces in a deterministic order, so that equal states produce
+ * equal bytes. Counts of 0 are omitted.
  *
- * <p>What is small becomes pieces at once. Sessions, keys, event ids, counts and what rules have
- * told, which may be millions, are frozen and become pieces when the cut is written.
+ * <p>Small state is serialized immediately. Sessions, keys, event ids, counts and threshold state
+ * can have millions of entries, so they are frozen, and serialized by {@link SnapshotCut#write}.
  */
 public final class SnapshotWriter {
 
-  /** The smallest chunk that every piece that can be divided fits in. */
+  /** The smallest chunk size that fits every divisible piece. */
   public static final int MIN_CHUNK_BYTES = 4096;
 
   static final int MAX_PIECE_BYTES = 1 << 16;
 
-  // Bounds of what protobuf makes of one element, and of a piece without its elements.
+  // Upper bounds of the encoded size of an empty piece, and of one element.
   private static final int PIECE_OVERHEAD_BYTES = 128;
   private static final int SESSION_BYTES = BatchValidator.SESSION_ID_BYTES + 3 * 10 + Long.BYTES;
   private static final int KEY_LENGTH_BYTES = 3;
@@ -58,17 +58,17 @@ public final class SnapshotWriter {
   /** Null if the contents of history files go into the snapshot. */
   private final @Nullable Checkpoint checkpoint;
 
-  /** Whether this is a snapshot of the whole range, and not a portable one of a namespace. */
-  private final boolean ofRange;
+  /** True for a snapshot of the whole range, false for a portable snapshot of one namespace. */
+  private final boolean wholeRange;
 
   private SnapshotWriter(
       int maxChunkBytes,
       SnapshotCut.Parts parts,
       @Nullable Checkpoint checkpoint,
-      boolean ofRange) {
+      boolean wholeRange) {
     this.parts = parts;
     this.checkpoint = checkpoint;
-    this.ofRange = ofRange;
+    this.wholeRange = wholeRange;
     if (maxChunkBytes < MIN_CHUNK_BYTES) {
       throw new IllegalArgumentException(
           "maxChunkBytes: " + maxChunkBytes + " (expected: at least " + MIN_CHUNK_BYTES + ")");
@@ -77,7 +77,7 @@ public final class SnapshotWriter {
   }
 
   /**
-   * Cuts a state with the contents of its history files, to be written in chunks of at most {@code
+   * Captures a state, including the contents of its history files, for chunks of at most {@code
    * maxChunkBytes}. The bytes do not depend on when the state was flushed.
    */
   public static SnapshotCut cut(EngineState state, int maxChunkBytes) {
@@ -109,7 +109,7 @@ public final class SnapshotWriter {
     return new SnapshotCut(writer.parts, maxChunkBytes);
   }
 
-  /** Cuts what belongs to one namespace alone; without a head, which is the range's. */
+  /** Captures one namespace, without the range's header. */
   public static SnapshotCut cut(NamespaceCounts namespace, int maxChunkBytes) {
     SnapshotWriter writer = new SnapshotWriter(maxChunkBytes, new SnapshotCut.Parts(), null, false);
     writer.writeNamespace(namespace, null);
@@ -164,30 +164,30 @@ public final class SnapshotWriter {
   }
 
   private void writeNamespace(NamespaceCounts namespace, @Nullable SnapshotRestore restore) {
-    SnapshotNamespace.Builder begin =
+    SnapshotNamespace.Builder header =
         SnapshotNamespace.newBuilder()
             .setUid(namespace.uid())
             .setName(namespace.name())
             .setWatermarkMillis(namespace.watermarkMillis());
     if (namespace.definitionRevision() != NamespaceCounts.UNDEFINED) {
-      begin.setDefinition(namespace.definition());
+      header.setDefinition(namespace.definition());
     }
     if (restore != null) {
-      begin.setRestore(restore);
+      header.setRestore(restore);
     }
     for (WindowLevel level : RetentionCutoffs.LEVELS) {
-      begin.addKeptFromMillis(namespace.edges().of(level));
+      header.addKeptFromMillis(namespace.edges().of(level));
     }
     for (MetricCounts metric : namespace.metrics()) {
-      begin
+      header
           .addMetrics(metric.name())
           .addLateCorrections(metric.lateCorrections())
           .addLateIncrements(metric.lateIncrements())
           .addBeyondRetention(metric.beyondRetention());
     }
-    parts.now(SnapshotPiece.newBuilder().setNamespace(begin).build());
+    parts.now(SnapshotPiece.newBuilder().setNamespace(header).build());
     writeSources(namespace.sources().stored());
-    KeyPieces keys = new KeyPieces(namespace, !ofRange);
+    KeyPieces keys = new KeyPieces(namespace, !wholeRange);
     parts.later(pieces -> keys.write(maxContentBytes, pieces));
     EventIds eventIds = namespace.eventIds();
     if (eventIds != null) {
@@ -219,7 +219,7 @@ public final class SnapshotWriter {
   private void writeLabelled(
       int metricIndex, LabelledCounts labelled, boolean withHistory, boolean restoring) {
     LabelSets.Frozen sets = labelled.sets().frozen();
-    if ((withHistory || labelled.counts().countsUsers()) && ofRange) {
+    if ((withHistory || labelled.counts().countsUsers()) && wholeRange) {
       parts.later(LabelPieces.dictionary(metricIndex, sets, labelled.limits(), maxContentBytes));
     }
     if (labelled.counts().strategy() instanceof Strategy.Distinct distinct) {
@@ -248,8 +248,9 @@ public final class SnapshotWriter {
     SnapshotSources.Builder piece = SnapshotSources.newBuilder();
     int contentBytes = 0;
     for (SnapshotSourcePosition stored : positions) {
-      // A fingerprint is of one range's rows, and a restore deals those out differently.
-      SnapshotSourcePosition position = ofRange ? stored : stored.toBuilder().clearUndo().build();
+      // An undo fingerprint covers one range's rows, and a restore redistributes them.
+      SnapshotSourcePosition position =
+          wholeRange ? stored : stored.toBuilder().clearUndo().build();
       int needed = position.getSerializedSize() + KEY_LENGTH_BYTES + 1;
       if (contentBytes + needed > maxContentBytes && contentBytes > 0) {
         parts.now(SnapshotPiece.newBuilder().setSources(piece).build());
@@ -264,7 +265,7 @@ public final class SnapshotWriter {
     }
   }
 
-  /** Writes at least one piece, since what is forgotten is part of the state. */
+  /** Writes at least one piece, because the expiry tick is part of the state. */
   private void writeEventIds(FrozenEventIds table, KeyPieces keys, Consumer<SnapshotPiece> pieces) {
     if (checkpoint != null) {
       for (EventIdRunReference run : table.references()) {

@@ -9,9 +9,9 @@ import org.tallyring.shardserver.engine.deduplication.SourcePositions;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Takes positions in sources along with the keys that were counted up to them. Where all keys of a
- * range come from one earlier range, its position becomes the range's own; elsewhere it stays that
- * of the keys that come from there.
+ * Redistributes source positions along with their keys. If all keys of a target range come from one
+ * original range, it inherits that position. Otherwise the position applies only to the keys from
+ * the original range.
  */
 final class SourceSplit {
 
@@ -20,10 +20,10 @@ final class SourceSplit {
   private final NamespaceSplit.Sink sink;
 
   /**
-   * Deals positions out.
+   * Creates a split.
    *
-   * @param name the name that the namespace will have
-   * @param table the ranges that there are where it will be
+   * @param name the name of the restored namespace
+   * @param table the ranges of the target cluster
    */
   SourceSplit(String name, RangeTable table, NamespaceSplit.Sink sink) {
     this.name = name;
@@ -32,9 +32,9 @@ final class SourceSplit {
   }
 
   /**
-   * Deals out the positions of a part.
+   * Redistributes the positions of a part.
    *
-   * @param origin which range the part is of
+   * @param origin the original range of the part
    */
   void add(SnapshotSources piece, SnapshotSourcePosition origin) {
     ByRange<SnapshotSources.Builder> byRange = new ByRange<>(table, SnapshotSources::newBuilder);
@@ -64,20 +64,20 @@ final class SourceSplit {
   }
 
   private void add(SnapshotSourcePosition position, ByRange<SnapshotSources.Builder> byRange) {
-    int earlier = position.getRangeCount();
-    int now = table.rangeCount();
+    int originalCount = position.getRangeCount();
+    int targetCount = table.rangeCount();
     if (!position.getNamespace().equals(name)) {
-      // Another name scatters the keys of a range over all others.
-      for (int range = 0; range < now; range++) {
+      // The name is part of the key hash, so a new name scatters the keys over all ranges.
+      for (int range = 0; range < targetCount; range++) {
         byRange.of(range).addPositions(position);
       }
-    } else if (earlier > now) {
-      byRange.of(position.getRangeId() / (earlier / now)).addPositions(position);
+    } else if (originalCount > targetCount) {
+      byRange.of(position.getRangeId() / (originalCount / targetCount)).addPositions(position);
     } else {
-      int cutInto = now / earlier;
-      for (int i = 0; i < cutInto; i++) {
+      int splitFactor = targetCount / originalCount;
+      for (int i = 0; i < splitFactor; i++) {
         byRange
-            .of(position.getRangeId() * cutInto + i)
+            .of(position.getRangeId() * splitFactor + i)
             .addPositions(
                 position.toBuilder().clearRangeCount().clearRangeId().clearNamespace().build());
       }

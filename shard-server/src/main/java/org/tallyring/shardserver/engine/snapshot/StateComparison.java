@@ -24,12 +24,12 @@ import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Says how a state differs from another one of the same range, which a replay gave.
+ * Compares a stored state with a replayed state of the same range.
  *
- * <p>Equal states write equal snapshots, whenever they were flushed, so digests of those are
- * compared first. Only when they differ the states are gone through, name by name, since a key may
- * have another slot in the other one. What is not gone through (events, event ids, the registers of
- * sketches) is still seen in the bytes, so no difference goes without one that is reported.
+ * <p>Equal states write equal snapshots regardless of flushes, so piece digests are compared first.
+ * Only if those differ are the states compared in detail, by key, because slots may differ. Events,
+ * individual event ids and sketch registers are covered only by the digests, so at least one
+ * difference is always reported.
  */
 public final class StateComparison {
 
@@ -39,33 +39,35 @@ public final class StateComparison {
 
   private final EngineState stored;
   private final EngineState replayed;
-  private final int most;
+  private final int maxDifferences;
   private final List<StateDifference> first = new ArrayList<>();
   private long count;
 
-  private StateComparison(EngineState stored, EngineState replayed, int most) {
+  private StateComparison(EngineState stored, EngineState replayed, int maxDifferences) {
     this.stored = stored;
     this.replayed = replayed;
-    this.most = most;
+    this.maxDifferences = maxDifferences;
   }
 
-  /** How the first differs from the second; at most so many are named. */
-  public static StateDifferences compare(EngineState stored, EngineState replayed, int most) {
+  /** Returns the differences between two states, listing at most {@code maxDifferences}. */
+  public static StateDifferences compare(
+      EngineState stored, EngineState replayed, int maxDifferences) {
     List<Digest> storedPieces = digests(stored);
     List<Digest> replayedPieces = digests(replayed);
     if (storedPieces.equals(replayedPieces)) {
       return StateDifferences.NONE;
     }
-    StateComparison comparison = new StateComparison(stored, replayed, most);
+    StateComparison comparison = new StateComparison(stored, replayed, maxDifferences);
     comparison.compareRange();
     comparison.compareNamespaces();
     if (comparison.count == 0) {
-      comparison.differ(firstDifference(storedPieces, replayedPieces), "", "", ByteString.EMPTY);
+      comparison.reportWithoutValues(
+          firstDifference(storedPieces, replayedPieces), "", "", ByteString.EMPTY);
     }
     return new StateDifferences(comparison.count, List.copyOf(comparison.first));
   }
 
-  /** Reads all history files, and holds one piece of them at a time. */
+  /** Reads all history files, holding one piece in memory at a time. */
   private static List<Digest> digests(EngineState state) {
     List<Digest> digests = new ArrayList<>();
     SnapshotWriter.cut(state, CHUNK_BYTES)
@@ -136,8 +138,8 @@ public final class StateComparison {
     compare("watermark", name, "", namespace.watermarkMillis(), other.watermarkMillis());
     compare("definition", name, "", namespace.definitionRevision(), other.definitionRevision());
     for (WindowLevel level : RetentionCutoffs.LEVELS) {
-      long edge = namespace.edges().of(level);
-      compare("kept_from", name, "", ByteString.EMPTY, level, 0, edge, other.edges().of(level));
+      long cutoff = namespace.edges().of(level);
+      compare("kept_from", name, "", ByteString.EMPTY, level, 0, cutoff, other.edges().of(level));
     }
     compare("event_ids", name, "", eventIds(namespace), eventIds(other));
     compareKeys(namespace, other);
@@ -158,7 +160,7 @@ public final class StateComparison {
     }
   }
 
-  /** Those that are known; what is forgotten and not swept yet belongs to no state. */
+  /** Counts the unexpired ids. Expired ids that await sweeping are not part of the state. */
   private static long eventIds(NamespaceCounts namespace) {
     EventIds table = namespace.eventIds();
     long[] known = new long[1];
@@ -188,13 +190,16 @@ public final class StateComparison {
       MetricCounts metric,
       NamespaceCounts otherNamespace,
       MetricCounts other) {
-    String in = namespace.name();
+    String namespaceName = namespace.name();
     String name = metric.name();
-    compare("hits", in, name, metric.hits(), other.hits());
-    compare("late_increments", in, name, metric.lateIncrements(), other.lateIncrements());
-    compare("late_corrections", in, name, metric.lateCorrections(), other.lateCorrections());
-    compare("beyond_retention", in, name, metric.beyondRetention(), other.beyondRetention());
-    compare("pruned", in, name, metric.prunedBesideLog(), other.prunedBesideLog());
+    compare("hits", namespaceName, name, metric.hits(), other.hits());
+    compare(
+        "late_increments", namespaceName, name, metric.lateIncrements(), other.lateIncrements());
+    compare(
+        "late_corrections", namespaceName, name, metric.lateCorrections(), other.lateCorrections());
+    compare(
+        "beyond_retention", namespaceName, name, metric.beyondRetention(), other.beyondRetention());
+    compare("pruned", namespaceName, name, metric.prunedBesideLog(), other.prunedBesideLog());
     for (BucketCounts bucket : metric.buckets().sorted()) {
       BucketCounts otherBucket = other.buckets().find(bucket.level(), bucket.startMillis());
       compare(namespace, name, bucket, otherNamespace, otherBucket);
@@ -216,9 +221,17 @@ public final class StateComparison {
     BucketCounts other = found == null ? new BucketCounts(bucket.interval()) : found;
     WindowLevel level = bucket.level();
     long start = bucket.startMillis();
-    String in = namespace.name();
+    String namespaceName = namespace.name();
     long revision = other.revision();
-    compare("revision", in, metric, ByteString.EMPTY, level, start, bucket.revision(), revision);
+    compare(
+        "revision",
+        namespaceName,
+        metric,
+        ByteString.EMPTY,
+        level,
+        start,
+        bucket.revision(),
+        revision);
     SlotColumn counts = SlotColumn.of(bucket.counts());
     SlotColumn others = SlotColumn.of(other.counts());
     counts.forEach(
@@ -227,14 +240,15 @@ public final class StateComparison {
           long otherValue = others.get(otherNamespace.keys().slotOf(key));
           if (value != otherValue) {
             ByteString name = ByteString.copyFrom(key);
-            compare("count", in, metric, name, level, start, value, otherValue);
+            compare("count", namespaceName, metric, name, level, start, value, otherValue);
           }
         });
     others.forEach(
         (slot, value) -> {
           byte[] key = otherNamespace.keys().key(slot);
           if (counts.get(namespace.keys().slotOf(key)) == 0) {
-            compare("count", in, metric, ByteString.copyFrom(key), level, start, 0, value);
+            compare(
+                "count", namespaceName, metric, ByteString.copyFrom(key), level, start, 0, value);
           }
         });
     Map<ByteString, Long> frequent = frequent(bucket);
@@ -242,10 +256,10 @@ public final class StateComparison {
     frequent.forEach(
         (key, value) -> {
           Long otherValue = Objects.requireNonNullElse(otherFrequent.remove(key), 0L);
-          compare("count", in, metric, key, level, start, value, otherValue);
+          compare("count", namespaceName, metric, key, level, start, value, otherValue);
         });
     otherFrequent.forEach(
-        (key, value) -> compare("count", in, metric, key, level, start, 0, value));
+        (key, value) -> compare("count", namespaceName, metric, key, level, start, 0, value));
   }
 
   private static Map<ByteString, Long> frequent(BucketCounts bucket) {
@@ -271,22 +285,22 @@ public final class StateComparison {
       long value,
       long other) {
     if (value != other) {
-      note(new StateDifference(what, namespace, metric, key, level, startMillis, value, other));
+      report(new StateDifference(what, namespace, metric, key, level, startMillis, value, other));
     }
   }
 
-  private void differ(String what, String namespace, String metric, ByteString key) {
-    note(new StateDifference(what, namespace, metric, key, null, 0, 0, 0));
+  private void reportWithoutValues(String what, String namespace, String metric, ByteString key) {
+    report(new StateDifference(what, namespace, metric, key, null, 0, 0, 0));
   }
 
-  private void note(StateDifference difference) {
+  private void report(StateDifference difference) {
     count++;
-    if (first.size() < most) {
+    if (first.size() < maxDifferences) {
       first.add(difference);
     }
   }
 
-  /** Counts by slot that are found fast, whatever form they were taken from. */
+  /** Counts in slot order for binary search, independent of the bucket's representation. */
   private static final class SlotColumn {
 
     private final int[] slots;
@@ -308,7 +322,7 @@ public final class StateComparison {
       return column;
     }
 
-    /** The count of a slot; 0 if it has none or is none. */
+    /** The count of a slot; 0 if the slot is absent or invalid. */
     long get(int slot) {
       int at = Arrays.binarySearch(slots, 0, size, slot);
       return at < 0 ? 0 : counts[at];

@@ -5,16 +5,16 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Something that one state has and another has not, or otherwise.
+ * One difference between a stored and a replayed state.
  *
- * @param what what differs, for example {@code count}
- * @param namespace the namespace's name; empty for what belongs to the range as a whole
- * @param metric the metric's name; empty if it belongs to none
- * @param key the key, or the id of a session; empty if it belongs to neither
- * @param level the kind of window of a count; null if it belongs to none
+ * @param what the kind of difference, such as {@code count}
+ * @param namespace the namespace's name; empty for range-wide state
+ * @param metric the metric's name; empty if not applicable
+ * @param key the key or the producer session id; empty if not applicable
+ * @param level the window level of a count; null if not applicable
  * @param startMillis the window's start
- * @param stored what the state looked at has; 0 where it has nothing
- * @param replayed what the other one has; 0 where it has nothing
+ * @param stored the value in the stored state; 0 if absent
+ * @param replayed the value in the replayed state; 0 if absent
  */
 public record StateDifference(
     String what,

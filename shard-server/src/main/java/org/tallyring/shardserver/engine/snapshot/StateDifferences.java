@@ -3,10 +3,10 @@ package org.tallyring.shardserver.engine.snapshot;
 import java.util.List;
 
 /**
- * How two states of a range differ.
+ * The differences between two states of a range.
  *
- * @param count how many differences there are
- * @param first some of them, the first found
+ * @param count the total number of differences
+ * @param first the first differences found, up to a limit
  */
 public record StateDifferences(long count, List<StateDifference> first) {
 

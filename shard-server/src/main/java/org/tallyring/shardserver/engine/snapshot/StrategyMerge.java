@@ -22,7 +22,7 @@ import org.tallyring.shardserver.engine.strategy.MorrisScale;
 import org.tallyring.shardserver.engine.strategy.UserSketch;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The part of {@link NamespaceMerge} that is about what strategies hold beside exact counts. */
+/** Merges strategy state other than exact counts, for {@link NamespaceMerge}. */
 final class StrategyMerge {
 
   private final MetricCounts metric;
@@ -30,9 +30,9 @@ final class StrategyMerge {
   private long absoluteSum;
 
   /**
-   * Adds to a metric.
+   * Creates a merge into a metric.
    *
-   * @param slots how many keys the namespace has
+   * @param slots the number of key slots in the namespace
    */
   StrategyMerge(MetricCounts metric, int slots) {
     this.metric = metric;
@@ -129,8 +129,8 @@ final class StrategyMerge {
   }
 
   /**
-   * The counts are the least that each key can have. A key is in one range, so what is missing at
-   * most is the larger of the errors, not their sum; of the keys that are not held too.
+   * The counts are lower bounds. Each key comes from one range, so the merged error is the maximum
+   * of the errors, not their sum. That also bounds the counts of untracked keys.
    */
   private void addFrequent(BucketCounts bucket, SnapshotStrategy.FrequentKeys state) {
     require(

@@ -23,8 +23,8 @@ import org.tallyring.shardserver.engine.strategy.MorrisScale;
 import org.tallyring.shardserver.engine.strategy.UserSketch;
 
 /**
- * Reads what {@link StrategyWriter} wrote, and trusts nothing in it. Parameters out of bounds are
- * refused by the structures themselves.
+ * Reads and validates the output of {@link StrategyWriter}. The data structures themselves reject
+ * out-of-range parameters.
  */
 final class StrategyReader {
 
@@ -32,9 +32,9 @@ final class StrategyReader {
   private final int slots;
 
   /**
-   * A reader.
+   * Creates a reader for a metric.
    *
-   * @param slots how many keys the namespace has
+   * @param slots the number of key slots in the namespace
    */
   StrategyReader(MetricCounts metric, int slots) {
     this.metric = metric;
@@ -44,7 +44,7 @@ final class StrategyReader {
   /**
    * Reads one piece.
    *
-   * @throws IllegalArgumentException if it is damaged
+   * @throws IllegalArgumentException if it is corrupt
    */
   void read(SnapshotStrategy piece) {
     switch (piece.getContentCase()) {
@@ -97,7 +97,7 @@ final class StrategyReader {
   }
 
   private void readBucket(BucketState state) {
-    // A start that is no border is refused by the bucket.
+    // The bucket rejects a start that is not a bucket boundary.
     BucketCounts bucket =
         metric
             .buckets()

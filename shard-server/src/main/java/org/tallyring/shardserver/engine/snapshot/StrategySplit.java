@@ -13,7 +13,7 @@ import org.tallyring.proto.internal.v1.SnapshotStrategy.UserSketches;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
-/** The part of {@link NamespaceSplit} that is about what strategies hold beside exact counts. */
+/** Redistributes strategy state other than exact counts, for {@link NamespaceSplit}. */
 final class StrategySplit {
 
   private final SlotTargets targets;
@@ -32,16 +32,16 @@ final class StrategySplit {
   }
 
   /**
-   * Deals out a piece.
+   * Redistributes a piece.
    *
-   * @param metric the metric's index in every range
-   * @param first whether it is the first of its bucket, or of the hits, in the part
+   * @param metric the metric's index in every target range
+   * @param first whether this is the part's first piece of its bucket, or of the hits
    */
   void add(SnapshotStrategy piece, int metric, boolean first) {
     SnapshotStrategy bounds = bounds(piece).setMetricIndex(metric).build();
     ByRange<SnapshotStrategy.Builder> pieces = new ByRange<>(table, bounds::toBuilder);
-    if (isBound(piece)) {
-      pieces.ofAll();
+    if (appliesToAllRanges(piece)) {
+      pieces.createAll();
     }
     switch (piece.getContentCase()) {
       case METRIC -> pieces.of(home).setMetric(piece.getMetric());
@@ -65,7 +65,7 @@ final class StrategySplit {
             sink.accept(range, SnapshotPiece.newBuilder().setStrategy(built).build()));
   }
 
-  /** What of a piece every range that gets some of it has to know. */
+  /** The fields of a piece that every receiving range needs. */
   private static SnapshotStrategy.Builder bounds(SnapshotStrategy piece) {
     SnapshotStrategy.Builder bounds = piece.toBuilder();
     if (piece.hasMetric()) {
@@ -85,10 +85,10 @@ final class StrategySplit {
   }
 
   /**
-   * Whether a piece says something of keys that are not in it: since when counts are whole, or how
-   * large the count of a key can be that is not held.
+   * Whether a piece also describes keys that it does not contain: since when counts are complete,
+   * or the maximum count of an untracked key.
    */
-  private static boolean isBound(SnapshotStrategy piece) {
+  private static boolean appliesToAllRanges(SnapshotStrategy piece) {
     return switch (piece.getContentCase()) {
       case METRIC, HITS -> true;
       case BUCKET ->
@@ -145,7 +145,7 @@ final class StrategySplit {
         state.getCountsCount() == state.getKeyLengthsCount(),
         "the snapshot's frequent keys are incomplete");
     byte[] bytes = state.getKeys().toByteArray();
-    ByRange<ByteString.Output> texts = new ByRange<>(table, ByteString::newOutput);
+    ByRange<ByteString.Output> buffers = new ByRange<>(table, ByteString::newOutput);
     int start = 0;
     for (int i = 0; i < state.getKeyLengthsCount(); i++) {
       int length = state.getKeyLengths(i);
@@ -157,13 +157,17 @@ final class StrategySplit {
           .getFrequentBuilder()
           .addKeyLengths(length)
           .addCounts(state.getCounts(i));
-      texts.of(range).write(bytes, start, length);
+      buffers.of(range).write(bytes, start, length);
       start += length;
     }
     require(start == bytes.length, "the snapshot's keys are truncated");
-    texts.forEach(
-        (range, text) ->
-            pieces.of(range).getBucketBuilder().getFrequentBuilder().setKeys(text.toByteString()));
+    buffers.forEach(
+        (range, buffer) ->
+            pieces
+                .of(range)
+                .getBucketBuilder()
+                .getFrequentBuilder()
+                .setKeys(buffer.toByteString()));
   }
 
   private void addUsers(UserSketches state, ByRange<SnapshotStrategy.Builder> pieces) {

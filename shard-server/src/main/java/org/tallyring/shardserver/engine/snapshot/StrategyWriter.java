@@ -19,14 +19,14 @@ import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.HitLog;
 
 /**
- * Writes what the strategy of one metric holds beside exact counts.
+ * Writes one metric's strategy state other than exact counts.
  *
- * <p>Exponents, hits, sketches and frequent keys are frozen and become pieces when the cut is
- * written.
+ * <p>Exponents, hits, sketches and frequent keys are frozen, and serialized by {@link
+ * SnapshotCut#write}.
  */
 final class StrategyWriter {
 
-  // Bounds of what protobuf makes of one element.
+  // Upper bounds of the encoded size of one element.
   private static final int COUNTER_BYTES = 5 + 3;
   private static final int KEY_BYTES = 3 + 10;
   private static final int SKETCH_BYTES = 5 + 5;
@@ -37,10 +37,10 @@ final class StrategyWriter {
   private final SnapshotCut.Parts parts;
 
   /**
-   * A writer.
+   * Creates a writer for a metric.
    *
-   * @param maxContentBytes how much the elements of a piece may take
-   * @param parts where pieces go, and what writes some later
+   * @param maxContentBytes the size limit of a piece's elements
+   * @param parts receives the pieces and the deferred writers
    */
   StrategyWriter(int metricIndex, int maxContentBytes, SnapshotCut.Parts parts) {
     this.metricIndex = metricIndex;
@@ -48,7 +48,7 @@ final class StrategyWriter {
     this.parts = parts;
   }
 
-  /** Writes what does not belong to a bucket. */
+  /** Writes the state that belongs to no bucket. */
   void writeMetric(MetricCounts metric) {
     parts.now(
         piece(
@@ -88,9 +88,9 @@ final class StrategyWriter {
   }
 
   /**
-   * Writes what a bucket holds beside exact counts.
+   * Writes a bucket's state other than exact counts.
    *
-   * @return whether its counts are exact and have to be written as such
+   * @return whether the bucket has exact counts, which the caller must write
    */
   boolean writeBucket(BucketCounts bucket) {
     CountQuality inherited = bucket.inheritedQuality();

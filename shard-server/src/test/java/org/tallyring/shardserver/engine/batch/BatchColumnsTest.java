@@ -18,31 +18,29 @@ import net.jqwik.api.Property;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.v1.RecordBatch;
 
-/** Whatever bytes come, the columns say what protobuf's own parser says of them. */
+/** For any input, the columns must agree with the generated protobuf parser. */
 class BatchColumnsTest {
 
   private final BatchColumns columns = new BatchColumns();
 
   @Property(tries = 1_000)
-  void columnsAreThoseOfTheGeneratedClass(@ForAll long seed) throws IOException {
+  void columnsMatchTheGeneratedParser(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
-    // One after the other, so that nothing may be left of the batch before.
+    // Reuse the columns, to catch state left over from the previous batch.
     for (int i = 0; i < 3; i++) {
       assertSame(bytes(random));
     }
   }
 
   @Test
-  void aNumberWithoutAnEndIsTakenWhereTheGeneratedClassTakesIt()
-      throws InvalidProtocolBufferException {
+  void acceptsAnUnterminatedVarintLikeTheGeneratedParser() throws InvalidProtocolBufferException {
     ByteString batch = ByteString.fromHex("48a396f7f8b3e28e90f18d");
     assertThat(isReadable(batch)).isTrue();
     assertSame(batch);
   }
 
   @Property(tries = 2_000)
-  void brokenBytesAreRefusedWhereTheGeneratedClassRefusesThem(@ForAll long seed)
-      throws IOException {
+  void rejectsMalformedBytesLikeTheGeneratedParser(@ForAll long seed) throws IOException {
     Random random = new Random(seed);
     byte[] broken = bytes(random).toByteArray();
     for (int i = random.nextInt(4); i >= 0 && broken.length > 0; i--) {
@@ -58,7 +56,7 @@ class BatchColumnsTest {
   }
 
   @Test
-  void aBatchOfUnusualSizeIsNotKept() throws InvalidProtocolBufferException {
+  void releasesTheBuffersOfALargeBatch() throws InvalidProtocolBufferException {
     RecordBatch.Builder large = RecordBatch.newBuilder();
     for (int row = 0; row < 50_000; row++) {
       large.addKeyLengths(1).addDeltas(row);
@@ -75,7 +73,7 @@ class BatchColumnsTest {
     try {
       RecordBatch.parseFrom(bytes);
       return true;
-    } catch (InvalidProtocolBufferException refused) {
+    } catch (InvalidProtocolBufferException malformed) {
       return false;
     }
   }
@@ -139,7 +137,7 @@ class BatchColumnsTest {
     return list;
   }
 
-  /** Fields in any order and more than once, columns in pieces and unpacked, unknown fields. */
+  /** Random fields: in any order, repeated, split, unpacked or unknown. */
   private static ByteString bytes(Random random) throws IOException {
     ByteString.Output bytes = ByteString.newOutput();
     CodedOutputStream output = CodedOutputStream.newInstance(bytes);

@@ -103,7 +103,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void usersAreCheckedLikeKeysAndBelongToRows() {
+  void validatesUsersAndTheirLengths() {
     assertRow(
         valid().setUsers(ByteString.copyFromUtf8("annb\u0001")).addAllUserLengths(List.of(3, 2, 0)),
         ErrorReason.ERROR_REASON_BAD_USER,
@@ -120,7 +120,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void labelsAreThoseOfTheMetric() {
+  void validatesLabelsAgainstTheMetric() {
     NamespaceDefinition labelled =
         SHOP.toBuilder()
             .setMetrics(0, SHOP.getMetrics(0).toBuilder().addLabels("country").addLabels("device"))
@@ -150,7 +150,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aStrategySaysWhatItsRowsNeed() {
+  void enforcesTheRowRequirementsOfEachStrategy() {
     NamespaceDefinition distinct =
         SHOP.toBuilder()
             .setMetrics(
@@ -175,7 +175,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aBatchOfAnotherNamespaceIsRefused() {
+  void rejectsABatchOfAnotherNamespace() {
     assertStructural(
         valid().setNamespace("other"),
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND,
@@ -183,7 +183,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aRangeThatDoesNotExistIsRefused() {
+  void rejectsAnUnknownRange() {
     assertStructural(
         valid().setRangeId(4),
         ErrorReason.ERROR_REASON_RANGE_NOT_FOUND,
@@ -195,7 +195,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void tooFewAndTooManyRowsAreRefused() {
+  void rejectsTooFewOrTooManyRows() {
     RecordBatch.Builder many = valid().clearKeyLengths();
     many.addAllKeyLengths(Collections.nCopies(BatchValidator.MAX_ROWS + 1, 0));
 
@@ -208,7 +208,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void columnsOfAnotherLengthAreRefused() {
+  void rejectsColumnsOfTheWrongLength() {
     ErrorReason reason = ErrorReason.ERROR_REASON_BAD_BATCH;
     String rule = ": 2 elements (expected: none, or one for each of 3 rows)";
     assertStructural(valid().addAllMetricIndexes(List.of(0, 0)), reason, "metric_indexes" + rule);
@@ -219,7 +219,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void keyLengthsThatDoNotAddUpAreRefusedHoweverLarge() {
+  void rejectsKeyLengthsThatDoNotSumToTheKeyBytes() {
     ErrorReason reason = ErrorReason.ERROR_REASON_BAD_BATCH;
     int bytes = valid().getKeys().size();
     assertStructural(
@@ -230,7 +230,7 @@ class BatchValidatorTest {
             + " bytes (expected: "
             + (bytes - KEYS.get(0).length() + 1)
             + ", the sum of key_lengths)");
-    // As ints these would add up.
+    // These lengths would add up as signed ints.
     assertStructural(
         keys(valid(), "abc").clearKeyLengths().addKeyLengths(-1).addKeyLengths(4),
         reason,
@@ -238,7 +238,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aMetricIndexOutOfBoundsIsRefused() {
+  void rejectsAnOutOfBoundsMetricIndex() {
     ErrorReason reason = ErrorReason.ERROR_REASON_BAD_BATCH;
     assertStructural(
         valid().addAllMetricIndexes(List.of(0, 1, 0)),
@@ -251,7 +251,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void anUnknownMetricIsRefusedOnlyWhereARowUsesIt() {
+  void rejectsAnUnknownMetricOnlyIfARowUsesIt() {
     assertRow(
         valid().addMetrics("nope").addAllMetricIndexes(List.of(0, 1, 0)),
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
@@ -261,7 +261,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aBadKeyIsRefused() {
+  void rejectsAnInvalidKey() {
     assertRow(
         keys(valid(), KEYS.get(0), "a\nb", KEYS.get(2)),
         ErrorReason.ERROR_REASON_BAD_KEY,
@@ -275,7 +275,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aKeyOfAnotherRangeIsRefused() {
+  void rejectsAKeyOfAnotherRange() {
     RecordBatch.Builder elsewhere = valid().setRangeId(1);
 
     assertThat(violation(elsewhere).rows())
@@ -299,7 +299,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aDeltaOfZeroOrWithoutAbsoluteValueIsRefused() {
+  void rejectsADeltaOfZeroOrLongMinValue() {
     for (long delta : new long[] {0, Long.MIN_VALUE}) {
       assertRow(
           valid().addAllDeltas(List.of(1L, delta, 1L)),
@@ -310,7 +310,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void anEventTimeOutOfBoundsIsRefused() {
+  void rejectsAnOutOfBoundsEventTime() {
     long[] bad = {
       NOW + 300_001, WindowLevel.MIN_TIME_MILLIS - 1, WindowLevel.MAX_TIME_MILLIS, Long.MAX_VALUE
     };
@@ -321,7 +321,7 @@ class BatchValidatorTest {
           "rows[1].event_time_millis",
           "event_time_millis: " + time + " (expected:");
     }
-    // The offsets count from the clock when there is no base time.
+    // Without a base time, offsets are relative to the shard's clock.
     assertRow(
         valid().addAllTimeOffsetsMillis(List.of(0L, 300_001L, 300_000L)),
         ErrorReason.ERROR_REASON_BAD_EVENT_TIME,
@@ -336,7 +336,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void allInvalidRowsAreNamed() {
+  void reportsAllInvalidRows() {
     BatchViolation violation =
         violation(keys(valid(), "\t", KEYS.get(1), KEYS.get(2)).addAllDeltas(List.of(1L, 1L, 0L)));
 
@@ -346,7 +346,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aSessionHasSixteenBytesAndASequenceFromOne() {
+  void aSessionNeedsASixteenByteIdAndAPositiveSequence() {
     ByteString id = Batches.session(1);
 
     assertThat(BatchValidator.validateSession(id, 1)).isNull();
@@ -363,7 +363,7 @@ class BatchValidatorTest {
         .isEqualTo("session_id: 15 bytes (expected: 16 bytes)");
   }
 
-  /** Garbage is refused or applied; it never throws. */
+  /** Garbage is rejected or applied, but never throws. */
   @Property(tries = 2_000)
   void garbageNeverThrows(@ForAll long seed) {
     Random random = new Random(seed);
@@ -382,7 +382,7 @@ class BatchValidatorTest {
         Batches.batch().accepted().toBuilder().setBatch(batch.toByteString()).build());
   }
 
-  /** A valid batch with a few random mutations, so that every depth of the checks is reached. */
+  /** A valid batch with a few random mutations, so that the later checks are reached too. */
   private static RecordBatch garbage(Random random) {
     RecordBatch.Builder batch = valid();
     for (int i = random.nextInt(4); i > 0; i--) {
@@ -416,7 +416,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aRowStandsForOneToAMillionIncrements() {
+  void repeatsMustBeBetweenOneAndAMillion() {
     for (int repeats : new int[] {0, -1, 1_000_001}) {
       BatchViolation violation = violation(valid().addAllRepeats(List.of(1, repeats, 1_000_000)));
 
@@ -426,7 +426,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void aRowWithAnEventIdIsOneIncrement() {
+  void aRowWithAnEventIdCannotRepeat() {
     RecordBatch.Builder batch =
         valid().setEventIds(ByteString.copyFromUtf8("x")).addAllEventIdLengths(List.of(0, 1, 0));
     assertThat(validate(batch.build(), SHOP)).isNull();
@@ -438,7 +438,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void allRepeatsTogetherMustFitIntoADelta() {
+  void rejectsADeltaThatOverflowsWithItsRepeats() {
     BatchViolation violation =
         violation(
             valid()
@@ -460,7 +460,7 @@ class BatchValidatorTest {
   }
 
   @Test
-  void anEventIdOfSeventeenBytesIsRefused() {
+  void rejectsAnEventIdOfSeventeenBytes() {
     assertRow(
         valid()
             .setEventIds(ByteString.copyFromUtf8("x" + "y".repeat(17)))

@@ -33,7 +33,7 @@ import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowKey;
 
-/** A batch that names each key and each value once counts as one that says everything. */
+/** A batch with shared keys and dictionary-encoded labels is equivalent to its expanded form. */
 class CompactBatchTest {
 
   private static final String FREQUENT = "frequent";
@@ -54,29 +54,30 @@ class CompactBatchTest {
                   .setHeavyHitters(HeavyHitters.newBuilder().setMaxMapSize(64)))
           .build();
 
-  /** The rows of a key are added up before they count, if the batch says which these are. */
+  /** In the compact form, the rows of a key are summed before they are applied. */
   @Property(tries = 30)
   void bothFormsLeadToTheSameState(@ForAll long seed) throws InvalidProtocolBufferException {
     Random random = new Random(seed);
-    RangeEngine whole = engine();
+    RangeEngine expanded = engine();
     RangeEngine compact = engine();
     long now = Batches.NOON;
-    // One after the other, so that nothing may be left of the batch before.
+    // Several batches, to catch state left over from the previous one.
     for (int i = 0; i < 6; i++) {
       AcceptedBatch batch = batch(random, now);
-      whole.apply(entry(batch));
+      expanded.apply(entry(batch));
       compact.apply(
           entry(batch.toBuilder().setBatch(compact(batch.getBatch()).toByteString()).build()));
-      assertThat(compact.duplicateRows(0)).isEqualTo(whole.duplicateRows(0));
-      // Kept up while rows are added, and by a look at all counts.
+      assertThat(compact.duplicateRows(0)).isEqualTo(expanded.duplicateRows(0));
+      // Compare the incrementally maintained rankings with a full scan.
       for (PublishedRanking published : compact.publish(now, 5).rankings()) {
-        assertThat(rows(published.ranking())).isEqualTo(rows(ranking(whole, published.window())));
+        assertThat(rows(published.ranking()))
+            .isEqualTo(rows(ranking(expanded, published.window())));
       }
       now += random.nextInt(90_000);
     }
     assertThat(compact.snapshot(SnapshotWriter.MIN_CHUNK_BYTES))
         .usingElementComparator(Arrays::compare)
-        .containsExactlyElementsOf(whole.snapshot(SnapshotWriter.MIN_CHUNK_BYTES));
+        .containsExactlyElementsOf(expanded.snapshot(SnapshotWriter.MIN_CHUNK_BYTES));
   }
 
   private static RangeEngine engine() {
@@ -101,16 +102,16 @@ class CompactBatchTest {
 
   private static List<String> rows(Ranking ranking) {
     List<String> rows = new ArrayList<>();
-    for (int place = 0; place < ranking.size(); place++) {
-      String key = new String(ranking.key(place), StandardCharsets.UTF_8);
-      rows.add(key + " " + ranking.count(place));
+    for (int rank = 0; rank < ranking.size(); rank++) {
+      String key = new String(ranking.key(rank), StandardCharsets.UTF_8);
+      rows.add(key + " " + ranking.count(rank));
     }
     return rows;
   }
 
   /**
-   * More rows than a block has, many of the same keys: of one moment or of several days, some taken
-   * back, some with event ids that come again, some with more values than a label may have.
+   * A random batch that may span blocks, with many shared keys. It may have late rows, decrements,
+   * duplicate event ids, and more label values than the limit.
    */
   private static AcceptedBatch batch(Random random, long now) {
     Batches batch = Batches.batch().acceptedAt(now);
@@ -175,7 +176,7 @@ class CompactBatchTest {
   }
 
   @Test
-  void whatRefersToNothingIsRefused() throws InvalidProtocolBufferException {
+  void rejectsInvalidKeyAndLabelReferences() throws InvalidProtocolBufferException {
     RecordBatch batch =
         compact(
             Batches.batch()

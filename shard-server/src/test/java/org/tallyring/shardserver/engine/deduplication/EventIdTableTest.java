@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.Batches;
 import org.tallyring.shardserver.engine.deduplication.EventIdTable.Verdict;
 
-/** The table against a map that forgets nothing and compares times. jqwik reports the seeds. */
+/** Compares the table with a map that never evicts and checks ticks. jqwik reports the seeds. */
 class EventIdTableTest {
 
   private static final long HOUR = 3_600_000;
@@ -26,7 +26,7 @@ class EventIdTableTest {
 
   private record Seen(long payload, int tick) {}
 
-  /** What the table should do, in a map, without a thought for memory. */
+  /** A reference model of the table. */
   private static final class Oracle {
     final Map<Event, Seen> seen = new HashMap<>();
     int forgottenBefore;
@@ -46,7 +46,7 @@ class EventIdTableTest {
   }
 
   @Property(tries = 60)
-  void everyVerdictEqualsTheMapsWhateverIsSweptAndRestored(@ForAll long seed) {
+  void verdictsMatchTheModelAcrossSweepsAndRestores(@ForAll long seed) {
     Random random = new Random(seed);
     Oracle oracle = new Oracle();
     EventIds table = new EventIds();
@@ -56,7 +56,7 @@ class EventIdTableTest {
     for (int batch = 0; batch < 60; batch++) {
       now += random.nextInt(6) == 0 ? horizon : random.nextInt(1 + (int) (horizon / 20));
       if (random.nextInt(20) == 0) {
-        // A namespace's horizon may become longer: what was forgotten stays forgotten.
+        // The horizon may grow, but expired ids must stay expired.
         horizon = 60_000L << random.nextInt(10);
       }
       int rows = random.nextInt(400);
@@ -92,7 +92,7 @@ class EventIdTableTest {
     assertThat(held).isEqualTo(known);
   }
 
-  /** Few different bytes, of all lengths, so that ids differ in padding and keys alone. */
+  /** Ids of all lengths from few byte values, so that some differ only in padding or key. */
   private static Event event(Random random, int ids) {
     int number = random.nextInt(ids);
     Random own = new Random(number);
@@ -126,9 +126,8 @@ class EventIdTableTest {
     return contents;
   }
 
-  private static Verdict verdict(
-      EventIds ids, EventId id, int slot, long payload, int forgottenThen) {
-    return ids.verdict(id, slot, new byte[0], payload, forgottenThen, null);
+  private static Verdict verdict(EventIds ids, EventId id, int slot, long payload, int expiryTick) {
+    return ids.verdict(id, slot, new byte[0], payload, expiryTick, null);
   }
 
   private static boolean add(EventIds ids, EventId id, int slot, long payload, int tick) {
@@ -136,7 +135,7 @@ class EventIdTableTest {
   }
 
   @Property(tries = 60)
-  void theOrderOfTheContentsDependsOnThemAlone(@ForAll long seed) {
+  void iterationOrderDependsOnlyOnTheContents(@ForAll long seed) {
     Random random = new Random(seed);
     List<Event> events = new ArrayList<>();
     for (int i = 0; i < 3_000; i++) {
@@ -146,7 +145,7 @@ class EventIdTableTest {
     events.forEach(event -> add(forwards, event.id, event.slot, 1, 5));
     EventIds backwards = new EventIds();
     for (int i = 0; i < 40_000; i++) {
-      // Forgotten soon: it leaves a larger table with the others in other places.
+      // These ids expire, leaving a larger table with a different layout.
       add(backwards, event(random, 40_000).id, 9, 1, 1);
     }
     backwards.restoreForgottenBefore(2);
@@ -157,7 +156,7 @@ class EventIdTableTest {
   }
 
   @Test
-  void anIdIsKnownForAtLeastTheHorizonAndAtMostTwoTicksMore() {
+  void retainsAnIdForTheHorizonAndAtMostTwoTicksMore() {
     for (long offset = 0; offset < 2 * TICK; offset += 500) {
       for (long horizon : new long[] {60_000, HOUR, 48 * HOUR}) {
         EventIds table = new EventIds();
@@ -176,7 +175,7 @@ class EventIdTableTest {
   }
 
   @Test
-  void aLongerHorizonBringsNothingBack() {
+  void aLongerHorizonDoesNotReviveExpiredIds() {
     EventIds table = new EventIds();
     EventId id = new EventId(1, 2, 16);
     table.advance(Batches.NOON, 60_000, 1);
@@ -188,10 +187,10 @@ class EventIdTableTest {
   }
 
   @Test
-  void sweepingKeepsTheTableInProportionToWhatIsKnown() {
+  void sweepingKeepsTheSizeProportionalToUnexpiredIds() {
     EventIdTable table = new EventIdTable();
     Random random = new Random(1);
-    long most = 0;
+    long maxSize = 0;
     for (int batch = 0; batch < 4_000; batch++) {
       long now = Batches.NOON + batch * TICK;
       table.advance(now, 60_000, 100);
@@ -202,10 +201,10 @@ class EventIdTableTest {
             1,
             EventIdTable.tickOf(now));
       }
-      most = Math.max(most, table.size());
+      maxSize = Math.max(maxSize, table.size());
     }
-    // 8 or 9 ticks of 100 are known at a time.
-    assertThat(most).isLessThan(2_500);
+    // 8 or 9 ticks of 100 ids are unexpired at a time.
+    assertThat(maxSize).isLessThan(2_500);
     for (int batch = 0; batch < 100; batch++) {
       table.advance(Batches.NOON + 4_100 * TICK, 60_000, 0);
     }
@@ -224,7 +223,7 @@ class EventIdTableTest {
   }
 
   @Test
-  void anIdIsReadAndWrittenUnchanged() {
+  void anIdRoundTripsThroughBytes() {
     Random random = new Random(1);
     for (int length = 1; length <= EventId.MAX_LENGTH; length++) {
       byte[] bytes = new byte[length + 6];

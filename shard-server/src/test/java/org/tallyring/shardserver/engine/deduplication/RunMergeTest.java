@@ -42,7 +42,7 @@ final class RunMergeTest {
   }
 
   @Test
-  void eightRunsOfALevelBecomeOne() {
+  void mergesEightRunsOfALevel() {
     flushUpTo(64 + 2 * 8 + 3, () -> 1);
 
     assertThat(runs).extracting(EventIdRunReference::getCount).containsExactly(64, 8, 8, 1, 1, 1);
@@ -50,7 +50,7 @@ final class RunMergeTest {
 
   @ParameterizedTest
   @ValueSource(ints = {25_000, 100_000, 200_000, 300_000, 700_000, 2_000_000})
-  void smallRunsDoNotPileUpWhateverTheSizeOfTheHead(int headIds) {
+  void smallRunsDoNotAccumulateForAnyHeadSize(int headIds) {
     Random random = new Random(headIds);
     flushUpTo(IDS, () -> headIds + random.nextInt(headIds / 4));
 

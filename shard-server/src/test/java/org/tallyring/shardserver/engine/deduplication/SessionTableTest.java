@@ -34,7 +34,7 @@ class SessionTableTest {
   }
 
   @Test
-  void aSessionIdleForAnHourIsRememberedAndForMoreIsNot() {
+  void aSessionExpiresAfterMoreThanAnIdleHour() {
     begin();
     sessions.sweep(START + IDLE);
     assertThat(sessions.lastSequence(session(1))).isEqualTo(1);
@@ -64,7 +64,7 @@ class SessionTableTest {
   }
 
   @Test
-  void aForgottenSessionMayBeginAgain() {
+  void anExpiredSessionMayRestartAtSequenceOne() {
     begin();
     sessions.sweep(START + IDLE + 1);
 
@@ -73,7 +73,7 @@ class SessionTableTest {
   }
 
   @Test
-  void theSecondSweepDeletesWhatTheFirstForgot() {
+  void theNextSweepDeletesExpiredSessions() {
     begin();
     sessions.sweep(START + IDLE + 1);
     assertThat(held(sessions)).hasSize(1);
@@ -85,7 +85,7 @@ class SessionTableTest {
   }
 
   @Test
-  void aSessionThatIsUsedStays() {
+  void anActiveSessionDoesNotExpire() {
     begin();
     for (int i = 2; i < 10; i++) {
       long now = START + i * (IDLE - MINUTE);
@@ -101,9 +101,9 @@ class SessionTableTest {
     return held;
   }
 
-  /** A table that takes everything out at once, which nobody can tell from the real one. */
+  /** The model removes deleted sessions eagerly, which must be indistinguishable from the table. */
   @Property(tries = 100)
-  void whatIsDeletedIsGoneAtOnceAndAViewKeepsWhatWasThere(@ForAll long seed) {
+  void lazyCleanupMatchesTheModelAndFrozenViewsDoNotChange(@ForAll long seed) {
     Random random = new Random(seed);
     SessionTable table = new SessionTable();
     Map<ByteString, long[]> model = new HashMap<>();

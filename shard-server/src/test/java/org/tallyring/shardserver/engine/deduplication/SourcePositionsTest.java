@@ -29,7 +29,7 @@ import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What is read from logs counts once, whoever reads it, and however often. */
+/** Rows from a replayable source count exactly once, however often they are read. */
 class SourcePositionsTest {
 
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
@@ -47,7 +47,7 @@ class SourcePositionsTest {
   }
 
   @Test
-  void whatWasReadBeforeDoesNotCountAgainAndIsTold() {
+  void rowsAtCountedPositionsAreReportedAsDuplicates() {
     assertThat(apply(Batches.batch().row("a", 1).readFrom("log", "0", 5))).isEmpty();
     assertThat(
             apply(
@@ -79,7 +79,7 @@ class SourcePositionsTest {
   }
 
   @Test
-  void anEventIdIsRememberedBesideAPosition() {
+  void deduplicatesByBothEventIdAndPosition() {
     apply(Batches.batch().row("a", 1).eventId("x").readFrom("log", "0", 1));
     assertThat(apply(Batches.batch().row("a", 1).eventId("x").readFrom("log", "0", 2)))
         .containsExactly(0);
@@ -140,7 +140,7 @@ class SourcePositionsTest {
   }
 
   @Test
-  void morePartsThanCanBeRememberedAreRefused() {
+  void rejectsPartsBeyondTheLimit() {
     for (int part = 0; part < SourcePositions.MAX_PARTS; part++) {
       apply(Batches.batch().row("a", 1).readFrom("log", "part-" + part, 0));
     }
@@ -150,7 +150,7 @@ class SourcePositionsTest {
   }
 
   @Test
-  void whoKnowsThePositionsOfOtherCountsIsRefused() {
+  void rejectsPositionsReadFromAnotherNamespaceUid() {
     AcceptedBatch read = Batches.batch().row("a", 1).readFrom("log", "0", 9).accepted();
     for (long uid : new long[] {0, Batches.UID, Batches.UID + 1}) {
       BatchViolation violation =
@@ -172,7 +172,7 @@ class SourcePositionsTest {
     return violation == null ? null : violation.message();
   }
 
-  /** A cluster, and who reads a log into it. */
+  /** The ranges of a cluster, with a log reader. */
   private static final class Cluster {
     final String namespace;
     final long uid;
@@ -194,7 +194,7 @@ class SourcePositionsTest {
       return table.rangeOf(hash.hash(Batches.bytes(key)));
     }
 
-    /** Reads a log from a place on, each row in a batch of its own. */
+    /** Imports the positions {@code [from, to)} of a log, one batch per row. */
     void read(List<String> log, int from, int to) {
       for (int position = from; position < to; position++) {
         String key = log.get(position);
@@ -209,7 +209,7 @@ class SourcePositionsTest {
       }
     }
 
-    void throughSnapshots() {
+    void restartFromSnapshots() {
       ranges.replaceAll(range -> RangeEngine.restore(ranges.indexOf(range), range.snapshot(4096)));
     }
 
@@ -251,7 +251,7 @@ class SourcePositionsTest {
   }
 
   @Property(tries = 100)
-  void aLogCountsOnceWhateverHappensToItsReadersAndToTheCluster(@ForAll long seed) {
+  void aLogCountsOnceAcrossRereadsRestartsAndRestores(@ForAll long seed) {
     Random random = new Random(seed);
     List<String> log = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
@@ -264,7 +264,7 @@ class SourcePositionsTest {
       cluster.read(log, random.nextInt(read + 1), to);
       read = to;
       switch (random.nextInt(4)) {
-        case 0 -> cluster.throughSnapshots();
+        case 0 -> cluster.restartFromSnapshots();
         case 1 ->
             cluster =
                 cluster.restoredAs(

@@ -11,7 +11,7 @@ final class StoredRunTest {
 
   private static final int IDS = 1_000;
 
-  /** Has no memory to map anything until a test provides it. */
+  /** Fails to map files until {@link #hasMemory} is set. */
   private static final class ScarceFiles implements HistoryFiles {
 
     final InMemoryHistory stored = new InMemoryHistory();
@@ -33,7 +33,7 @@ final class StoredRunTest {
   }
 
   @Test
-  void lookupsAreExactWithoutMemoryForTheFilterWhichIsMappedLater() {
+  void lookupsAreExactBeforeAndAfterTheFilterCanBeMapped() {
     EventIdTable table = new EventIdTable();
     for (int i = 0; i < IDS; i++) {
       table.add(new EventId(i, 0, 8), 0, i + 1, 0);

@@ -25,7 +25,7 @@ import org.tallyring.topology.window.WindowLevel;
 class EventLogTest {
 
   private static final int RANGE = 3;
-  private static final int KEPT = 4096;
+  private static final int RETAINED = 4096;
   private static final ThresholdRule RULE =
       ThresholdRule.newBuilder()
           .setName("busy")
@@ -60,7 +60,7 @@ class EventLogTest {
     }
   }
 
-  private void take(AcceptedBatch batch, long firstNumber, BitSet duplicates) {
+  private void sampleHits(AcceptedBatch batch, long firstNumber, BitSet duplicates) {
     log.hits().sample(batch, Batches.columns(batch), firstNumber, 5, duplicates);
   }
 
@@ -89,7 +89,7 @@ class EventLogTest {
   }
 
   @Test
-  void aWatcherGetsOnlyWhatItWants() {
+  void filtersEventsByNamespaceAndKind() {
     log.metricsUpdated("shop", 1);
     log.metricsUpdated("news", 1);
     threshold();
@@ -103,31 +103,31 @@ class EventLogTest {
   }
 
   @Test
-  void theOldestEventsGoAndAreCountedAsMissed() {
-    others(KEPT + 10);
+  void evictsTheOldestEventsAndReportsThemAsMissed() {
+    others(RETAINED + 10);
 
-    EventPage page = log.read(query(3, ALL, KEPT + 10));
+    EventPage page = log.read(query(3, ALL, RETAINED + 10));
 
     assertThat(page.missed()).isEqualTo(7);
-    assertThat(page.events()).hasSize(KEPT);
+    assertThat(page.events()).hasSize(RETAINED);
     assertThat(page.events().get(0).getNumber()).isEqualTo(11);
     assertThat(log.read(query(10, ALL, 1)).missed()).isZero();
   }
 
   @Test
-  void aFloodOfOthersDoesNotPushThresholdEventsOut() {
+  void otherEventsDoNotEvictThresholdEvents() {
     threshold();
-    others(3 * KEPT);
+    others(3 * RETAINED);
 
     EventPage page = log.read(query(0, THRESHOLDS, 10));
 
     assertThat(page.events()).extracting(Event::getNumber).containsExactly(1L);
     assertThat(page.missed()).as("nothing of the kind it wants is missing").isZero();
-    assertThat(log.read(query(0, ALL, KEPT + 1)).missed()).isEqualTo(2 * KEPT);
+    assertThat(log.read(query(0, ALL, RETAINED + 1)).missed()).isEqualTo(2 * RETAINED);
   }
 
   @Test
-  void bytesAreBoundedToo() {
+  void boundsTheRetainedBytes() {
     String longName = "n".repeat(2_000);
     for (int i = 0; i < 1_000; i++) {
       log.metricsUpdated(longName, i);
@@ -139,7 +139,7 @@ class EventLogTest {
   }
 
   @Test
-  void whoBeginsCanHaveTheNewestOfThoseThatAreKept() {
+  void aNewSubscriberCanRequestABacklog() {
     for (int i = 0; i < 4; i++) {
       threshold();
       others(2);
@@ -155,10 +155,10 @@ class EventLogTest {
   }
 
   @Property(tries = 50)
-  void whatIsReadPageByPageAndWhatIsMissedAddUpToAll(@ForAll long seed) {
+  void pagedAndMissedEventsAddUpToAllEvents(@ForAll long seed) {
     Random random = new Random(seed);
     EventLog mixed = new EventLog(RANGE);
-    int count = 1 + random.nextInt(3 * KEPT);
+    int count = 1 + random.nextInt(3 * RETAINED);
     for (int i = 0; i < count; i++) {
       if (random.nextInt(4) == 0) {
         mixed.thresholdExceeded(
@@ -191,17 +191,17 @@ class EventLogTest {
   }
 
   @Test
-  void hitsAreTakenOnlyWhileSomebodyWantsThemAndTheRateHolds() {
+  void samplesHitsAtTheRequestedRate() {
     Batches rows = Batches.batch();
     for (int i = 0; i < 1_000; i++) {
       rows.row("views", "k" + i, 2, Batches.NOON + i);
     }
     AcceptedBatch batch = rows.accepted();
-    take(batch, 1, new BitSet());
+    sampleHits(batch, 1, new BitSet());
     assertThat(log.hits().taken()).isZero();
 
     log.hits().rate(0.5);
-    take(batch, 1, new BitSet());
+    sampleHits(batch, 1, new BitSet());
     Set<Long> half = numbers(0.5);
     Set<Long> tenth = numbers(0.1);
 
@@ -225,11 +225,11 @@ class EventLogTest {
   }
 
   @Test
-  void aRowThatDoesNotCountIsNoHitAndHasNoNumber() {
+  void aDuplicateRowIsNeitherSampledNorNumbered() {
     log.hits().rate(1);
     BitSet duplicates = new BitSet();
     duplicates.set(1);
-    take(Batches.batch().row("a", 1).row("b", 1).row("c", 1).accepted(), 8, duplicates);
+    sampleHits(Batches.batch().row("a", 1).row("b", 1).row("c", 1).accepted(), 8, duplicates);
 
     List<Event> hits = log.read(new EventQuery(0, 0, "", ALL, 1, 10)).events();
 
@@ -238,13 +238,13 @@ class EventLogTest {
   }
 
   @Test
-  void hitsThatNobodyTookInTimeAreCountedAsMissed() {
+  void reportsEvictedHitsAsMissed() {
     log.hits().rate(1);
     Batches rows = Batches.batch();
     for (int i = 0; i < 1_500; i++) {
       rows.row("k", 1);
     }
-    take(rows.accepted(), 1, new BitSet());
+    sampleHits(rows.accepted(), 1, new BitSet());
 
     EventPage page = log.read(new EventQuery(0, 0, "", ALL, 1, 10_000));
 

@@ -17,7 +17,7 @@ import org.tallyring.proto.internal.v1.LayerReference;
 import org.tallyring.shardserver.history.HistoryFileWriter;
 import org.tallyring.shardserver.journal.inmemory.InMemoryHistory;
 
-/** A layer returns the cells that were written, whatever their sizes. jqwik reports the seeds. */
+/** Cells of any magnitude round-trip through a layer. jqwik reports the seeds. */
 class StoredLayerTest {
 
   @Property(tries = 300)

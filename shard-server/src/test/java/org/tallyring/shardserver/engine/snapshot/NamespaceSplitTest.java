@@ -37,7 +37,7 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
-/** A namespace moves from some ranges to others, under another name, and answers as before. */
+/** A namespace restored into other ranges, or under another name, returns the same results. */
 public class NamespaceSplitTest {
 
   private static final long UID = 7;
@@ -96,7 +96,7 @@ public class NamespaceSplitTest {
     return "key-" + number;
   }
 
-  /** Counts at random; returns the true counts of the heavy hitters' keys. */
+  /** Records random increments, and returns the true counts of the heavy-hitter metric. */
   private static long[] fill(Ranges source, Random random) {
     source.applyToAll(Batches.definition(definition(UID, "shop")));
     long[] frequent = new long[KEYS];
@@ -128,7 +128,7 @@ public class NamespaceSplitTest {
     return frequent;
   }
 
-  /** What a restore journals, range by range. */
+  /** The journal entries of a restore, by range. */
   private static List<List<JournalEntry>> entries(Ranges source, Ranges target, String name) {
     List<List<JournalEntry>> byRange = new ArrayList<>();
     List<List<SnapshotPiece>> pieces = new ArrayList<>();
@@ -177,7 +177,7 @@ public class NamespaceSplitTest {
   }
 
   @Property(tries = 15)
-  void everyKeyAnswersInItsNewRangeAsInItsOld(@ForAll long seed) {
+  void everyKeyKeepsItsCountsInItsNewRange(@ForAll long seed) {
     Random random = new Random(seed);
     Ranges source = new Ranges(1 << random.nextInt(4), "shop");
     Ranges target = new Ranges(1 << random.nextInt(4), "then");
@@ -186,7 +186,7 @@ public class NamespaceSplitTest {
     for (int range = 0; range < restore.size(); range++) {
       for (JournalEntry entry : restore.get(range)) {
         target.engines.get(range).apply(entry);
-        // A repeat, and a restart in the middle, change nothing.
+        // Duplicate entries and restarts during the restore must change nothing.
         if (random.nextInt(4) == 0) {
           target.engines.get(range).apply(entry);
         }
@@ -223,8 +223,8 @@ public class NamespaceSplitTest {
         .isEqualTo(sum(source, engine -> engine.keys(UID)));
   }
 
-  private static long sum(Ranges ranges, ToLongFunction<RangeEngine> question) {
-    return ranges.engines.stream().mapToLong(question).sum();
+  private static long sum(Ranges ranges, ToLongFunction<RangeEngine> query) {
+    return ranges.engines.stream().mapToLong(query).sum();
   }
 
   private static void assertSameCounts(
@@ -281,7 +281,7 @@ public class NamespaceSplitTest {
   }
 
   @Property(tries = 20)
-  void anEventIdIsKnownInItsNewRange(@ForAll long seed) {
+  void anEventIdIsDeduplicatedInItsNewRange(@ForAll long seed) {
     Ranges source = new Ranges(4, "shop");
     Ranges target = new Ranges(8, "then");
     JournalEntry event =
@@ -314,31 +314,33 @@ public class NamespaceSplitTest {
   }
 
   @Test
-  void aReplacedNamespaceIsGoneFromTheSwitchOnAndTheEventSaysSo() {
+  void aRestoreReplacesTheNamespaceAtTheSwitchAndEmitsAnEvent() {
     Ranges ranges = new Ranges(2, "shop");
     fill(ranges, new Random(1));
     List<List<JournalEntry>> restore = entries(ranges, ranges, "shop");
     byte[] key = Batches.bytes(key(39));
     Interval all = Interval.window(WindowLevel.ALL, 0);
     RangeEngine engine = ranges.of(key(39));
-    final long then = engine.count(UID, "exact", all, key);
+    final long snapshotCount = engine.count(UID, "exact", all, key);
     engine.apply(
         Batches.batch().namespace(UID, "shop").row("exact", key(39), 50, Batches.NOON).entry());
 
     applyAll(restore, ranges);
-    assertThat(engine.count(UID, "exact", all, key)).as("not served yet").isEqualTo(then + 50);
+    assertThat(engine.count(UID, "exact", all, key))
+        .as("not served yet")
+        .isEqualTo(snapshotCount + 50);
     assertThat(engine.count(NEW_UID, "exact", all, key))
         .as("asked for by who knows before the range")
-        .isEqualTo(then);
+        .isEqualTo(snapshotCount);
     final List<Long> ranked = rankings(engine, NEW_UID, all);
     assertThat(ranked).doesNotContain(0L);
     ranges.applyToAll(
         Batches.definition(definition(NEW_UID, "shop").setRevision(2).setReplacesUid(UID)));
 
-    assertThat(engine.count(NEW_UID, "exact", all, key)).isEqualTo(then);
+    assertThat(engine.count(NEW_UID, "exact", all, key)).isEqualTo(snapshotCount);
     assertThat(engine.count(UID, "exact", all, key))
         .as("asked for by who does not know yet")
-        .isEqualTo(then);
+        .isEqualTo(snapshotCount);
     assertThat(rankings(engine, UID, all)).isEqualTo(ranked);
     assertThat(rankings(engine, NEW_UID, all)).isEqualTo(ranked);
     assertThat(engine.namespaces()).containsOnlyKeys(NEW_UID);
@@ -353,7 +355,7 @@ public class NamespaceSplitTest {
             event -> assertThat(event.getSnapshotRestored().getSnapshot()).isEqualTo("monday"));
   }
 
-  /** How many keys each kind of ranking has, and the best count by each. */
+  /** The sizes and top values of several kinds of ranking. */
   private static List<Long> rankings(RangeEngine engine, long uid, Interval interval) {
     Ranking all = Scans.of(engine).view(uid, "exact", interval).all();
     Ranking scored =
@@ -376,7 +378,7 @@ public class NamespaceSplitTest {
   }
 
   @Test
-  void aNewerDefinitionOfTheNameMakesARestoreVoid() {
+  void aNewerNamespaceWithTheSameNameCancelsARestore() {
     Ranges source = new Ranges(1, "shop");
     fill(source, new Random(2));
     RangeEngine target = new RangeEngine(0);
@@ -390,7 +392,7 @@ public class NamespaceSplitTest {
   }
 
   @Test
-  void aPieceThatCannotBeAppliedDropsTheRestoreAndNothingElse() {
+  void aCorruptPieceAbortsOnlyTheRestore() {
     Ranges source = new Ranges(1, "shop");
     fill(source, new Random(3));
     RangeEngine target = new RangeEngine(0);
@@ -409,7 +411,7 @@ public class NamespaceSplitTest {
   }
 
   @Test
-  void refusesCountsOfKeysThatThereAreNot() {
+  void rejectsCountsOfUnknownKeys() {
     NamespaceSplit split = new NamespaceSplit("then", new RangeTable(4), (range, piece) -> {});
     Ranges source = new Ranges(1, "shop");
     fill(source, new Random(4));

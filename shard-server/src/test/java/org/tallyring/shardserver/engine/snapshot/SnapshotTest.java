@@ -82,13 +82,13 @@ class SnapshotTest {
         .build();
   }
 
-  /** Counts of an hour; the namespace keeps those of 1970 and later. */
+  /** The counts of an hour. The namespace's retention cutoff is 1970. */
   private static SnapshotPiece hour(long startMillis) {
     SnapshotBucket.Builder bucket = bucket(0, 1, 0).getBucket().toBuilder();
     return SnapshotPiece.newBuilder().setBucket(bucket.setStartMillis(startMillis)).build();
   }
 
-  private static void assertRefused(String text, SnapshotPiece... pieces) throws IOException {
+  private static void assertRejected(String text, SnapshotPiece... pieces) throws IOException {
     byte[] chunk = chunk(pieces);
     assertThatIllegalArgumentException()
         .isThrownBy(() -> RangeEngine.restore(RANGE, List.of(chunk)))
@@ -118,14 +118,14 @@ class SnapshotTest {
   }
 
   @Test
-  void aTooSmallChunkIsRefused() {
+  void rejectsATooSmallChunkSize() {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> filled().snapshot(100))
         .withMessage("maxChunkBytes: 100 (expected: at least 4096)");
   }
 
   @Test
-  void anotherRangesSnapshotIsRefused() {
+  void rejectsASnapshotOfAnotherRange() {
     List<byte[]> chunks = filled().snapshot(1 << 20);
 
     assertThatIllegalArgumentException()
@@ -134,42 +134,42 @@ class SnapshotTest {
   }
 
   @Test
-  void anotherLayoutIsRefused() throws IOException {
+  void rejectsAnUnknownFormat() throws IOException {
     SnapshotPiece head =
         SnapshotPiece.newBuilder()
             .setHead(SnapshotHead.newBuilder().setFormat(2).setRangeId(RANGE))
             .build();
 
-    assertRefused("snapshot format: 2 (expected: 1)", head);
+    assertRejected("snapshot format: 2 (expected: 1)", head);
   }
 
   @Test
-  void piecesThatDoNotFitTogetherAreRefused() throws IOException {
+  void rejectsInconsistentPieces() throws IOException {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> RangeEngine.restore(RANGE, List.of()))
         .withMessageContaining("no header");
-    assertRefused("head", namespace());
-    assertRefused("head", head(), head());
-    assertRefused("unknown type", head(), SnapshotPiece.getDefaultInstance());
-    assertRefused("before any namespace", head(), keys("a", 1));
-    assertRefused("duplicate namespace", head(), namespace(), namespace());
-    assertRefused("distinct metrics", head(), namespace("a", "a"));
-    assertRefused("truncated", head(), namespace(), keys("a", 2));
-    assertRefused("truncated", head(), namespace(), keys("a", -1));
-    assertRefused("keys: 1", head(), namespace(), keys("ab", 1));
-    assertRefused("duplicate key", head(), namespace(), keys("aa", 1, 1));
-    assertRefused("unknown metric", head(), namespace("a"), keys("k", 1), bucket(1, 1, 0));
-    assertRefused("unknown key", head(), namespace("a"), keys("k", 1), bucket(0, 1, 1));
-    assertRefused("unknown key", head(), namespace("a"), keys("k", 1), bucket(0, 1, -1));
-    assertRefused("retention cutoff", head(), namespace("a"), keys("k", 1), hour(-3_600_000L));
-    assertRefused("unknown bucket", head(), namespace("a"), keys("k", 1), hour(1));
-    assertRefused("unknown bucket", head(), namespace("a"), keys("k", 1), hour(1L << 62));
-    assertRefused("window: 6", head(), namespace("a"), keys("k", 1), bucket(0, 6, 0));
+    assertRejected("head", namespace());
+    assertRejected("head", head(), head());
+    assertRejected("unknown type", head(), SnapshotPiece.getDefaultInstance());
+    assertRejected("before any namespace", head(), keys("a", 1));
+    assertRejected("duplicate namespace", head(), namespace(), namespace());
+    assertRejected("distinct metrics", head(), namespace("a", "a"));
+    assertRejected("truncated", head(), namespace(), keys("a", 2));
+    assertRejected("truncated", head(), namespace(), keys("a", -1));
+    assertRejected("keys: 1", head(), namespace(), keys("ab", 1));
+    assertRejected("duplicate key", head(), namespace(), keys("aa", 1, 1));
+    assertRejected("unknown metric", head(), namespace("a"), keys("k", 1), bucket(1, 1, 0));
+    assertRejected("unknown key", head(), namespace("a"), keys("k", 1), bucket(0, 1, 1));
+    assertRejected("unknown key", head(), namespace("a"), keys("k", 1), bucket(0, 1, -1));
+    assertRejected("retention cutoff", head(), namespace("a"), keys("k", 1), hour(-3_600_000L));
+    assertRejected("unknown bucket", head(), namespace("a"), keys("k", 1), hour(1));
+    assertRejected("unknown bucket", head(), namespace("a"), keys("k", 1), hour(1L << 62));
+    assertRejected("window: 6", head(), namespace("a"), keys("k", 1), bucket(0, 6, 0));
   }
 
-  /** The journal's checksum finds damage first; this is about what gets past it. */
+  /** Covers corruption that the journal's checksum does not catch. */
   @Property(tries = 300)
-  void damageNeverEscapesAsAnotherException(@ForAll long seed) {
+  void corruptionThrowsOnlyIllegalArgumentException(@ForAll long seed) {
     Random random = new Random(seed);
     List<byte[]> chunks = new ArrayList<>(filled().snapshot(8192));
     byte[] damaged = chunks.get(random.nextInt(chunks.size()));
@@ -182,8 +182,8 @@ class SnapshotTest {
     }
     try {
       assertThat(RangeEngine.restore(RANGE, chunks).keys()).isNotNegative();
-    } catch (IllegalArgumentException refused) {
-      assertThat(refused).hasMessageContaining("");
+    } catch (IllegalArgumentException rejected) {
+      assertThat(rejected).hasMessageContaining("");
     }
   }
 }

@@ -21,19 +21,19 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.TamperedSnapshot;
 import org.tallyring.topology.window.WindowLevel;
 
-/** A snapshot beside the state that a replay gave: equal, or what differs is named. */
+/** Compares stored snapshots with replayed states. */
 class StateComparisonTest {
 
   private static final int RANGE = 3;
   private static final int CHUNK = 1 << 20;
-  private static final int MOST = 20;
+  private static final int MAX_DIFFERENCES = 20;
 
   private static StateDifferences differences(RangeEngine stored, RangeEngine replayed) {
-    return replayed.differencesOf(stored.snapshot(CHUNK), CHUNK, MOST);
+    return replayed.differencesOf(stored.snapshot(CHUNK), CHUNK, MAX_DIFFERENCES);
   }
 
   @Property(tries = 50)
-  void equalHistoriesDoNotDifferWhateverTheChunks(@ForAll long seed) {
+  void equalJournalsHaveNoDifferencesForAnyChunkSize(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     RangeEngine stored = new RangeEngine(RANGE);
     RangeEngine replayed = new RangeEngine(RANGE);
@@ -47,13 +47,12 @@ class StateComparisonTest {
     }
 
     assertThat(differences(stored, replayed)).isEqualTo(StateDifferences.NONE);
-    assertThat(replayed.differencesOf(stored.snapshot(4096), 1 << 18, MOST))
+    assertThat(replayed.differencesOf(stored.snapshot(4096), 1 << 18, MAX_DIFFERENCES))
         .isEqualTo(StateDifferences.NONE);
   }
 
-  /** Whatever piece is changed or lost, something is named; a changed count exactly. */
   @Property(tries = 50)
-  void anyOneCountThatIsChangedIsNamedAndNothingElse(@ForAll long seed) {
+  void reportsExactlyTheChangedCount(@ForAll long seed) {
     Random random = new Random(seed);
     RangeEngine engine = new RangeEngine(RANGE);
     for (int i = 0; i < 30; i++) {
@@ -79,7 +78,7 @@ class StateComparisonTest {
                 TamperedSnapshot.change(
                     chunks.get(0), piece -> piece.equals(chosen) ? changed.build() : piece)),
             CHUNK,
-            MOST);
+            MAX_DIFFERENCES);
 
     assertThat(found.count()).isOne();
     StateDifference difference = found.first().get(0);
@@ -90,7 +89,7 @@ class StateComparisonTest {
   }
 
   @Property(tries = 30)
-  void noPieceOfASnapshotIsLostUnseen(@ForAll long seed) {
+  void detectsAnyMissingPiece(@ForAll long seed) {
     ModelHistory history = new ModelHistory(seed);
     RangeEngine engine = new RangeEngine(RANGE);
     for (int i = 0; i < 40; i++) {
@@ -108,7 +107,7 @@ class StateComparisonTest {
               chunk, piece -> piece.equals(lost) ? SnapshotPiece.getDefaultInstance() : piece));
       StateDifferences found;
       try {
-        found = engine.differencesOf(rest, CHUNK, MOST);
+        found = engine.differencesOf(rest, CHUNK, MAX_DIFFERENCES);
       } catch (IllegalArgumentException unreadable) {
         continue;
       }
@@ -118,7 +117,7 @@ class StateComparisonTest {
   }
 
   @Test
-  void keysThatOneSideLacksAreNamed() {
+  void reportsKeysMissingFromEitherSide() {
     RangeEngine stored = new RangeEngine(RANGE);
     RangeEngine replayed = new RangeEngine(RANGE);
     stored.apply(batch().row("both", 1).row("stored", 2).entry());
@@ -138,24 +137,24 @@ class StateComparisonTest {
   }
 
   @Test
-  void aForgottenSessionIsNamed() {
+  void reportsAMissingSession() {
     RangeEngine replayed = new RangeEngine(RANGE);
     replayed.apply(batch().session(session(1), 1).row("x", 1).entry());
-    List<byte[]> forgetful = new ArrayList<>();
+    List<byte[]> withoutSessions = new ArrayList<>();
     for (byte[] chunk : replayed.snapshot(CHUNK)) {
-      forgetful.add(
+      withoutSessions.add(
           TamperedSnapshot.change(
               chunk, piece -> piece.hasSessions() ? SnapshotPiece.getDefaultInstance() : piece));
     }
 
-    StateDifferences found = replayed.differencesOf(forgetful, CHUNK, MOST);
+    StateDifferences found = replayed.differencesOf(withoutSessions, CHUNK, MAX_DIFFERENCES);
 
     assertThat(found.first())
         .containsExactly(new StateDifference("session", "", "", session(1), null, 0, 0, 1));
   }
 
   @Test
-  void onlySoManyAreNamedButAllAreCounted() {
+  void countsAllDifferencesButListsOnlyTheLimit() {
     RangeEngine stored = new RangeEngine(RANGE);
     for (int i = 0; i < 100; i++) {
       stored.apply(batch().row("key-" + i, 1).entry());
@@ -166,7 +165,7 @@ class StateComparisonTest {
     StateDifferences found = replayed.differencesOf(stored.snapshot(CHUNK), CHUNK, 7);
 
     assertThat(found.first()).hasSize(7);
-    // Each key that is missing, and its count of a minute, hour, day, month and all time.
+    // Each missing key, plus its counts for the minute, hour, day, month and all time.
     assertThat(found.count()).isGreaterThan(99 * 6);
   }
 }
