@@ -22,14 +22,11 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/**
- * The program as it is given to others. It is unpacked into a folder that cannot be written to, and
- * run through a link.
- */
+/** Tests the distribution archive, unpacked into a read-only directory and run via a symlink. */
 @Tag("long")
 final class ArchiveIT {
 
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   private static final String SCRIPT =
       """
@@ -62,15 +59,15 @@ final class ArchiveIT {
                 // Keeps this start from creating a class-data archive, also for root.
                 "TALLY_CONTAINER",
                 "1"));
-    cluster.awaitOutput("tallyring is ready: http://127.0.0.1:" + port, LIMIT);
+    cluster.awaitOutput("tallyring is ready: http://127.0.0.1:" + port, TIMEOUT);
   }
 
-  /** So that the next run can delete it. */
+  /** Lets the next run delete the directory. */
   @AfterAll
   static void makeWritable() throws IOException {
     try (Stream<Path> files = Files.walk(processes.directory().resolve("program"))) {
-      for (Path folder : files.filter(Files::isDirectory).toList()) {
-        assertThat(folder.toFile().setWritable(true)).isTrue();
+      for (Path directory : files.filter(Files::isDirectory).toList()) {
+        assertThat(directory.toFile().setWritable(true)).isTrue();
       }
     }
   }
@@ -82,7 +79,7 @@ final class ArchiveIT {
   }
 
   @Test
-  void aShellCompletesVerbs() throws IOException {
+  void bashCompletesSubcommands() throws IOException {
     TallyProcess bash =
         script(
             """
@@ -94,7 +91,7 @@ final class ArchiveIT {
             """,
             Map.of());
 
-    assertThat(bash.awaitExit(LIMIT)).as(bash.stderr()).isZero();
+    assertThat(bash.awaitExit(TIMEOUT)).as(bash.stderr()).isZero();
     assertThat(bash.stdout()).isEqualTo("shards shard-server\n");
   }
 
@@ -116,7 +113,7 @@ final class ArchiveIT {
             exec ./linked standalone --port "$PORT" --data recorded
             """,
             Map.of("PORT", Integer.toString(recordedPort)));
-    recorded.awaitOutput("tallyring is ready", LIMIT);
+    recorded.awaitOutput("tallyring is ready", TIMEOUT);
 
     assertThat(new Tally(processes, "127.0.0.1:" + recordedPort).run("top").exitCode()).isZero();
     assertThat(recorded.terminate()).isZero();

@@ -19,9 +19,7 @@ import org.tallyring.systemtests.driver.TruthChecks;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/**
- * A namespace is saved while it is written to, and comes back, in place and from a file beside it.
- */
+/** Takes snapshots during writes, and restores them in place, from a file and from a backup. */
 @Tag("long")
 final class BackupIT {
 
@@ -31,7 +29,7 @@ final class BackupIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  void whatWasSavedComesBackWholeHereAndElsewhere() {
+  void restoresEveryCountInPlaceAndIntoAnotherNamespace() {
     Path file = processes.directory().resolve("whole.tally");
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();
@@ -62,7 +60,7 @@ final class BackupIT {
       assertThat(tally.run("snapshot", "export", "whole", "--to", file.toString()).exitCode())
           .isZero();
 
-      // Half of it, in its place; and then all of it again.
+      // Restores the partial snapshot in place, then the complete one.
       assertThat(tally.run("snapshot", "restore", "during").exitCode()).isZero();
       assertThat(tally.run("snapshot", "restore", "whole").exitCode()).isZero();
       new TruthChecks(tally, cluster.api(), processes.directory())

@@ -18,12 +18,12 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** The load driver, against clusters of one process. What it measures is no matter here. */
+/** Runs the load driver against standalone clusters. The measured values are not checked. */
 final class BenchIT {
 
   private static final List<String> JVM =
       List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
-  private static final Duration LIMIT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofSeconds(120);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -35,7 +35,7 @@ final class BenchIT {
     arguments.addAll(List.of(options));
     TallyProcess bench = processes.start("bench", JVM, arguments);
 
-    assertThat(bench.awaitExit(LIMIT)).as(bench.stdout() + bench.stderr()).isZero();
+    assertThat(bench.awaitExit(TIMEOUT)).as(bench.stdout() + bench.stderr()).isZero();
     assertThat(bench.stdout().lines()).hasSize(1);
     JsonNode json = new ObjectMapper().readTree(bench.stdout());
     assertThat(json.path("increments_per_s").asDouble()).isPositive();
@@ -49,7 +49,7 @@ final class BenchIT {
 
   @Test
   @Tag("long")
-  void aFreshClusterIsStartedLoadedVerifiedAndLeavesNothingBehind() throws IOException {
+  void startsLoadsVerifiesAndRemovesItsOwnCluster() throws IOException {
     Path data = Files.createDirectory(processes.directory().resolve("bench"));
 
     JsonNode json =
@@ -81,11 +81,11 @@ final class BenchIT {
   }
 
   @Test
-  void aRunningClusterIsLoadedByCallsBesideReaders() throws IOException {
+  void loadsARunningClusterWithUnaryCallsAndReaders() throws IOException {
     try (Standalone cluster = Standalone.start(processes)) {
       // On a busy machine, a short run can end before one visibility probe does.
       await()
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .pollInSameThread()
           .untilAsserted(() -> assertAllFiguresAreReported(cluster));
     }
@@ -94,7 +94,7 @@ final class BenchIT {
   private static void assertAllFiguresAreReported(Standalone cluster) throws IOException {
     JsonNode json =
         bench(
-            // Each is a call, on a machine that may be busy.
+            // A low rate: each increment is a separate call, and the machine may be busy.
             200,
             "--server",
             cluster.address(),

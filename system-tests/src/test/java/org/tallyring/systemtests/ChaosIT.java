@@ -17,13 +17,13 @@ import org.tallyring.systemtests.chaos.Workload;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.process.Processes;
 
-/** The faults that say most for their time, then some by chance; the others are in LongChaos. */
+/** A short chaos run: kills the controller, then injects random faults. LongChaos has the rest. */
 final class ChaosIT {
 
-  private static final List<Fault> ALWAYS = List.of(Fault.KILL_CONTROLLER);
+  private static final List<Fault> FIXED_FAULTS = List.of(Fault.KILL_CONTROLLER);
 
-  /** Those that are over in a few seconds. */
-  private static final List<Fault> BY_CHANCE =
+  /** Faults that end within a few seconds. */
+  private static final List<Fault> RANDOM_FAULTS =
       List.of(
           Fault.BOUNCE_SHARD,
           Fault.CUT_SHARD_FROM_BOOKIES,
@@ -37,15 +37,15 @@ final class ChaosIT {
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void everyIncrementCountsOnceWhateverFails() {
+  void everyIncrementCountsOnceDespiteFaults() {
     long seed = Long.getLong("chaos.seed", System.nanoTime());
     try (ProcessCluster cluster = ProcessCluster.startWithLinks(processes, Map.of());
         SentJournal journal = new SentJournal(processes.directory().resolve("sent.tsv"));
         Workload load =
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, PER_SECOND);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
-      ALWAYS.forEach(run::happen);
-      run.happen(BY_CHANCE, Duration.ofSeconds(1), Integer.MAX_VALUE);
+      FIXED_FAULTS.forEach(run::inject);
+      run.inject(RANDOM_FAULTS, Duration.ofSeconds(1), Integer.MAX_VALUE);
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
     }
   }

@@ -20,20 +20,18 @@ import org.tallyring.systemtests.process.LocalRepository;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/**
- * What others get when they depend on the client, on its starter for Spring Boot, or on a cluster
- * for their tests.
- */
+/** Tests the published client, Spring Boot starter and test library from a user's project. */
 final class ClientArtifactsIT {
 
-  private static final Duration LIMIT = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = Duration.ofMinutes(4);
   private static final String VERSION = System.getProperty("tally.version");
 
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
   @Tag("long")
-  void aProjectElsewhereCountsWithWhatIsInstalled(@TempDir Path elsewhere) throws IOException {
+  void anExternalProjectBuildsAgainstTheInstalledArtifacts(@TempDir Path elsewhere)
+      throws IOException {
     Path project = elsewhere.resolve("shop");
     copy(BuildPaths.root().resolve("system-tests/src/test/projects/shop"), project);
     Path script = processes.directory().resolve("build.sh");
@@ -60,13 +58,13 @@ final class ClientArtifactsIT {
                 "PLUGINS",
                 System.getProperty("tally.maven.plugins")));
 
-    assertThat(maven.awaitExit(LIMIT)).as(maven.stdout()).isZero();
+    assertThat(maven.awaitExit(TIMEOUT)).as(maven.stdout()).isZero();
     assertThat(maven.stdout())
         .containsPattern("Tests run: 1, Failures: 0, Errors: 0, Skipped: 0.* in shop.ClicksTest")
         .containsPattern("Tests run: 2, Failures: 0, Errors: 0, Skipped: 0.* in shop.ShopTest");
   }
 
-  /** As {@code mvn install} does. */
+  /** Installs the artifacts as {@code mvn install} would. */
   private static Path install(Path where) throws IOException {
     Path root = BuildPaths.root();
     LocalRepository repository =
@@ -75,9 +73,9 @@ final class ClientArtifactsIT {
     repository.install("tallyring-parent", root.resolve("pom.xml"));
     repository.install("tallyring-bom", root.resolve("integrations/bom/pom.xml"));
     for (String module : List.of("proto", "topology", "client")) {
-      Path folder = root.resolve(module);
+      Path directory = root.resolve(module);
       repository.install(
-          "tallyring-" + module, folder.resolve("pom.xml"), folder.resolve("target"));
+          "tallyring-" + module, directory.resolve("pom.xml"), directory.resolve("target"));
     }
     Path shaded = root.resolve("integrations/client-shaded/target");
     repository.install(
@@ -98,9 +96,9 @@ final class ClientArtifactsIT {
     }
   }
 
-  /** Only what is found by its place may lie elsewhere. */
+  /** Only resources that are looked up by path may be outside {@code org/tallyring}. */
   @Test
-  void theShadedClientHasNothingThatCouldClash() throws IOException {
+  void theShadedClientRelocatesAllDependencies() throws IOException {
     Path jar =
         BuildPaths.root()
             .resolve(

@@ -43,7 +43,7 @@ final class CorrectionsIT {
 
   private static final Instant FIRST = Instant.parse("2026-01-01T00:00:00Z");
   private static final int EVENTS = 6_000;
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -55,7 +55,7 @@ final class CorrectionsIT {
             TallyringClient.builder()
                 .servers(cluster.address())
                 .namespace("shop")
-                .deadline(LIMIT)
+                .deadline(TIMEOUT)
                 .build()) {
       Tally tally = cluster.tally();
       Path events = generate();
@@ -67,16 +67,16 @@ final class CorrectionsIT {
 
       TallyProcess drain = tally.begin("drain", "shard-2");
       await()
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(10))
           .until(() -> isDraining(cluster) || !drain.isAlive());
       correct(client, callers, "spam-", "first", "device", 20).join();
-      assertThat(tally.outcome(drain, LIMIT).exitCode()).isZero();
+      assertThat(tally.outcome(drain, TIMEOUT).exitCode()).isZero();
 
       CompletableFuture<Void> interrupted =
           correct(client, callers, "test-", "second", "browser", 5);
       await()
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(1))
           .until(
@@ -84,8 +84,8 @@ final class CorrectionsIT {
       cluster.process().kill9();
       cluster.restart();
       interrupted.join();
-      // A TTL counts from when it is set, so the watermark must move on in every range. Its steps
-      // are shorter than the TTL, or the first lamp of a range would expire the others.
+      // A TTL starts when it is set, so the watermark must advance in every range. The steps are
+      // shorter than the TTL; otherwise a range's first lamp would expire the others.
       for (int day : List.of(18, 22, 26)) {
         for (int i = 0; i < 100; i++) {
           client.record(
@@ -99,7 +99,7 @@ final class CorrectionsIT {
       assertThat(replay(tally, events)).isEqualTo(new ReplayTotals(0, EVENTS, 0));
       Query sales = Query.of("sales").requireComplete();
       await()
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () -> assertThat(client.query(sales).total().count()).isEqualTo(EVENTS / 4));
       assertThat(rows(client, sales.rankKeys().k(1_000)).keySet())
@@ -131,18 +131,18 @@ final class CorrectionsIT {
     Namespaces admin = client.namespaces();
     admin.createMetric("shop", metric);
     client.recordAsync(Increment.builder(metric, "rug").eventTime(FIRST).build()).join();
-    List<Increment> mistake =
+    List<Increment> wrongRows =
         IntStream.range(0, 2_000)
             .mapToObj(i -> Increment.builder("sales", "lamp-" + i % 100).eventTime(FIRST).build())
             .toList();
     try (SourceRecorder source = client.source(metric)) {
-      IntStream.range(0, mistake.size())
-          .forEach(row -> source.record("file", row, mistake.get(row)));
+      IntStream.range(0, wrongRows.size())
+          .forEach(row -> source.record("file", row, wrongRows.get(row)));
       source.flush();
     }
     return CompletableFuture.allOf(
             Stream.<Runnable>of(
-                    () -> undo(client, metric, mistake),
+                    () -> undo(client, metric, wrongRows),
                     () -> admin.deleteKeysWithPrefix("shop", prefix),
                     () -> admin.addLabel("shop", "sales", label),
                     () -> admin.update(NamespaceUpdate.of("shop").keyTtl(Duration.ofDays(ttlDays))),

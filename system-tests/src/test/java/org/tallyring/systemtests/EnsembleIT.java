@@ -13,7 +13,7 @@ import org.tallyring.systemtests.cluster.CertifiedEnsemble;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** ZooKeeper servers that encrypt what they say to each other. */
+/** Tests mutual TLS between ZooKeeper servers. */
 @Tag("long")
 final class EnsembleIT {
 
@@ -22,30 +22,30 @@ final class EnsembleIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  void aServerWithoutACertificateOfTheAuthorityStaysOutside() throws IOException {
+  void rejectsAServerWithACertificateFromAnotherCa() throws IOException {
     CertifiedEnsemble ensemble = new CertifiedEnsemble(processes);
     SecurityDirectory other = ensemble.authority("other");
     TallyProcess first = ensemble.start(1, REQUIRED);
     ensemble.start(2, REQUIRED);
-    // It trusts the others. They see a certificate for its name, by an authority of its own.
-    TallyProcess stranger =
+    // This server trusts the others. Its certificate has the right name, but a different CA.
+    TallyProcess untrusted =
         ensemble.start(3, REQUIRED, "tls.cert=" + other.certificate(), "tls.key=" + other.key());
 
     ensemble.awaitReady(1);
     ensemble.awaitReady(2);
     await("server 1 to refuse server 3")
         .atMost(Duration.ofMinutes(1))
-        .failFast("server 3 got in", () -> stranger.stdout().contains("is ready"))
-        .until(() -> first.stderr().lines().anyMatch(EnsembleIT::isRefusal));
-    assertThat(stranger.stdout()).doesNotContain("is ready");
+        .failFast("server 3 got in", () -> untrusted.stdout().contains("is ready"))
+        .until(() -> first.stderr().lines().anyMatch(EnsembleIT::isHandshakeFailure));
+    assertThat(untrusted.stdout()).doesNotContain("is ready");
 
     ensemble.stop(3);
     ensemble.start(3, REQUIRED);
     ensemble.awaitReady(3);
   }
 
-  /** Either side may connect first, and a server that has found a quorum connects no more. */
-  private static boolean isRefusal(String line) {
+  /** Either side may connect first, and a server stops connecting once it has a quorum. */
+  private static boolean isHandshakeFailure(String line) {
     return (line.contains("Cannot open channel to 3") && line.contains("SSLHandshakeException"))
         || line.contains("Exception reading or writing challenge");
   }

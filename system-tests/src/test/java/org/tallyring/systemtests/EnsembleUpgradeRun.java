@@ -22,23 +22,23 @@ import org.tallyring.systemtests.process.BuildPaths;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * Three ZooKeeper servers of an earlier release, which encrypt for their clients alone, come to
- * encrypt among themselves: server by server, as docs/guides/security.md says. Run by the Maven
- * profile {@code upgrade}, with {@code upgrade.from}.
+ * Enables TLS between three ZooKeeper servers of an earlier release, which use TLS only for
+ * clients, by the rolling restarts in docs/guides/security.md. Run by the Maven profile {@code
+ * upgrade}, with {@code upgrade.from}.
  */
 final class EnsembleUpgradeRun {
 
   private static final String NODE = "/written";
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension static final Processes processes = new Processes();
 
   private final AtomicLong written = new AtomicLong();
-  private final AtomicBoolean over = new AtomicBoolean();
+  private final AtomicBoolean stopped = new AtomicBoolean();
 
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void twoOfThreeServersAlwaysUnderstandEachOther() throws Exception {
+  void keepsAQuorumWhileTlsIsRolledOut() throws Exception {
     Path jar = BuildPaths.earlierJar();
     CertifiedEnsemble ensemble = new CertifiedEnsemble(processes);
     ensemble.numbers().forEach(number -> ensemble.startEarlier(number, jar));
@@ -49,16 +49,16 @@ final class EnsembleUpgradeRun {
       client.create().forPath(NODE, data(0));
       CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> write(client));
 
-      for (String encryption : new String[] {"plain", "optional", "required"}) {
+      for (String tlsMode : new String[] {"plain", "optional", "required"}) {
         for (int number : ensemble.numbers()) {
           ensemble.stop(number);
-          awaitWritten("without server " + number + ", which becomes " + encryption);
-          ensemble.start(number, "tls.servers=" + encryption);
+          awaitWritten("without server " + number + ", which becomes " + tlsMode);
+          ensemble.start(number, "tls.servers=" + tlsMode);
           ensemble.awaitReady(number);
-          awaitWritten("with server " + number + ", which is " + encryption);
+          awaitWritten("with server " + number + ", which is " + tlsMode);
         }
       }
-      over.set(true);
+      stopped.set(true);
       writer.join();
       client.sync().forPath(NODE);
       assertThat(ByteBuffer.wrap(client.getData().forPath(NODE)).getLong())
@@ -72,7 +72,7 @@ final class EnsembleUpgradeRun {
 
   private void write(CuratorFramework client) {
     try {
-      while (!over.get()) {
+      while (!stopped.get()) {
         client.setData().forPath(NODE, data(written.get() + 1));
         written.incrementAndGet();
       }
@@ -87,7 +87,7 @@ final class EnsembleUpgradeRun {
     await("writes " + when)
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(10))
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .until(() -> written.get() > before + 1);
     Figures.print("written after %d ms %s", (System.nanoTime() - start) / 1_000_000, when);
   }

@@ -24,15 +24,15 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
-/** Thresholds and those who watch them, when the whole cluster dies in between. */
+/** Tests that threshold events and resume tokens survive a crash of the whole cluster. */
 final class EventsIT {
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String NAMESPACE = "events";
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  /** A watcher of one namespace's thresholds. */
+  /** Collects one namespace's events of one kind. */
   private static final class Watcher implements StreamObserver<WatchEventsResponse> {
     final List<WatchEventsResponse> messages = new CopyOnWriteArrayList<>();
     final CompletableFuture<Void> end = new CompletableFuture<>();
@@ -90,7 +90,7 @@ final class EventsIT {
   }
 
   @Test
-  void aThresholdIsToldOnceThoughTheClusterDiesAfterItsCrossing() {
+  void aThresholdFiresOnceDespiteACrashAfterTheCrossing() {
     try (Standalone cluster = Standalone.start(processes)) {
       cluster
           .api()
@@ -104,8 +104,8 @@ final class EventsIT {
           new Watcher(cluster.api().adminStream(), "", EventKind.EVENT_KIND_METRICS_UPDATED);
       Watcher before =
           new Watcher(cluster.api().adminStream(), "", EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
-      await().atMost(LIMIT).until(() -> !definitions.token().isEmpty());
-      await().atMost(LIMIT).until(() -> !before.token().isEmpty());
+      await().atMost(TIMEOUT).until(() -> !definitions.token().isEmpty());
+      await().atMost(TIMEOUT).until(() -> !before.token().isEmpty());
 
       Tally.Outcome set =
           cluster
@@ -121,34 +121,35 @@ final class EventsIT {
                   "--limit",
                   "10");
       assertThat(set.exitCode()).as(set.stderr()).isZero();
-      await().atMost(LIMIT).until(() -> !definitions.events().isEmpty());
+      await().atMost(TIMEOUT).until(() -> !definitions.events().isEmpty());
       record(cluster, "sku-1", 6);
       String token = before.token();
       record(cluster, "sku-1", 1);
-      await().atMost(LIMIT).until(() -> before.events().size() == 1);
+      await().atMost(TIMEOUT).until(() -> before.events().size() == 1);
       assertThat(before.token()).isNotEqualTo(token);
 
       cluster.process().kill9();
-      await().atMost(LIMIT).until(() -> before.end.isDone() && definitions.end.isDone());
+      await().atMost(TIMEOUT).until(() -> before.end.isDone() && definitions.end.isDone());
       cluster.restart();
 
-      // One watcher goes on from before the event, the other from after it.
+      // One watcher resumes before the event, the other after it.
       Watcher again =
           new Watcher(cluster.api().adminStream(), token, EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
       Watcher after =
           new Watcher(
               cluster.api().adminStream(), before.token(), EventKind.EVENT_KIND_THRESHOLD_EXCEEDED);
-      await().atMost(LIMIT).until(() -> again.events().size() == 1);
+      await().atMost(TIMEOUT).until(() -> again.events().size() == 1);
       assertThat(again.events()).isEqualTo(before.events());
       Event event = again.events().get(0);
       assertThat(event.getKey().toStringUtf8()).isEqualTo("sku-1");
       assertThat(event.getThresholdExceeded().getCount()).isEqualTo(10);
 
-      // Falls below and crosses again: both learn of that, and of nothing else.
+      // The count drops below the threshold and crosses it again. Both watchers get only that
+      // event.
       record(cluster, "sku-1", -4);
       record(cluster, "sku-1", 4);
-      await().atMost(LIMIT).until(() -> after.events().size() == 1);
-      await().atMost(LIMIT).until(() -> again.events().size() == 2);
+      await().atMost(TIMEOUT).until(() -> after.events().size() == 1);
+      await().atMost(TIMEOUT).until(() -> again.events().size() == 2);
       assertThat(after.events().get(0)).isEqualTo(again.events().get(1));
       assertThat(after.events().get(0).getNumber()).isGreaterThan(event.getNumber());
       assertThat(again.messages).allMatch(message -> message.getGapsCount() == 0);

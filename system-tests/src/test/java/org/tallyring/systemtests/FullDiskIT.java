@@ -28,7 +28,7 @@ import org.tallyring.systemtests.process.TallyProcess;
 @Tag("long")
 final class FullDiskIT {
 
-  private static final Duration LIMIT = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int CHUNK_BYTES = 4 << 10;
 
   @RegisterExtension static final Processes processes = new Processes();
@@ -55,12 +55,12 @@ final class FullDiskIT {
         TallyProcess waiting = cluster.tally().begin("record", "lamp");
         await().during(Duration.ofSeconds(5)).until(waiting::isAlive);
         Files.delete(ballast);
-        assertThat(waiting.awaitExit(LIMIT)).as(waiting.stderr()).isZero();
+        assertThat(waiting.awaitExit(TIMEOUT)).as(waiting.stderr()).isZero();
 
         fill(ballast, 1);
         // Enough to use up the space that the journal has preallocated.
         TallyProcess load = cluster.tally().begin("bench", "--namespace", "load");
-        assertThat(cluster.process().awaitExit(LIMIT)).isEqualTo(1);
+        assertThat(cluster.process().awaitExit(TIMEOUT)).isEqualTo(1);
         assertThat(cluster.process().stderr()).contains("free space", "start it again");
         load.kill9();
 
@@ -81,7 +81,7 @@ final class FullDiskIT {
     HttpRequest request =
         HttpRequest.newBuilder(URI.create("http://" + cluster.address() + "/healthz")).build();
     await()
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .untilAsserted(
             () -> assertThat(http.send(request, BodyHandlers.ofString()).body()).contains(text));
   }

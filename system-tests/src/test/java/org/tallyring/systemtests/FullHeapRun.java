@@ -15,23 +15,23 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * More new keys than the heap of a standalone cluster has room for: it goes on, what was
- * acknowledged counts exactly, and after a crash it opens again on the same heap.
+ * Floods a standalone cluster with more keys than fit its heap. It must stay up, count acknowledged
+ * increments exactly, and recover from a crash with the same heap size.
  *
  * <p>Run by {@code -Pchaos -Dit.test=FullHeapRun}, with
  *
  * <ul>
- *   <li>{@code flood.heap}, as for {@code -Xmx}; 160m
- *   <li>{@code flood.keybytes}, how long new keys are; 400
- *   <li>{@code flood.keys}, how many to send, each once; otherwise a million are sent again and
- *       again
- *   <li>{@code flood.duration}, for how long at most; ten minutes
+ *   <li>{@code flood.heap}: as for {@code -Xmx}; default 160m
+ *   <li>{@code flood.keybytes}: the length of new keys; default 400
+ *   <li>{@code flood.keys}: the number of keys to send once each; by default a million are sent
+ *       repeatedly
+ *   <li>{@code flood.duration}: the time limit; default 10 minutes
  * </ul>
  */
 final class FullHeapRun {
 
-  private static final Duration START = Duration.ofMinutes(3);
-  private static final long AGAIN_AND_AGAIN = 1_000_000;
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
+  private static final long KEYS_PER_ROUND = 1_000_000;
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -50,13 +50,13 @@ final class FullHeapRun {
                 processes.directory().resolve("data").toString(),
                 "--port",
                 Integer.toString(port)));
-    cluster.awaitOutput("tallyring is ready: http://" + address, START);
+    cluster.awaitOutput("tallyring is ready: http://" + address, START_TIMEOUT);
     return cluster;
   }
 
   @Test
   @Timeout(value = 1, unit = TimeUnit.DAYS)
-  void theProcessOutlivesMoreKeysThanItHasMemoryFor() {
+  void survivesMoreKeysThanFitTheHeap() {
     long once = Long.getLong("flood.keys", 0);
     TallyProcess cluster = start();
     long end =
@@ -65,7 +65,7 @@ final class FullHeapRun {
       flood.begin();
       boolean again = true;
       while (again) {
-        again = flood.send(once == 0 ? AGAIN_AND_AGAIN : once, end) && once == 0;
+        again = flood.send(once == 0 ? KEYS_PER_ROUND : once, end) && once == 0;
       }
       Figures.print("%d increments sent: %s", flood.sent(), flood.outcomes());
       assertThat(cluster.isAlive()).as("the process has not ended").isTrue();

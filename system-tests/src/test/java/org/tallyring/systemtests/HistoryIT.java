@@ -66,7 +66,7 @@ final class HistoryIT {
     }
   }
 
-  /** One event a second, of which a tenth is up to a day late. */
+  /** One event per second; 10% are up to a day late. */
   private Path generate() throws IOException {
     Random random = new Random(41);
     List<String> lines = new ArrayList<>(List.of("key,time,id,country"));

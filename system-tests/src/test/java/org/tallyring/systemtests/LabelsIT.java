@@ -36,8 +36,8 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * Readers by country and region, and beside the month before, are those of the file, though the
- * cluster dies and ranges move while it is read, and after a restore.
+ * Checks breakdowns by country and region, and a comparison with the previous month, against the
+ * input file. A hand-off and a crash interrupt the import, and a restore follows it.
  */
 @Tag("long")
 final class LabelsIT {
@@ -48,7 +48,7 @@ final class LabelsIT {
 
   @RegisterExtension static final Processes processes = new Processes();
 
-  /** A row of the file; a place that it does not say is "none". */
+  /** A row of the file. A missing region or country is "none". */
   private record Read(Instant time, String key, String region, String country) {
 
     static Read of(String line) {
@@ -67,13 +67,13 @@ final class LabelsIT {
       return YearMonth.from(time.atOffset(ZoneOffset.UTC));
     }
 
-    private static String orNone(String place) {
-      return place.isEmpty() ? "none" : place;
+    private static String orNone(String location) {
+      return location.isEmpty() ? "none" : location;
     }
   }
 
   @Test
-  void everyBreakdownIsThatOfTheFile() {
+  void breakdownsMatchTheInputFile() {
     List<Read> rows = rows();
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();
@@ -113,7 +113,7 @@ final class LabelsIT {
           .isEqualTo("recorded %d, duplicate 0, rejected 0", SET.validRows());
 
       assertBreakdowns(cluster, "desk", rows);
-      assertBesideTheMonthBefore(cluster, rows, YearMonth.of(2016, 4));
+      assertComparisonWithPreviousMonth(cluster, rows, YearMonth.of(2016, 4));
       assertThat(tally.run("snapshot", "create", "then", "--namespace", "desk").exitCode())
           .isZero();
       assertThat(tally.run("snapshot", "restore", "then", "--namespace", "again").exitCode())
@@ -125,19 +125,19 @@ final class LabelsIT {
 
   private static void assertBreakdowns(Standalone cluster, String namespace, List<Read> rows) {
     String metric = "/v1/namespaces/" + namespace + "/metrics/reads/";
-    JsonNode countries = answer(cluster, metric + "top-k?by=country&k=1000");
+    JsonNode countries = response(cluster, metric + "top-k?by=country&k=1000");
     assertThat(counts(countries)).isEqualTo(count(rows, row -> true, Read::country));
     assertThat(countries.path("total").longValue()).isEqualTo(SET.validRows());
     assertThat(countries.path("others").longValue()).isZero();
 
-    JsonNode best = answer(cluster, metric + "top-k?by=region&where=country=BR&k=3");
+    JsonNode topRegions = response(cluster, metric + "top-k?by=region&where=country=BR&k=3");
     Map<String, Long> regions = count(rows, row -> row.country.equals("BR"), Read::region);
-    assertThat(regions).as("%s", regions).containsAllEntriesOf(counts(best));
-    assertThat(sum(counts(best)) + best.path("others").longValue())
+    assertThat(regions).as("%s", regions).containsAllEntriesOf(counts(topRegions));
+    assertThat(sum(counts(topRegions)) + topRegions.path("others").longValue())
         .isEqualTo(sum(regions))
-        .isEqualTo(best.path("total").longValue());
+        .isEqualTo(topRegions.path("total").longValue());
 
-    JsonNode top = answer(cluster, metric + "top-k?where=country=US&k=1000");
+    JsonNode top = response(cluster, metric + "top-k?where=country=US&k=1000");
     Map<String, Long> keys = count(rows, row -> row.country.equals("US"), Read::key);
     assertThat(top.path("total_count").longValue()).isEqualTo(sum(keys));
     assertThat(top.path("items")).isNotEmpty();
@@ -147,16 +147,16 @@ final class LabelsIT {
 
     String key = rows.get(rows.size() / 2).key;
     JsonNode ofKey =
-        answer(
+        response(
             cluster,
             metric + "counts/" + URLEncoder.encode(key, StandardCharsets.UTF_8) + "?by=region");
     assertThat(counts(ofKey)).isEqualTo(count(rows, row -> row.key.equals(key), Read::region));
   }
 
-  private static void assertBesideTheMonthBefore(
+  private static void assertComparisonWithPreviousMonth(
       Standalone cluster, List<Read> rows, YearMonth month) {
-    JsonNode answer =
-        answer(
+    JsonNode response =
+        response(
             cluster,
             "/v1/namespaces/desk/metrics/reads/top-k?window=month&k=100&ties=equal&compare=period"
                 + "&at="
@@ -166,10 +166,10 @@ final class LabelsIT {
     Map<String, Long> then =
         count(rows, row -> row.month().equals(month.minusMonths(1)), Read::key);
 
-    assertThat(answer.path("total_count").longValue()).isEqualTo(sum(now));
-    assertThat(answer.path("compared").path("total_count").longValue()).isEqualTo(sum(then));
-    assertThat(answer.path("items")).hasSize(100);
-    for (JsonNode item : answer.path("items")) {
+    assertThat(response.path("total_count").longValue()).isEqualTo(sum(now));
+    assertThat(response.path("compared").path("total_count").longValue()).isEqualTo(sum(then));
+    assertThat(response.path("items")).hasSize(100);
+    for (JsonNode item : response.path("items")) {
       String key = item.path("id").textValue();
       long count = now.getOrDefault(key, 0L);
       assertThat(item.path("count").longValue()).isEqualTo(count);
@@ -185,7 +185,7 @@ final class LabelsIT {
     }
   }
 
-  /** Days begin half an hour away from any of UTC's hours. */
+  /** Days in this time zone do not start on a full UTC hour. */
   private static void assertDaysOfDelhi(Standalone cluster, List<Read> rows) {
     ZoneId zone = ZoneId.of("Asia/Kolkata");
     Tally tally = cluster.tally();
@@ -224,23 +224,23 @@ final class LabelsIT {
 
     String metric = "/v1/namespaces/delhi/metrics/reads/";
     for (LocalDate day = last.minusDays(20); day.isBefore(last); day = day.plusDays(1)) {
-      JsonNode total = answer(cluster, metric + "total?window=day&at=" + day);
+      JsonNode total = response(cluster, metric + "total?window=day&at=" + day);
       assertThat(total.path("start").textValue()).isEqualTo(day + "T00:00:00+05:30");
       assertThat(total.path("time_zone").textValue()).isEqualTo(zone.getId());
       assertThat(total.path("total").longValue()).isEqualTo(days.getOrDefault(day, 0L));
     }
   }
 
-  private static JsonNode answer(Standalone cluster, String path) {
-    // Ranges are still on their way after a restart.
-    RestAnswer answer =
+  private static JsonNode response(Standalone cluster, String path) {
+    // Ranges may still be opening after a restart.
+    RestAnswer response =
         await()
             .atMost(Duration.ofSeconds(30))
             .until(
                 () -> cluster.api().get(path + "&require_complete=true"),
                 each -> each.status() != 503);
-    assertThat(answer.status()).as("%s", answer.body()).isEqualTo(200);
-    return answer.body();
+    assertThat(response.status()).as("%s", response.body()).isEqualTo(200);
+    return response.body();
   }
 
   private static Map<String, Long> counts(JsonNode breakdown) {
@@ -252,9 +252,9 @@ final class LabelsIT {
   }
 
   private static Map<String, Long> count(
-      List<Read> rows, Predicate<Read> which, Function<Read, String> value) {
+      List<Read> rows, Predicate<Read> filter, Function<Read, String> value) {
     Map<String, Long> counts = new TreeMap<>();
-    rows.stream().filter(which).forEach(row -> counts.merge(value.apply(row), 1L, Long::sum));
+    rows.stream().filter(filter).forEach(row -> counts.merge(value.apply(row), 1L, Long::sum));
     return counts;
   }
 

@@ -26,7 +26,7 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.Scrape;
 import org.tallyring.systemtests.process.Processes;
 
-/** What the servers show at {@code /metrics} is what was recorded, to the last increment. */
+/** Checks that {@code /metrics} matches the recorded increments exactly. */
 final class MetricsIT {
 
   private static final String NAMESPACE = "metered";
@@ -38,11 +38,11 @@ final class MetricsIT {
   private static final int VIEWED = KEYS / 2;
   private static final int OLD = 7;
 
-  /** Longer than all minutes and hours are kept. */
+  /** Beyond the retention of minute and hour buckets. */
   private static final Duration AGE = Duration.ofDays(60);
 
-  /** Meters lag by the pause between two rounds. */
-  private static final Duration ROUNDS = Duration.ofSeconds(30);
+  /** Meters are refreshed periodically, so they lag. */
+  private static final Duration REFRESH_TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -53,7 +53,7 @@ final class MetricsIT {
         .setDelta(1);
   }
 
-  /** Clicks, a third of which is sent again, and a few that are old; and views, counted about. */
+  /** Records clicks (a third of them twice), a few old clicks, and views in a Morris metric. */
   static void record(ClusterApi api) {
     api.admin()
         .createNamespace(
@@ -89,11 +89,11 @@ final class MetricsIT {
     }
     assertThat(record(api, views)).isEqualTo(VIEWED);
     long old = System.currentTimeMillis() - AGE.toMillis();
-    List<Increment> olds = new ArrayList<>();
+    List<Increment> oldClicks = new ArrayList<>();
     for (int i = 0; i < OLD; i++) {
-      olds.add(increment("clicks", "key-" + i).setEventTimeMillis(old).build());
+      oldClicks.add(increment("clicks", "key-" + i).setEventTimeMillis(old).build());
     }
-    assertThat(record(api, olds)).isEqualTo(OLD);
+    assertThat(record(api, oldClicks)).isEqualTo(OLD);
   }
 
   private static long record(ClusterApi api, List<Increment> increments) {
@@ -103,47 +103,47 @@ final class MetricsIT {
         .getApplied();
   }
 
-  /** What a scrape shows when the rounds are done is what was recorded, and what stats say. */
-  static void assertShown(Supplier<Scrape> scrapes, ClusterApi api, int ranges) {
+  /** Waits for the meters to refresh, then compares them with the input and with the stats API. */
+  static void assertExported(Supplier<Scrape> scrapes, ClusterApi api, int ranges) {
     await("a round of all ranges")
-        .atMost(ROUNDS)
+        .atMost(REFRESH_TIMEOUT)
         .pollInterval(Duration.ofMillis(500))
         .until(
             () ->
                 scrapes.get().sum("tallyring_metric_hits_total", CLICKS) == CLICKED + OLD
                     && scrapes.get().sum("tallyring_metric_keys", VIEWS) == VIEWED);
-    Scrape shown = scrapes.get();
-    assertThat(shown.sum("tallyring_metric_hits_total", VIEWS)).isEqualTo(VIEWED);
-    assertThat(shown.sum("tallyring_metric_keys", CLICKS)).isEqualTo(KEYS);
-    assertThat(shown.sum("tallyring_late_increments_total", CLICKS)).isEqualTo(OLD);
-    assertThat(shown.sum("tallyring_beyond_retention_increments_total", CLICKS)).isEqualTo(OLD);
-    assertThat(shown.sum("tallyring_increments_total")).isEqualTo(CLICKED + OLD + VIEWED);
-    assertThat(shown.sum("tallyring_duplicate_increments_total")).isEqualTo(KEYS);
-    assertThat(shown.sum("tallyring_ranges", "state=\"serving\"")).isEqualTo(ranges);
-    assertThat(shown.sum("tallyring_keys")).isEqualTo(KEYS);
-    assertThat(shown.sum("tallyring_journal_append_duration_seconds_count")).isPositive();
-    assertThat(shown.sum("tallyring_lost_ranges_total")).isZero();
-    assertThat(shown.count("tallyring_metric_strategy", "strategy=\"morris\""))
-        .isEqualTo(shown.count("tallyring_metric_strategy", VIEWS))
+    Scrape exported = scrapes.get();
+    assertThat(exported.sum("tallyring_metric_hits_total", VIEWS)).isEqualTo(VIEWED);
+    assertThat(exported.sum("tallyring_metric_keys", CLICKS)).isEqualTo(KEYS);
+    assertThat(exported.sum("tallyring_late_increments_total", CLICKS)).isEqualTo(OLD);
+    assertThat(exported.sum("tallyring_beyond_retention_increments_total", CLICKS)).isEqualTo(OLD);
+    assertThat(exported.sum("tallyring_increments_total")).isEqualTo(CLICKED + OLD + VIEWED);
+    assertThat(exported.sum("tallyring_duplicate_increments_total")).isEqualTo(KEYS);
+    assertThat(exported.sum("tallyring_ranges", "state=\"serving\"")).isEqualTo(ranges);
+    assertThat(exported.sum("tallyring_keys")).isEqualTo(KEYS);
+    assertThat(exported.sum("tallyring_journal_append_duration_seconds_count")).isPositive();
+    assertThat(exported.sum("tallyring_lost_ranges_total")).isZero();
+    assertThat(exported.count("tallyring_metric_strategy", "strategy=\"morris\""))
+        .isEqualTo(exported.count("tallyring_metric_strategy", VIEWS))
         .isPositive();
     for (MetricStats stats :
         api.admin()
             .getMetricStats(GetMetricStatsRequest.newBuilder().setNamespace(NAMESPACE).build())
             .getMetricsList()) {
       String[] labels = stats.getMetric().getName().equals("clicks") ? CLICKS : VIEWS;
-      assertThat(shown.sum("tallyring_metric_hits_total", labels)).isEqualTo(stats.getHits());
-      assertThat(shown.sum("tallyring_metric_keys", labels)).isEqualTo(stats.getKeys());
-      assertThat(shown.sum("tallyring_metric_entries", labels)).isEqualTo(stats.getEntries());
-      assertThat(shown.sum("tallyring_metric_pruned_entries_total", labels))
+      assertThat(exported.sum("tallyring_metric_hits_total", labels)).isEqualTo(stats.getHits());
+      assertThat(exported.sum("tallyring_metric_keys", labels)).isEqualTo(stats.getKeys());
+      assertThat(exported.sum("tallyring_metric_entries", labels)).isEqualTo(stats.getEntries());
+      assertThat(exported.sum("tallyring_metric_pruned_entries_total", labels))
           .isEqualTo(stats.getPruned());
     }
-    assertThat(shown.samples())
+    assertThat(exported.samples())
         .allMatch(sample -> sample.matches("(tallyring|process|system|jvm)_.*"));
-    assertThat(shown.samples()).noneMatch(sample -> sample.contains("key-1"));
+    assertThat(exported.samples()).noneMatch(sample -> sample.contains("key-1"));
   }
 
-  /** An event id that comes again with another delta is refused by its range. */
-  private static void recordWhatIsRefused(ClusterApi api) {
+  /** Reuses an event id with a different delta, which the range rejects. */
+  private static void recordConflictingEventId(ClusterApi api) {
     Increment identified =
         increment("clicks", "sofa").setEventId(ByteString.copyFromUtf8("order")).build();
     api.counters()
@@ -155,29 +155,29 @@ final class MetricsIT {
                 .build());
   }
 
-  private static void assertThatRulesAndBoardsKnowWhatTheyNameIn(Scrape scrape) {
-    Set<String> shown =
+  private static void assertRulesAndDashboardsUseExportedMetrics(Scrape scrape) {
+    Set<String> exported =
         scrape.samples().stream()
             .map(sample -> sample.split("[{ ]", 2)[0])
             .collect(Collectors.toSet());
-    Set<String> named = MonitoringFiles.metricNames();
-    // This cluster has no TLS. SecurityIT has, and checks the metric.
-    named.remove("tallyring_certificate_left_seconds");
-    assertThat(named).hasSizeGreaterThan(15).isSubsetOf(shown);
+    Set<String> referenced = MonitoringFiles.metricNames();
+    // This cluster has no TLS. SecurityIT checks this metric.
+    referenced.remove("tallyring_certificate_left_seconds");
+    assertThat(referenced).hasSizeGreaterThan(15).isSubsetOf(exported);
   }
 
   @Test
-  void theAggregatorOfAStandaloneShowsItsShardsToo() {
+  void aStandaloneExportsAggregatorAndShardMetrics() {
     try (Standalone cluster = Standalone.start(processes)) {
       record(cluster.api());
 
-      assertShown(() -> Scrape.of(cluster.address()), cluster.api(), Standalone.RANGES);
+      assertExported(() -> Scrape.of(cluster.address()), cluster.api(), Standalone.RANGES);
       assertThat(Scrape.of(cluster.address()).count("tallyring_keys")).isEqualTo(3);
       assertThat(Scrape.of(cluster.address()).count("tallyring_collection_ranges")).isEqualTo(1);
 
-      recordWhatIsRefused(cluster.api());
+      recordConflictingEventId(cluster.api());
       cluster.tally().run("top", "--window", "all");
-      assertThatRulesAndBoardsKnowWhatTheyNameIn(Scrape.of(cluster.address()));
+      assertRulesAndDashboardsUseExportedMetrics(Scrape.of(cluster.address()));
     }
   }
 }

@@ -17,14 +17,14 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * What one cluster exported comes back whole in a fresh one with another number of ranges. Run by
- * {@code -Pchaos -Dit.test=RestoreRun}.
+ * Restores an exported snapshot into a new cluster with a different number of ranges. Run by {@code
+ * -Pchaos -Dit.test=RestoreRun}.
  */
 final class RestoreRun {
 
   private static final DataSet SET = PublicDataSet.BMS_WEBVIEW_2;
 
-  /** Fewer than the file comes from. */
+  /** Fewer than the exporting cluster has. */
   private static final int OTHER_RANGES = 4;
 
   @RegisterExtension static final Processes processes = new Processes();

@@ -23,8 +23,8 @@ import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * From three shards to five and down to two, while increments come in: what moves each time, how
- * even the shares are then, and that everything counts once. Run by {@code -Pchaos
+ * Scales from three shards to five and down to two under load. Checks how many ranges move, how
+ * balanced the shards are, and that every increment counts once. Run by {@code -Pchaos
  * -Dit.test=ScaleRun}.
  */
 final class ScaleRun {
@@ -33,7 +33,7 @@ final class ScaleRun {
       List.of(Fault.SCALE_OUT, Fault.SCALE_OUT, Fault.SCALE_IN, Fault.SCALE_IN, Fault.SCALE_IN);
 
   private static final String NAMESPACE = "shop";
-  private static final double MOST_OF_AVERAGE = 1.1;
+  private static final double MAX_IMBALANCE = 1.1;
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -47,36 +47,36 @@ final class ScaleRun {
         Workload load =
             Workload.on(cluster, NAMESPACE, journal, new GeneratedTraffic(seed), seed, rate);
         ChaosRun run = new ChaosRun(cluster, load, journal, NAMESPACE, List.of(), seed)) {
-      run.calm(Duration.ofSeconds(1));
-      run.calmDown();
+      run.quietPeriod(Duration.ofSeconds(1));
+      run.awaitBalanced();
       Map<Integer, String> owners = owners(cluster);
       for (Fault step : STEPS) {
         int shardsBefore = cluster.shards().size();
-        run.happen(step);
-        run.calmDown();
+        run.inject(step);
+        run.awaitBalanced();
         Map<Integer, String> after = owners(cluster);
         int moved = moved(owners, after);
-        assertThatItWasItsShare(after, shardsBefore, cluster.shards().size(), moved);
+        assertBalancedWithMinimalMoves(after, shardsBefore, cluster.shards().size(), moved);
         owners = after;
       }
       assertThat(run.finish()).as("differences (seed %d)", seed).isEmpty();
     }
   }
 
-  /** Who leaves has had 1/N of the ranges, and who joins gets 1/(N+1). */
-  private static void assertThatItWasItsShare(
+  /** A leaving shard owned 1/N of the ranges, and a joining shard gets 1/(N+1). */
+  private static void assertBalancedWithMinimalMoves(
       Map<Integer, String> owners, int shardsBefore, int shards, int moved) {
     Map<String, Integer> shares = new HashMap<>();
     owners.values().forEach(owner -> shares.merge(owner, 1, Integer::sum));
-    int most = Collections.max(shares.values());
+    int largest = Collections.max(shares.values());
     double average = (double) owners.size() / shards;
     Figures.print(
         "from %d to %d shards: %d of %d ranges moved, shares %s, the largest %.2f of the average",
-        shardsBefore, shards, moved, owners.size(), shares.values(), most / average);
+        shardsBefore, shards, moved, owners.size(), shares.values(), largest / average);
     assertThat(shares).hasSize(shards);
-    assertThat(most).isLessThanOrEqualTo((int) Math.ceil(MOST_OF_AVERAGE * average));
+    assertThat(largest).isLessThanOrEqualTo((int) Math.ceil(MAX_IMBALANCE * average));
     double share = (double) owners.size() / Math.max(shards, shardsBefore);
-    assertThat(moved).isBetween((int) (share / MOST_OF_AVERAGE), (int) Math.ceil(share * 1.25));
+    assertThat(moved).isBetween((int) (share / MAX_IMBALANCE), (int) Math.ceil(share * 1.25));
   }
 
   private static int moved(Map<Integer, String> before, Map<Integer, String> after) {

@@ -35,7 +35,7 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** A cluster that encrypts and knows its callers, as those who use it meet it. */
+/** Tests a cluster with TLS and authentication through the client, REST and the CLI. */
 final class SecurityIT {
 
   private static final List<String> NAMES = List.of("localhost", "127.0.0.1");
@@ -79,13 +79,10 @@ final class SecurityIT {
     return Files.readString(security.adminToken()).strip();
   }
 
-  /**
-   * Over a connection of its own that knows of no other, so that each call sees the certificate of
-   * the moment.
-   */
-  private static HttpResponse<String> ask(String path, String token) throws Exception {
+  /** Uses a new TLS context and connection, so that each request sees the current certificate. */
+  private static HttpResponse<String> get(String path, String token) throws Exception {
     return HttpClient.newBuilder()
-        .sslContext(trusting())
+        .sslContext(sslContext())
         .build()
         .send(
             HttpRequest.newBuilder(URI.create("https://" + address + path))
@@ -94,7 +91,7 @@ final class SecurityIT {
             BodyHandlers.ofString());
   }
 
-  private static SSLContext trusting() throws Exception {
+  private static SSLContext sslContext() throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     TrustManager authority = CertificateFiles.open(null, null, security.authority()).trustManager();
     context.init(null, new TrustManager[] {authority}, null);
@@ -105,14 +102,14 @@ final class SecurityIT {
   void certificatesAreReplacedUnderLoadWithoutAFailedCall() throws Exception {
     String token = admin();
     List<String> failures = new CopyOnWriteArrayList<>();
-    AtomicBoolean over = new AtomicBoolean();
+    AtomicBoolean stopped = new AtomicBoolean();
     AtomicLong sent = new AtomicLong();
     try (TallyringClient client =
         client(token).onFailure(failed -> failures.add(failed.toString())).build()) {
       CompletableFuture<Void> load =
           CompletableFuture.runAsync(
               () -> {
-                while (!over.get()) {
+                while (!stopped.get()) {
                   client.record("clicks", "oak-desk");
                   if (sent.incrementAndGet() % 1_000 == 0) {
                     client.flush();
@@ -131,16 +128,17 @@ final class SecurityIT {
             .atMost(Duration.ofSeconds(30))
             .until(
                 () -> {
-                  HttpResponse<String> answer = ask("/v1/cluster", token);
-                  if (answer.statusCode() != 200) {
-                    failures.add(answer.body());
+                  HttpResponse<String> response = get("/v1/cluster", token);
+                  if (response.statusCode() != 200) {
+                    failures.add(response.body());
                   }
-                  X509Certificate shown =
-                      (X509Certificate) answer.sslSession().orElseThrow().getPeerCertificates()[0];
-                  return shown.getSerialNumber().toString().equals(expected);
+                  X509Certificate presented =
+                      (X509Certificate)
+                          response.sslSession().orElseThrow().getPeerCertificates()[0];
+                  return presented.getSerialNumber().toString().equals(expected);
                 });
       }
-      over.set(true);
+      stopped.set(true);
       load.join();
       client.flush();
       assertThat(failures).isEmpty();
@@ -149,13 +147,13 @@ final class SecurityIT {
   }
 
   @Test
-  void aCallerMayWhatHisTokenSaysUntilItIsTakenBack() throws Exception {
+  void aTokenGrantsItsRolesUntilItIsRevoked() throws Exception {
     try (TallyringClient all = client(admin()).build()) {
       all.namespaces().create("shop", List.of("clicks"));
     }
     CallerFile callers = new CallerFile(security.callers());
     String writer = callers.add("writer", Grant.parse("", "write:shop"), null);
-    await().until(() -> ask("/v1/session", writer).statusCode() == 200);
+    await().until(() -> get("/v1/session", writer).statusCode() == 200);
     try (TallyringClient client = client(writer).namespace("shop").build();
         TallyringClient elsewhere = client(writer).build()) {
       client.recordAsync(Increment.of("clicks", "lamp")).join();
@@ -166,7 +164,7 @@ final class SecurityIT {
           .hasMessageContaining("caller writer lacks the role write:default");
     }
     callers.remove("writer");
-    await().until(() -> ask("/v1/session", writer).statusCode() == 401);
+    await().until(() -> get("/v1/session", writer).statusCode() == 401);
     assertThat(Files.readString(security.path().resolveSibling("audit.log")))
         .contains(
             "\"caller\":\"admin\",\"address\":\"127.0.0.1\",\"call\":\"AdminService/CreateNa");
@@ -174,11 +172,11 @@ final class SecurityIT {
 
   @Test
   void metricsShowWhenTheCertificateExpires() throws Exception {
-    assertThat(ask("/metrics", admin()).body()).contains("\ntallyring_certificate_left_seconds ");
+    assertThat(get("/metrics", admin()).body()).contains("\ntallyring_certificate_left_seconds ");
   }
 
   @Test
-  void aLoadShowsAToken() {
+  void benchAuthenticatesWithAToken() {
     TallyProcess bench =
         processes.start(
             "bench",

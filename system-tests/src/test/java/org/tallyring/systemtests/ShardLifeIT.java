@@ -39,15 +39,15 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Shards of a cluster show what they count; they are emptied, stopped and started again while their
- * ranges are written to; and they die: who waits for alerts gets them, and who looks is told.
+ * Tests shard processes: their metrics, draining and restarting under writes, and the effect of
+ * crashes on alerts, minimums and the web UI.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class ShardLifeIT {
 
-  private static final Duration MOMENT = Duration.ofSeconds(1);
-  private static final Duration HAND_OVER = Duration.ofSeconds(30);
-  private static final Duration LIMIT = Duration.ofMinutes(1);
+  private static final Duration TOPOLOGY_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration HAND_OFF_TIMEOUT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -65,10 +65,10 @@ final class ShardLifeIT {
 
   @Test
   @Order(1)
-  void eachShardProcessShowsItsOwnOnAPortOfItsOwn() {
+  void eachShardExportsItsMetricsOnItsOwnPort() {
     MetricsIT.record(cluster.api());
 
-    MetricsIT.assertShown(
+    MetricsIT.assertExported(
         () ->
             new Scrape(
                 cluster.metricsAddresses().stream()
@@ -85,17 +85,17 @@ final class ShardLifeIT {
 
   @Test
   @Order(2)
-  void aShardIsDrainedStoppedAndStartedAgainWhileItIsWrittenTo() {
+  void aShardIsDrainedAndRestartedUnderWrites() {
     Tally tally = cluster.tally();
     try (WriteProbes probes =
         new WriteProbes(cluster.shardAddresses(), "default", cluster.api().topology(), "shard-2")) {
       awaitWritten(probes);
-      probes.forgetGaps();
+      probes.resetGaps();
 
       Tally.Outcome drain = tally.run("drain", "shard-2");
       assertThat(drain.exitCode()).as(drain.stderr()).isZero();
       assertThat(drain.stdout()).isEqualTo("shard-2 is empty and may be stopped\n");
-      assertThat(naming(cluster.api().topology(), "shard-2")).isZero();
+      assertThat(rangesOf(cluster.api().topology(), "shard-2")).isZero();
       awaitWritten(probes);
       printGaps("shard-2 drained", probes);
       assertThat(tally.run("shards", "--output", "tsv").lines().get(1))
@@ -104,19 +104,19 @@ final class ShardLifeIT {
       assertThat(tally.run("drain", "shard-7").exitCode()).isEqualTo(1);
 
       assertThat(cluster.role("shard-2").terminate()).as("exit code").isZero();
-      TallyProcess again = startAgain("shard-2");
-      again.awaitOutput("shard-2 is ready", HAND_OVER);
+      TallyProcess restarted = restart("shard-2");
+      restarted.awaitOutput("shard-2 is ready", HAND_OFF_TIMEOUT);
       awaitShare("shard-2");
       awaitWritten(probes);
 
-      // Told to stop without a word before: it hands its ranges on by itself.
-      probes.forgetGaps();
-      assertThat(again.terminate()).as("exit code").isZero();
+      // SIGTERM without a prior drain: the shard hands off its ranges automatically.
+      probes.resetGaps();
+      assertThat(restarted.terminate()).as("exit code").isZero();
       await("shard-2 to be named nowhere")
           .pollInterval(Duration.ofMillis(20))
-          .atMost(MOMENT)
-          .until(() -> naming(cluster.api().topology(), "shard-2") == 0);
-      assertThat(again.stdout()).doesNotContain("not handed off");
+          .atMost(TOPOLOGY_TIMEOUT)
+          .until(() -> rangesOf(cluster.api().topology(), "shard-2") == 0);
+      assertThat(restarted.stdout()).doesNotContain("not handed off");
       awaitWritten(probes);
       printGaps("shard-2 told to stop", probes);
       assertThat(tally.run("shards", "--output", "tsv").lines())
@@ -130,7 +130,7 @@ final class ShardLifeIT {
     cluster.startAll();
   }
 
-  private static TallyProcess startAgain(String shard) {
+  private static TallyProcess restart(String shard) {
     return processes.start(
         shard,
         List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"),
@@ -138,7 +138,7 @@ final class ShardLifeIT {
             "shard-server", "--config", processes.directory().resolve(shard + ".conf").toString()));
   }
 
-  private static long naming(Topology topology, String shard) {
+  private static long rangesOf(Topology topology, String shard) {
     return topology.getRangesList().stream()
         .filter(range -> range.getOwner().equals(shard) || range.getAssigned().equals(shard))
         .count();
@@ -147,7 +147,7 @@ final class ShardLifeIT {
   private static void awaitShare(String shard) {
     await(shard + " to get its share back")
         .pollInterval(Duration.ofMillis(50))
-        .atMost(HAND_OVER)
+        .atMost(HAND_OFF_TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(
             () ->
@@ -162,18 +162,18 @@ final class ShardLifeIT {
     long now = System.nanoTime();
     await("a write to each range")
         .pollInterval(Duration.ofMillis(20))
-        .atMost(HAND_OVER)
+        .atMost(HAND_OFF_TIMEOUT)
         .until(() -> probes.allAcknowledgedAfter(now));
   }
 
-  private static void printGaps(String what, WriteProbes probes) {
+  private static void printGaps(String label, WriteProbes probes) {
     List<Long> gaps = probes.gapsMillis();
     Figures.print(
         "%s: writes to %d ranges stood still for %d ms (median), %d ms (longest)",
-        what, gaps.size(), gaps.get(gaps.size() / 2), gaps.get(gaps.size() - 1));
+        label, gaps.size(), gaps.get(gaps.size() / 2), gaps.get(gaps.size() - 1));
   }
 
-  /** Counts keys once each, of which the rule tells; there are some in every range of a shard. */
+  /** Increments 200 keys once each, which fires the rule for each and spreads over the ranges. */
   private static List<String> click(String prefix) {
     List<String> keys = IntStream.range(0, 200).mapToObj(number -> prefix + number).toList();
     RecordRequest.Builder request = RecordRequest.newBuilder();
@@ -187,7 +187,7 @@ final class ShardLifeIT {
 
   @Test
   @Order(3)
-  void eachAlertArrivesThoughReceiverAndOwnerWereAway() {
+  void deliversEveryAlertDespiteReceiverAndOwnerOutages() {
     try (AlertReceiver receiver = new AlertReceiver()) {
       Tally tally = cluster.tally();
       Tally.Outcome set =
@@ -197,33 +197,33 @@ final class ShardLifeIT {
       assertThat(tally.run("threshold", "set", "first", "--window", "all", "--limit", "1").stderr())
           .isEmpty();
       await()
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .until(
               () -> {
                 click("ready-" + System.nanoTime() + "-");
                 return !receiver.keys().isEmpty();
               });
 
-      receiver.refuse(2);
+      receiver.failNext(2);
       List<String> early = click("early-");
-      await().atMost(LIMIT).until(() -> receiver.refusalsLeft() == 0);
-      receiver.leave();
+      await().atMost(TIMEOUT).until(() -> receiver.failuresLeft() == 0);
+      receiver.stop();
       List<String> late = click("late-");
       cluster.role("shard-2").kill9();
       await("shard-2 to own nothing")
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .until(
               () ->
                   cluster.api().topology().getRangesList().stream()
                       .noneMatch(range -> range.getOwner().equals("shard-2")));
-      receiver.comeBack();
+      receiver.start();
 
       await("all alerts")
-          .atMost(LIMIT)
+          .atMost(TIMEOUT)
           .untilAsserted(
               () -> assertThat(receiver.keys().values()).containsAll(early).containsAll(late));
       assertThat(receiver.keys().values()).doesNotHaveDuplicates();
-      assertThat(receiver.complaints()).isEmpty();
+      assertThat(receiver.violations()).isEmpty();
     }
     cluster.startAll();
   }
@@ -235,7 +235,7 @@ final class ShardLifeIT {
         TallyringClient.builder()
             .servers(cluster.shardAddresses())
             .namespace("sale")
-            .deadline(LIMIT);
+            .deadline(TIMEOUT);
     try (TallyringClient shop = clients.build()) {
       shop.namespaces().create("sale", List.of("views"));
       shop.namespaces().createMetric("sale", "stock", MetricOptions.defaults().minimum(0));
@@ -269,7 +269,7 @@ final class ShardLifeIT {
 
   @Test
   @Order(5)
-  void thePageSaysWhatIsMissingUntilItIsBack() {
+  void theDashboardWarnsWhileRangesAreUnavailable() {
     Optional<Chromium> found = Chromium.find();
     assumeTrue(found.isPresent(), "chromium is not on the PATH");
     try (Chromium chromium = found.get()) {
@@ -279,7 +279,8 @@ final class ShardLifeIT {
       assertThat(page.locator("#freshness")).containsText("64 of 64 ranges");
       assertThat(page.locator("#warning")).isEmpty();
 
-      // The ranges of a single one are served by the others within moments.
+      // Kills all shards, because the others would take over a single shard's ranges within
+      // moments.
       for (String shard : List.of("shard-1", "shard-2", "shard-3")) {
         cluster.role(shard).kill9();
       }

@@ -28,16 +28,16 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * Logs that are read while readers, the cluster and the log's own server are killed: each record
- * counts once. {@code -Dsources.faults=N} makes it longer.
+ * Checks that each record of a source counts once while readers, the cluster and the Kafka broker
+ * are killed. {@code -Dsources.faults=N} sets the number of faults.
  */
 final class SourcesIT extends TopicCases {
 
   private static final int FAULTS = Integer.getInteger("sources.faults", 6);
-  private static final int RECORDS_BETWEEN = 2_000;
+  private static final int RECORDS_PER_FAULT = 2_000;
   private static final int KEYS = 20;
-  private static final int MOST_READERS = 3;
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final int MAX_READERS = 3;
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -79,7 +79,7 @@ final class SourcesIT extends TopicCases {
     SNAPSHOT_RESTORED
   }
 
-  /** Who reads the topic; whoever came last goes on when there are too many. */
+  /** The topic's reader processes. At the limit, adding one kills the oldest. */
   private static final class Readers {
 
     private final Deque<TallyProcess> running = new ArrayDeque<>();
@@ -90,7 +90,7 @@ final class SourcesIT extends TopicCases {
     }
 
     void add(String group) {
-      if (running.size() == MOST_READERS) {
+      if (running.size() == MAX_READERS) {
         running.remove().kill9();
       }
       running.add(
@@ -116,11 +116,13 @@ final class SourcesIT extends TopicCases {
     }
   }
 
-  /** Tries until it is done: the cluster may have been killed, or have no such namespace yet. */
-  private static void snapshot(String... words) {
-    await("snapshot " + words[0])
-        .atMost(LIMIT)
-        .until(() -> cluster.tally().run("snapshot", words).exitCode() == 0);
+  /**
+   * Retries until it succeeds: the cluster may be restarting, or the namespace may not exist yet.
+   */
+  private static void snapshot(String... arguments) {
+    await("snapshot " + arguments[0])
+        .atMost(TIMEOUT)
+        .until(() -> cluster.tally().run("snapshot", arguments).exitCode() == 0);
   }
 
   @Test
@@ -133,7 +135,7 @@ final class SourcesIT extends TopicCases {
     readers.add(group);
     try (KafkaProducer<String, String> producer = broker.producer()) {
       for (int fault = 0; fault <= FAULTS; fault++) {
-        for (int i = 0; i < RECORDS_BETWEEN; i++) {
+        for (int i = 0; i < RECORDS_PER_FAULT; i++) {
           String key = "product-" + random.nextInt(KEYS);
           String value = "{\"product\":\"" + key + "\"}";
           producer.send(new ProducerRecord<>(KafkaBroker.TOPIC, key, value));
@@ -144,7 +146,7 @@ final class SourcesIT extends TopicCases {
         if (fault == 0) {
           snapshot("create", "yesterday", "--namespace", "topic");
         }
-        // Each at least once in a short run, then by chance.
+        // Injects each fault once, then picks at random.
         Fault[] faults = Fault.values();
         switch (faults[fault < faults.length ? fault : random.nextInt(faults.length)]) {
           case READER_KILLED -> {
@@ -224,12 +226,12 @@ final class SourcesIT extends TopicCases {
   }
 
   @Test
-  void aPipeIsWarnedOf() throws IOException {
+  void warnsWhenASourceIsReadFromAPipe() throws IOException {
     TallyProcess replay =
         cluster.tally().begin("replay", "--source", "web", "--preview", "--format", "items", "-");
     replay.stdin().close();
 
-    assertThat(cluster.tally().outcome(replay, LIMIT).stderr())
+    assertThat(cluster.tally().outcome(replay, TIMEOUT).stderr())
         .contains("Give the files one by one");
   }
 
@@ -263,11 +265,11 @@ final class SourcesIT extends TopicCases {
     Files.writeString(log, lines, StandardOpenOption.CREATE, StandardOpenOption.APPEND);
   }
 
-  /** What is counted twice shows as well as what is not: counts only rise. */
+  /** Waits until the total is reached, then compares, which detects both losses and duplicates. */
   private static void assertCounts(String namespace, String metric, Map<String, Long> truth) {
     List<String> keys = List.copyOf(truth.keySet());
     await("all to be counted")
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(200))
         .ignoreExceptions()
         .until(

@@ -14,11 +14,11 @@ import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
-/** An older copy of ZooKeeper's data is put back under a running cluster of processes. */
+/** Restores an outdated copy of ZooKeeper's data under a running multi-process cluster. */
 @Tag("long")
 final class StaleZooKeeperIT {
 
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension static final Processes processes = new Processes();
 
@@ -63,7 +63,7 @@ final class StaleZooKeeperIT {
   }
 
   private static void assertStops(ProcessCluster cluster, String name, String message) {
-    assertThat(cluster.role(name).awaitExit(LIMIT)).as(name).isEqualTo(1);
+    assertThat(cluster.role(name).awaitExit(TIMEOUT)).as(name).isEqualTo(1);
     assertThat(cluster.role(name).stderr()).contains(message);
   }
 

@@ -19,7 +19,7 @@ import org.tallyring.systemtests.driver.TruthChecks;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** The whole cluster dies in the middle of a replay and comes back. */
+/** Kills and restarts the whole cluster during an import. */
 final class StandaloneCrashIT {
 
   /** Large enough that batches of the second third are still in flight at the kill. */
@@ -31,7 +31,7 @@ final class StandaloneCrashIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  void aReplayOutlivesTheClusterAndCountsOnce() {
+  void anImportSurvivesAClusterCrashAndCountsOnce() {
     try (Standalone cluster = Standalone.start(processes)) {
       Tally tally = cluster.tally();
       TallyProcess replay = tally.startReplayOfStdin(SET, SET.namespace());
@@ -39,7 +39,7 @@ final class StandaloneCrashIT {
       feed.allow(THIRD);
       awaitIncrements(cluster, THIRD / 2);
 
-      // The second third is on its way when the cluster dies; the last cannot have been counted.
+      // The second third is in flight at the kill; the last third cannot have been counted.
       feed.allow(THIRD);
       awaitIncrements(cluster, THIRD + 1_000);
       long counted = cluster.api().increments();

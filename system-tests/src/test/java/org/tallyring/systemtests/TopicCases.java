@@ -31,17 +31,17 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.KafkaBroker;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** What can happen to a topic and its readers. Each case has its own topic and namespace. */
+/** Scenarios for Kafka topics and their readers. Each case has its own topic and namespace. */
 abstract class TopicCases {
 
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final List<String> KEYS = IntStream.range(0, 20).mapToObj(i -> "p" + i).toList();
 
   abstract Standalone cluster();
 
   abstract KafkaBroker broker();
 
-  /** A reader in this process, of records that are keys. */
+  /** An in-process reader that counts each record's value as a key. */
   private final class Reader implements AutoCloseable {
 
     final TallyringClient client;
@@ -69,7 +69,7 @@ abstract class TopicCases {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().pollDelay(Duration.ZERO).atMost(LIMIT).ignoreExceptions().until(condition);
+    await().pollDelay(Duration.ZERO).atMost(TIMEOUT).ignoreExceptions().until(condition);
   }
 
   private void createTopic(String topic, int partitions) {
@@ -106,12 +106,12 @@ abstract class TopicCases {
   private void awaitTotal(String namespace, String metric, long expected) {
     await()
         .pollDelay(Duration.ZERO)
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(() -> assertThat(total(namespace, metric)).isEqualTo(expected));
   }
 
-  private TallyProcess command(String topic, String namespace, String... more) {
+  private TallyProcess command(String topic, String namespace, String... extraOptions) {
     List<String> options =
         new ArrayList<>(
             List.of(
@@ -122,7 +122,7 @@ abstract class TopicCases {
                 "--namespace",
                 namespace,
                 "--create"));
-    options.addAll(List.of(more));
+    options.addAll(List.of(extraOptions));
     if (!options.contains("--key")) {
       options.addAll(List.of("--key", "product"));
     }
@@ -207,7 +207,7 @@ abstract class TopicCases {
     send("orders", 0, 100, TopicCases::order);
     send("orders", 1, 100, i -> frame + order(i));
     send("orders", 1, 1, i -> frame + "\6avro");
-    // Each event twice, with two timestamps.
+    // Sends each event twice, with different timestamps.
     createTopic("retried", 1);
     send("retried", 0, 100, i -> order(i / 2 * 2));
 

@@ -22,22 +22,23 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * How fast {@code tally kafka} counts a topic that is full, with broker and cluster beside it. Run
- * by {@code -Pchaos -Dit.test=TopicRateRun}; {@code -Dsources.records=N} makes it longer.
+ * Measures the throughput of {@code tally kafka} on a prefilled topic, with the broker and the
+ * cluster on the same machine. Run by {@code -Pchaos -Dit.test=TopicRateRun}; {@code
+ * -Dsources.records=N} sets the number of records.
  */
 final class TopicRateRun {
 
   private static final int RECORDS = Integer.getInteger("sources.records", 10_000_000);
   private static final int KEYS = 10_000;
-  private static final Duration LIMIT = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
-  /** Of the records: virtual machines that have just started are slow. */
+  /** The fraction of records excluded from the measurement while the JVMs warm up. */
   private static final double WARM_UP = 0.5;
 
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  void aFullTopicIsCounted() throws IOException {
+  void measuresThroughputOnAPrefilledTopic() throws IOException {
     KafkaBroker broker = KafkaBroker.start(processes);
     fill(broker);
     Map<String, Long> truth = broker.keys();
@@ -51,9 +52,9 @@ final class TopicRateRun {
               "--server 127.0.0.1:%d --bootstrap %s --topic %s --namespace topic --create --key product",
               port, broker.address(), KafkaBroker.TOPIC));
       long warm = waitFor(cluster, (long) (RECORDS * WARM_UP));
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       long all = waitFor(cluster, RECORDS);
-      double seconds = (System.nanoTime() - begun) / 1e9;
+      double seconds = (System.nanoTime() - startNanos) / 1e9;
       Figures.print(
           "topic: %d records, %.0f records/s after the first %d",
           all, (all - warm) / seconds, warm);
@@ -61,18 +62,18 @@ final class TopicRateRun {
     }
   }
 
-  /** As users start it, with the options of its script. */
-  private static void tally(String verb, String options) throws IOException {
-    Path script = processes.directory().resolve(verb + ".sh");
+  /** Starts a command through the launcher script, so that it gets the production JVM options. */
+  private static void tally(String command, String options) throws IOException {
+    Path script = processes.directory().resolve(command + ".sh");
     Files.writeString(
         script,
-        "exec " + BuildPaths.root().resolve("deploy/bin/tally") + " " + verb + " " + options);
+        "exec " + BuildPaths.root().resolve("deploy/bin/tally") + " " + command + " " + options);
     processes.startScript(script, processes.directory(), Map.of());
   }
 
   private static long waitFor(ClusterApi cluster, long records) {
     return await("records to be counted")
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(100))
         .ignoreExceptions()
         .until(cluster::increments, counted -> counted >= records);

@@ -23,9 +23,9 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * A cluster of an earlier release becomes one of this release, process by process, while clients of
- * the earlier one go on; then its shards and a bookie are killed in turn. Run by the Maven profile
- * {@code upgrade}, with {@code upgrade.from}.
+ * Performs a rolling upgrade from an earlier release under load from that release's clients, then
+ * kills the shards and a bookie in turn. Run by the Maven profile {@code upgrade}, with {@code
+ * upgrade.from}.
  */
 final class UpgradeRun {
 
@@ -35,7 +35,7 @@ final class UpgradeRun {
 
   @Test
   @Timeout(value = 30, unit = TimeUnit.MINUTES)
-  void everyIncrementCountsOnceWhileTheReleaseChanges() throws IOException {
+  void everyIncrementCountsOnceDuringARollingUpgrade() throws IOException {
     long seed = Long.getLong("chaos.seed", System.nanoTime());
     int rate = Integer.getInteger("chaos.rate", 1_000);
     Path jar = BuildPaths.earlierJar();
@@ -48,21 +48,21 @@ final class UpgradeRun {
         cluster.upgrade(name);
         clients.printGap(name);
       }
-      // The journals are now partly of one release and partly of the other.
-      // The topology shows a death only later, so these outages overlap.
+      // The journals now hold entries of both releases. The topology shows a crash with a delay, so
+      // these outages overlap.
       for (String name : List.of("shard-1", "bookie-1", "shard-2", "shard-3")) {
         cluster.role(name).kill9();
         cluster.startAll();
       }
       assertThat(clients.end()).as("exit code of the clients (seed %d)", seed).isZero();
-      assertThatAllCountsOnce(cluster, sent);
+      assertCountedExactlyOnce(cluster, sent);
       cluster.names().stream().map(cluster::role).forEach(TallyProcess::kill9);
       cluster.startAll();
-      assertThatAllCountsOnce(cluster, sent);
+      assertCountedExactlyOnce(cluster, sent);
     }
   }
 
-  private static void assertThatAllCountsOnce(ProcessCluster cluster, Path sent) {
+  private static void assertCountedExactlyOnce(ProcessCluster cluster, Path sent) {
     try (SentJournal journal = new SentJournal(sent);
         TallyringClient client =
             TallyringClient.builder().servers(cluster.address()).namespace(NAMESPACE).build()) {
@@ -72,11 +72,11 @@ final class UpgradeRun {
           "compared %d increments: in doubt %d, refused %d, lost %d, doubled %d",
           verdict.increments(),
           verdict.inDoubt(),
-          verdict.refused(),
+          verdict.rejected(),
           verdict.lost(),
           verdict.doubled());
       assertThat(verdict.increments()).isPositive();
-      assertThat(verdict.refused()).isZero();
+      assertThat(verdict.rejected()).isZero();
       assertThat(verdict.differences()).isEmpty();
       assertThat(Replays.differences(cluster.api())).isEmpty();
     }

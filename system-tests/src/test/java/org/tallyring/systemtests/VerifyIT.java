@@ -16,9 +16,8 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * What a cluster holds beside what its journals say, also after it was killed and has replayed them
- * itself: a recovery that lost, doubled or skipped an entry is a mismatch here, since verifying
- * reads the journal in another way.
+ * Runs {@code tally verify} before and after crash recovery. Verification reads the journal through
+ * a separate code path, so it detects an entry that recovery lost, duplicated or skipped.
  */
 @Tag("long")
 final class VerifyIT {
@@ -59,8 +58,7 @@ final class VerifyIT {
   }
 
   @Test
-  void aClusterThatWasKilledHoldsWhatItsJournalsSayAndCanBeCountedAgainFromThem()
-      throws IOException {
+  void recoveredStateMatchesTheJournalsAndCanBeRebuiltFromThem() throws IOException {
     try (Standalone cluster = Standalone.start(processes)) {
       replay(cluster, 1);
       assertThat(verified(cluster)).isEqualTo("verified 8 ranges, 500 keys, 0 mismatches");
@@ -70,12 +68,12 @@ final class VerifyIT {
       replay(cluster, 2);
       assertThat(verified(cluster)).isEqualTo("verified 8 ranges, 500 keys, 0 mismatches");
 
-      countedAgainFromTheJournalsAlone(cluster);
+      assertRebuildsFromTheJournals(cluster);
     }
   }
 
-  /** Everything that counted, out of the journals and into another namespace. */
-  private static void countedAgainFromTheJournalsAlone(Standalone cluster) throws IOException {
+  /** Exports all counted increments from the journals and imports them into another namespace. */
+  private static void assertRebuildsFromTheJournals(Standalone cluster) throws IOException {
     Tally.Outcome log =
         cluster
             .tally()

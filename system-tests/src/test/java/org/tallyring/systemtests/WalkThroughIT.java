@@ -22,7 +22,7 @@ final class WalkThroughIT {
   /** The timeout allows for 40 consecutive JVM starts on a busy machine. */
   @Test
   @Timeout(value = 10, unit = TimeUnit.MINUTES)
-  void everyBlockPrintsWhatThePageShows() throws IOException {
+  void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Scenes scenes = Scenes.of("getting-started/walk-through.md");
     assertThat(scenes.size()).isEqualTo(8);
     scenes.run(

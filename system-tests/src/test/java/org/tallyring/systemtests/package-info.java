@@ -1,4 +1,4 @@
-/** Tests of the program as it is shipped: many processes, real files, real faults. */
+/** End-to-end tests of the packaged program, with real processes, files and faults. */
 @NullMarked
 package org.tallyring.systemtests;
 

@@ -2,22 +2,21 @@ package org.tallyring.images;
 
 import java.nio.file.Path;
 
-/** Where the files under test are. The POM sets the properties. */
+/** Locates the files under test, using system properties that the POM sets. */
 final class BuildFiles {
 
   private BuildFiles() {}
 
-  /** The folder {@code deploy}, with the chart and the compose file. */
+  /** The {@code deploy} directory, which holds the chart and the compose file. */
   static Path deploy() {
     return Path.of(property("tally.deploy")).toAbsolutePath().normalize();
   }
 
-  /** The image, as {@code docker save} would write it. */
+  /** The image archive, in the format of {@code docker save}. */
   static Path image() {
     return Path.of(property("tally.image")).toAbsolutePath().normalize();
   }
 
-  /** The version that is built. */
   static String version() {
     return property("tally.version");
   }

@@ -14,11 +14,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What Helm makes of the chart, with the release's name {@code shop} and the namespace counting.
+ * The Helm chart, rendered as release {@code shop} in the Kubernetes namespace {@code counting}.
  */
 final class Chart {
 
-  /** The oldest that the chart is for. */
+  /** The oldest Kubernetes version that the chart supports. */
   private static final String KUBERNETES = "1.28.0";
 
   private static final Pattern VARIABLE = Pattern.compile("\\$\\(([A-Z_]+)\\)");
@@ -34,10 +34,10 @@ final class Chart {
   }
 
   /**
-   * Renders it.
+   * Renders the chart.
    *
-   * @param values what is set, {@code NAME=VALUE} each, as for {@code helm --set}
-   * @throws IllegalStateException if Helm refuses them
+   * @param values overrides as {@code NAME=VALUE}, as for {@code helm --set}
+   * @throws IllegalStateException if Helm rejects the values
    */
   static Chart with(String... values) {
     TemplateCommand command =
@@ -57,7 +57,6 @@ final class Chart {
     return objects;
   }
 
-  /** The object of a kind and a role. */
   JsonNode object(String kind, String role) {
     return objects.stream()
         .filter(object -> object.path("kind").asText().equals(kind))
@@ -91,7 +90,7 @@ final class Chart {
     return files;
   }
 
-  /** The descriptions of the pods that serve. */
+  /** The pod templates of all workloads except the Job. */
   List<JsonNode> pods() {
     return objects.stream()
         .filter(object -> !object.path("kind").asText().equals("Job"))
@@ -101,35 +100,35 @@ final class Chart {
   }
 
   /**
-   * The container of a pod, as the node sees it that runs it.
+   * Resolves a pod's container as the kubelet would.
    *
-   * @param set the set or deployment that the pod is of
-   * @param number the pod's number in it
-   * @param address the pod's address
+   * @param set the pod's StatefulSet or Deployment
+   * @param number the pod's ordinal
+   * @param address the pod's IP address
    */
   static Container container(JsonNode set, int number, String address) {
     JsonNode pod = set.at("/spec/template/spec");
-    JsonNode described = pod.at("/containers/0");
+    JsonNode spec = pod.at("/containers/0");
     Map<String, String> all = new TreeMap<>();
-    for (JsonNode variable : described.path("env")) {
+    for (JsonNode variable : spec.path("env")) {
       JsonNode field = variable.at("/valueFrom/fieldRef/fieldPath");
       all.put(
           variable.path("name").asText(),
           field.isMissingNode()
               ? expanded(variable.path("value").textValue(), all)
-              : ofPod(field.asText(), number, address));
+              : podField(field.asText(), number, address));
     }
     return new Container(
         set.at("/metadata/name").asText() + "-" + number,
         List.of(),
-        ComposeFile.texts(described.path("args")),
+        ComposeFile.texts(spec.path("args")),
         all,
-        bytes(described.at("/resources/limits/memory").asText()),
+        bytes(spec.at("/resources/limits/memory").asText()),
         secrets(pod),
-        ready(described.at("/readinessProbe/httpGet")));
+        ready(spec.at("/readinessProbe/httpGet")));
   }
 
-  /** The secrets that a pod has as folders, by these. */
+  /** The names of the secrets that a pod mounts, by mount path. */
   private static Map<String, String> secrets(JsonNode pod) {
     Map<String, String> names = new TreeMap<>();
     for (JsonNode volume : pod.path("volumes")) {
@@ -154,7 +153,7 @@ final class Chart {
                 + probe.path("path").asText());
   }
 
-  private static String ofPod(String field, int number, String address) {
+  private static String podField(String field, int number, String address) {
     return switch (field) {
       case "status.podIP" -> address;
       case "spec.nodeName" -> "node-" + number;
@@ -164,7 +163,7 @@ final class Chart {
     };
   }
 
-  /** As Kubernetes does it: with variables that were set before, and others left as they are. */
+  /** Expands {@code $(NAME)} as Kubernetes does: only variables defined earlier are replaced. */
   private static String expanded(String value, Map<String, String> earlier) {
     return VARIABLE
         .matcher(value)

@@ -22,12 +22,12 @@ final class ChartTest {
   private static final List<String> ROLES = List.of("zookeeper", "bookie", "shard", "aggregator");
 
   @Test
-  void helmFindsNothingWrong() {
+  void passesHelmLint() {
     assertThat(new Helm(Chart.folder()).lint().call().isFailed()).isFalse();
   }
 
   @Test
-  void itsVersionIsThatOfTheImage() throws Exception {
+  void chartVersionMatchesTheImage() throws Exception {
     JsonNode chart =
         YamlText.documents(Files.readString(Chart.folder().resolve("Chart.yaml"))).get(0);
     assertThat(chart.path("version").asText()).isEqualTo(BuildFiles.version());
@@ -47,7 +47,7 @@ final class ChartTest {
         "shard.nodeSelector.disk=fast shard.tolerations[0].key=counting",
         "security.tlsSecret=issued security.hosts[0]=counts.example security.resources.limits.memory=1Gi"
       })
-  void kubernetesKnowsAllThatIsInTheObjects(String values) throws Exception {
+  void objectsMatchTheKubernetesSchema(String values) throws Exception {
     Chart chart = Chart.with(values.isEmpty() ? new String[0] : values.split(" ", -1));
 
     assertThat(chart.objects()).hasSize(16);
@@ -57,7 +57,7 @@ final class ChartTest {
   }
 
   @Test
-  void whatKubernetesDoesNotKnowWouldBeNoticed() {
+  void schemaCheckRejectsAnUnknownField() {
     JsonNode set = Chart.with().object("StatefulSet", "shard").deepCopy();
     ((ObjectNode) set.at("/spec/template/spec/containers/0")).put("arguments", "shard-server");
 
@@ -73,12 +73,12 @@ final class ChartTest {
     "bookie.replicas=1, minimum",
     "shard.replicas=65, 'shard.replicas: 65 (expected: at most the number of ranges, 64)'"
   })
-  void valuesThatCannotBeAreRefused(String value, String message) {
+  void rejectsInvalidValues(String value, String message) {
     assertThatThrownBy(() -> Chart.with(value)).hasMessageContaining(message);
   }
 
   @Test
-  void aSettingOfTheValuesIsToldToTheProcess() {
+  void passesSettingsAsEnvironmentVariables() {
     JsonNode set =
         Chart.with("shard.settings.cluster\\.ranges=256", "shard.settings.shard\\.zone=")
             .object("StatefulSet", "shard");
@@ -89,9 +89,9 @@ final class ChartTest {
         .containsEntry("TALLY_SHARD_ID", "shard-1");
   }
 
-  /** A number that followed that of the shards would restart all of them for one more. */
+  /** A setting derived from the shard count would restart every shard when one is added. */
   @Test
-  void oneShardMoreChangesNoPod() {
+  void addingAShardKeepsThePodTemplate() {
     JsonNode three = Chart.with().object("StatefulSet", "shard");
     JsonNode four = Chart.with("shard.replicas=4").object("StatefulSet", "shard");
 
@@ -99,9 +99,9 @@ final class ChartTest {
     assertThat(four.at("/spec/template")).isEqualTo(three.at("/spec/template"));
   }
 
-  /** It hands its ranges on for that long, and then needs a moment to stop. */
+  /** The grace period covers the drain timeout plus the time to shut down. */
   @Test
-  void aShardIsNotKilledWhileItHandsItsRangesOn() {
+  void shardGracePeriodCoversTheDrainTimeout() {
     JsonNode set = Chart.with("shard.drainSeconds=600").object("StatefulSet", "shard");
 
     assertThat(set.at("/spec/template/spec/terminationGracePeriodSeconds").intValue())
@@ -110,7 +110,7 @@ final class ChartTest {
         .containsEntry("TALLY_SHUTDOWN_DRAIN_TIMEOUT", "600s");
   }
 
-  /** Nothing of it is half there: a pod that encrypts does not understand one that does not. */
+  /** A pod that uses TLS cannot talk to one that does not. */
   @ParameterizedTest
   @CsvSource({
     "security.enabled=true, 16, shop-security",
@@ -131,15 +131,16 @@ final class ChartTest {
   }
 
   @Test
-  void podsMayDoLittle() {
+  void podsRunWithMinimalPrivileges() {
     for (JsonNode pod : Chart.with().pods()) {
       assertThat(pod.at("/spec/securityContext/runAsNonRoot").asBoolean()).isTrue();
       assertThat(pod.at("/spec/automountServiceAccountToken").asBoolean(true)).isFalse();
       assertThat(pod.at("/spec/enableServiceLinks").asBoolean(true)).isFalse();
-      JsonNode allowed = pod.at("/spec/containers/0/securityContext");
-      assertThat(allowed.path("readOnlyRootFilesystem").asBoolean()).isTrue();
-      assertThat(allowed.path("allowPrivilegeEscalation").asBoolean(true)).isFalse();
-      assertThat(ComposeFile.texts(allowed.at("/capabilities/drop"))).containsExactly("ALL");
+      JsonNode securityContext = pod.at("/spec/containers/0/securityContext");
+      assertThat(securityContext.path("readOnlyRootFilesystem").asBoolean()).isTrue();
+      assertThat(securityContext.path("allowPrivilegeEscalation").asBoolean(true)).isFalse();
+      assertThat(ComposeFile.texts(securityContext.at("/capabilities/drop")))
+          .containsExactly("ALL");
     }
   }
 
@@ -189,9 +190,9 @@ final class ChartTest {
     assertThat(pod.path("terminationGracePeriodSeconds").intValue()).isEqualTo(45);
   }
 
-  /** Names of ports, labels and roles are written in several objects, and have to be the same. */
+  /** Port names, labels and roles are repeated in several objects and must match. */
   @Test
-  void theObjectsOfARoleBelongTogether() {
+  void objectsOfARoleShareLabelsAndPorts() {
     Chart chart = Chart.with();
     for (String role : ROLES) {
       JsonNode set = chart.object(role.equals("aggregator") ? "Deployment" : "StatefulSet", role);

@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The compose file, alone or with another that changes it. */
+/** The compose file, optionally merged with an override file. */
 final class ComposeFile {
 
   private final JsonNode document;
@@ -27,7 +27,7 @@ final class ComposeFile {
     return new ComposeFile(document("compose.yaml"));
   }
 
-  /** Of a cluster without certificates and tokens. */
+  /** Applies {@code open.yaml}, which disables TLS and authentication. */
   static ComposeFile readOpen() {
     ObjectNode document = (ObjectNode) document("compose.yaml");
     merge(document, document("open.yaml"));
@@ -42,7 +42,7 @@ final class ComposeFile {
     }
   }
 
-  /** As Docker does it: volumes are told apart by where they are seen, other lists are replaced. */
+  /** Merges as Docker does: volumes are matched by mount path, and other lists are replaced. */
   private static void merge(ObjectNode into, JsonNode changes) {
     for (Map.Entry<String, JsonNode> change : changes.properties()) {
       JsonNode before = into.path(change.getKey());
@@ -60,28 +60,26 @@ final class ComposeFile {
     }
   }
 
-  /** What paths in it are relative to. */
+  /** The base directory of relative paths in the file. */
   static Path folder() {
     return BuildFiles.deploy().resolve("compose");
   }
 
-  /** Its services by their names. */
   Map<String, JsonNode> services() {
     return fields(document.path("services"));
   }
 
-  /** The services that have to be there before another is started. */
-  List<String> needs(String service) {
+  /** The services listed in {@code depends_on}. */
+  List<String> dependencies(String service) {
     JsonNode needed = document.path("services").path(service).path("depends_on");
     return needed.isArray() ? texts(needed) : List.copyOf(fields(needed).keySet());
   }
 
-  /** Its volumes by their names. */
   Map<String, JsonNode> volumes() {
     return fields(document.path("volumes"));
   }
 
-  /** What a service has mounted, by where it sees it. */
+  /** The sources of a service's mounts, by mount path. */
   Map<String, String> mounts(String service) {
     return mounts(document.path("services").path(service));
   }
@@ -95,7 +93,7 @@ final class ComposeFile {
     return mounts;
   }
 
-  /** The services that run the image of Tallyring. */
+  /** The services that run the Tallyring image. */
   List<Container> containers() {
     return services().entrySet().stream()
         .filter(service -> service.getValue().path("image").asText().startsWith("tallyring:"))
@@ -103,7 +101,6 @@ final class ComposeFile {
         .toList();
   }
 
-  /** One of these. */
   Container container(String service) {
     return containers().stream()
         .filter(container -> container.name().equals(service))
@@ -126,7 +123,7 @@ final class ComposeFile {
         check.isEmpty() ? null : URI.create(check.path(check.size() - 1).asText()));
   }
 
-  /** A size as Docker writes it. */
+  /** Parses a Docker size such as {@code 512m}. */
   private static long bytes(String size) {
     long number = Long.parseLong(size.substring(0, size.length() - 1));
     return switch (size.substring(size.length() - 1).toLowerCase(Locale.ROOT)) {

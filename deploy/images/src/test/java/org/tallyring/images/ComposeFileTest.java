@@ -23,7 +23,7 @@ final class ComposeFileTest {
   private final ComposeFile file = ComposeFile.read();
 
   @Test
-  void aWholeClusterIsThereWithWhatWatchesIt() {
+  void definesAFullClusterWithMonitoring() {
     assertThat(file.services().keySet())
         .containsExactlyInAnyOrder(
             "security",
@@ -45,14 +45,14 @@ final class ComposeFileTest {
   }
 
   @Test
-  void theImageIsTheOneOfThisVersion() {
+  void usesTheImageOfThisVersion() {
     assertThat(file.services().values().stream().map(service -> service.path("image").asText()))
         .contains("tallyring:" + BuildFiles.version())
         .allMatch(image -> image.matches("[a-z/]+:v?[0-9].*"), "has a version");
   }
 
   @Test
-  void nothingIsReachableFromOtherMachines() {
+  void publishesPortsOnLoopbackOnly() {
     List<String> published = new ArrayList<>();
     file.services()
         .values()
@@ -63,7 +63,7 @@ final class ComposeFileTest {
   }
 
   @Test
-  void whatIsMountedIsThereAndOneServiceWritesToEachVolume() {
+  void mountsExistAndEachVolumeHasOneWriter() {
     List<String> volumes = new ArrayList<>();
     for (JsonNode service : file.services().values()) {
       for (String mount : ComposeFile.texts(service.path("volumes"))) {
@@ -81,45 +81,46 @@ final class ComposeFileTest {
         .containsExactlyInAnyOrderElementsOf(file.volumes().keySet());
   }
 
-  /** Each waits for what it needs to be ready, so nothing may wait for itself. */
+  /** Each service waits for its dependencies, so a cycle would block start-up. */
   @Test
-  void thereIsAnOrderToStartIn() {
+  void dependenciesHaveNoCycle() {
     Set<String> started = new HashSet<>();
     Set<String> waiting = new TreeSet<>(file.services().keySet());
     while (!waiting.isEmpty()) {
       List<String> next =
-          waiting.stream().filter(name -> started.containsAll(file.needs(name))).toList();
+          waiting.stream().filter(name -> started.containsAll(file.dependencies(name))).toList();
       assertThat(next).as("what can start next of %s", waiting).isNotEmpty();
       started.addAll(next);
       next.forEach(waiting::remove);
     }
-    assertThat(file.needs("aggregator-1")).containsExactly("shard-1", "shard-2", "shard-3");
+    assertThat(file.dependencies("aggregator-1")).containsExactly("shard-1", "shard-2", "shard-3");
   }
 
-  /** So it is enough to run one of them. */
+  /** This lets ImageIT run only one of the two. */
   @Test
-  void anAggregatorIsToldWhatThatOfTheChartIs() {
+  void aggregatorSettingsMatchTheChart() {
     Container ofChart =
         Chart.container(Chart.with().object("Deployment", "aggregator"), 1, "10.0.0.1");
-    Map<String, String> here = new TreeMap<>(file.container("aggregator-1").environment());
-    Map<String, String> there = new TreeMap<>(ofChart.environment());
-    there.remove("POD_IP");
+    Map<String, String> composeSettings =
+        new TreeMap<>(file.container("aggregator-1").environment());
+    Map<String, String> chartSettings = new TreeMap<>(ofChart.environment());
+    chartSettings.remove("POD_IP");
     assertThat(file.mounts("aggregator-1").keySet()).isEqualTo(ofChart.mounts().keySet());
 
-    assertThat(here.remove("TALLY_AGGREGATOR_SEEDS"))
+    assertThat(composeSettings.remove("TALLY_AGGREGATOR_SEEDS"))
         .isEqualTo("shard-1:7071,shard-2:7071,shard-3:7071");
-    assertThat(there.remove("TALLY_AGGREGATOR_SEEDS"))
+    assertThat(chartSettings.remove("TALLY_AGGREGATOR_SEEDS"))
         .isEqualTo("shop-shard.counting.svc.cluster.local:7071");
     // Only the chart keeps the admin's token out of the servers.
-    assertThat(here.remove("TALLY_TOKEN_FILE")).endsWith("/admin.token");
-    assertThat(there.remove("TALLY_TOKEN_FILE")).endsWith("/metrics.token");
-    assertThat(here).isEqualTo(there);
+    assertThat(composeSettings.remove("TALLY_TOKEN_FILE")).endsWith("/admin.token");
+    assertThat(chartSettings.remove("TALLY_TOKEN_FILE")).endsWith("/metrics.token");
+    assertThat(composeSettings).isEqualTo(chartSettings);
   }
 
-  /** Each where and how it says whether it is ready. */
+  /** Each target must have the scheme and port of the process's readiness check. */
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void prometheusLooksAtEachProcess(boolean isSecure) throws IOException {
+  void prometheusScrapesEveryProcess(boolean isSecure) throws IOException {
     ComposeFile compose = isSecure ? file : ComposeFile.readOpen();
     String config = compose.mounts("prometheus").get("/etc/prometheus/prometheus.yml");
     String text = Files.readString(ComposeFile.folder().resolve(config));
@@ -135,18 +136,18 @@ final class ComposeFileTest {
         .containsExactlyInAnyOrderElementsOf(
             compose.containers().stream()
                 .filter(container -> container.ready() != null)
-                .map(ComposeFileTest::asked)
+                .map(ComposeFileTest::scrapeTarget)
                 .toList());
   }
 
-  private static String asked(Container container) {
+  private static String scrapeTarget(Container container) {
     URI ready = Objects.requireNonNull(container.ready());
     return ready.getScheme() + "://" + container.name() + ":" + ready.getPort();
   }
 
-  /** As the processes would be without any setting for it. */
+  /** The override must leave no security setting in effect. */
   @Test
-  void anOpenClusterHasNothingOfASecureOne() {
+  void openClusterHasNoSecuritySettings() {
     for (Container container : ComposeFile.readOpen().containers()) {
       assertThat(container.environment().entrySet())
           .filteredOn(setting -> setting.getValue().startsWith("/etc/tallyring"))

@@ -6,15 +6,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an engine is told to run from the image.
+ * The specification of a container that runs the image.
  *
- * @param name what to call it
- * @param entryPoint what it runs in place of the image's entry point; empty for that
- * @param arguments what follows
- * @param environment what is set besides the image's own variables
- * @param memoryBytes how much memory it may have
- * @param mounts the names of its volumes, by the folders that they are seen as
- * @param ready where it says whether it is ready, as it would ask itself; null if it only ends
+ * @param entryPoint overrides the image's entry point, unless empty
+ * @param environment variables added to the image's own
+ * @param memoryBytes the memory limit
+ * @param mounts volume names, by mount path
+ * @param ready the readiness URL as seen from inside the container; null for a one-off job
  */
 record Container(
     String name,

@@ -16,15 +16,14 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A container without a container engine: a process with the image's entry point and user and the
- * container's arguments and variables. What an engine would put around it is put into the
- * variables: addresses of this machine for names of hosts, a folder for the volume, a bound for the
- * memory.
+ * Runs a container as a plain process, with the image's entry point and user and the container's
+ * arguments and environment. Loopback addresses stand in for the network, directories for volumes,
+ * and a JVM option for the memory limit.
  */
 final class ContainerProcess {
 
   private static final String VOLUME = "/var/lib/tallyring";
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private final Container container;
   private final String address;
@@ -39,22 +38,22 @@ final class ContainerProcess {
   }
 
   /**
-   * Starts one.
+   * Starts the process.
    *
-   * @param address where it is
-   * @param hosts the addresses of the others, as {@code /etc/hosts} has them
-   * @param folder where volumes and logs are
+   * @param address the container's IP address
+   * @param hosts the addresses of all containers, in {@code /etc/hosts} format
+   * @param directory holds the volumes and logs
    */
   static ContainerProcess start(
-      Image image, Container container, String address, Path hosts, Path folder)
+      Image image, Container container, String address, Path hosts, Path directory)
       throws IOException {
     Map<String, String> mounts = new TreeMap<>(container.mounts());
-    // The image says that there is one, with or without a name.
+    // The image declares this volume, so it exists even if the container does not name it.
     mounts.putIfAbsent(VOLUME, container.name());
-    mounts.replaceAll((seenAs, name) -> folder.resolve(name).toString());
+    mounts.replaceAll((mountPath, name) -> directory.resolve(name).toString());
     Path volume = Path.of(mounts.get(VOLUME));
     if (!Files.exists(volume)) {
-      // A new volume gets the mode of the folder that it is mounted on.
+      // A new volume inherits the mode of its mount point.
       Files.createDirectory(volume);
       Path mountedOn = image.root().resolve(VOLUME.substring(1));
       Files.setPosixFilePermissions(volume, Files.getPosixFilePermissions(mountedOn));
@@ -65,8 +64,8 @@ final class ContainerProcess {
       command.add(image.root().resolve(image.entryPoint().get(0).substring(1)).toString());
     }
     command.addAll(container.entryPoint());
-    container.arguments().forEach(argument -> command.add(seen(mounts, argument)));
-    Path log = folder.resolve(container.name() + ".log");
+    container.arguments().forEach(argument -> command.add(toHostPath(mounts, argument)));
+    Path log = directory.resolve(container.name() + ".log");
     ProcessBuilder builder =
         new ProcessBuilder(command)
             .directory(volume.toFile())
@@ -76,12 +75,12 @@ final class ContainerProcess {
     environment.clear();
     environment.putAll(image.environment());
     environment.putAll(container.environment());
-    // All addresses of a container are one here, and the folders are elsewhere.
+    // Replaces the wildcard address with the container's own, and mount paths with host paths.
     environment.replaceAll(
-        (name, value) -> value.equals("0.0.0.0") ? address : seen(mounts, value));
-    // The base image has this one.
+        (name, value) -> value.equals("0.0.0.0") ? address : toHostPath(mounts, value));
+    // The base image would set this.
     environment.put("JAVA_HOME", System.getProperty("java.home"));
-    // The first two only make a short life cheap.
+    // The first two options only reduce the cost of a short-lived JVM.
     environment.put(
         "JAVA_TOOL_OPTIONS",
         "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:MaxRAM="
@@ -91,7 +90,7 @@ final class ContainerProcess {
     return new ContainerProcess(container, address, builder.start(), log);
   }
 
-  private static String seen(Map<String, String> mounts, String text) {
+  private static String toHostPath(Map<String, String> mounts, String text) {
     for (Map.Entry<String, String> mount : mounts.entrySet()) {
       if (text.startsWith(mount.getKey())) {
         return mount.getValue() + text.substring(mount.getKey().length());
@@ -100,7 +99,7 @@ final class ContainerProcess {
     return text;
   }
 
-  /** Only root can become another user; whoever else runs the tests is none that may do more. */
+  /** Only root can switch users. Any other user is already unprivileged. */
   private static List<String> asUserOf(Image image) {
     if (!System.getProperty("user.name").equals("root")) {
       return List.of();
@@ -109,42 +108,42 @@ final class ContainerProcess {
     return List.of("setpriv", "--reuid=" + user[0], "--regid=" + user[1], "--clear-groups");
   }
 
-  /** Waits until it says that it is ready where its description says that it does. */
-  void awaitReady(Asking asking) {
+  /** Waits until the readiness URL returns 200. */
+  void awaitReady(ContainerClient client) {
     await(container.name() + " to be ready")
         .pollInterval(Duration.ofMillis(100))
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .failFast(() -> failIfEnded())
         .ignoreExceptionsInstanceOf(IOException.class)
-        .until(() -> asking.statusForAnybody(ready()) == 200);
+        .until(() -> client.statusWithoutToken(ready()) == 200);
   }
 
-  /** Waits until it has done what it does, for one that ends by itself. */
+  /** Waits until a one-off job exits successfully. */
   void awaitDone() throws InterruptedException {
-    if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
-      throw new AssertionError(container.name() + " has not done it:\n" + said());
+    if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS) || process.exitValue() != 0) {
+      throw new AssertionError(container.name() + " has not done it:\n" + output());
     }
   }
 
-  /** What it asks of itself, as it is asked from outside. */
+  /** The readiness URL as seen from outside the container. */
   private URI ready() {
     return URI.create(
         Objects.requireNonNull(container.ready()).toString().replace("127.0.0.1", address));
   }
 
-  /** Where a path is, beside the one that says whether it is ready. */
+  /** Resolves a path against the readiness URL. */
   URI at(String path) {
     return ready().resolve(path);
   }
 
   private void failIfEnded() {
     if (!process.isAlive()) {
-      throw new IllegalStateException(container.name() + " ended:\n" + said());
+      throw new IllegalStateException(container.name() + " ended:\n" + output());
     }
   }
 
-  /** What it wrote. */
-  String said() {
+  /** The combined stdout and stderr. */
+  String output() {
     try {
       return Files.readString(log);
     } catch (IOException e) {
@@ -152,15 +151,11 @@ final class ContainerProcess {
     }
   }
 
-  /**
-   * Tells it to stop, as an engine does.
-   *
-   * @return its exit code
-   */
+  /** Sends SIGTERM, as a container engine does, and returns the exit code. */
   int stop() throws InterruptedException {
     process.destroy();
-    if (!process.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS)) {
-      throw new AssertionError(container.name() + " did not stop:\n" + said());
+    if (!process.waitFor(TIMEOUT.toSeconds(), TimeUnit.SECONDS)) {
+      throw new AssertionError(container.name() + " did not stop:\n" + output());
     }
     return process.exitValue();
   }

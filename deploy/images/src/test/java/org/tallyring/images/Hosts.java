@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * The network of containers: each has an address of this machine's own, so that all can listen on
- * the ports that they are told, and they find each other by the names that an engine would give
- * them. Of other names they know nothing.
+ * Simulates the container network. Each container gets its own loopback address, so all can listen
+ * on their configured ports. They resolve the names that a container engine would assign, and no
+ * others.
  */
 final class Hosts {
 
@@ -21,23 +21,23 @@ final class Hosts {
     this.network = network;
   }
 
-  /** A network that others on this machine hardly use at the same time. */
+  /** Picks a random loopback subnet, to avoid collisions with concurrent runs. */
   static Hosts onThisMachine() {
     Random random = new Random();
     return new Hosts("127." + (16 + random.nextInt(224)) + "." + random.nextInt(256) + ".");
   }
 
-  /** The address with a number, 1 to 254. */
+  /** Returns the address of host {@code number}, from 1 to 254. */
   String address(int number) {
     return network + number;
   }
 
-  /** Makes the address with a number known by names. */
+  /** Registers host names for host {@code number}. */
   void name(int number, String... names) {
     lines.add(address(number) + " " + String.join(" ", names));
   }
 
-  /** Writes them down as {@code /etc/hosts} has them. */
+  /** Writes the names in {@code /etc/hosts} format. */
   Path writeTo(Path file) throws IOException {
     return Files.write(file, lines);
   }

@@ -11,17 +11,17 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The image, unpacked.
+ * The unpacked image.
  *
- * @param root what a container has as its root
- * @param config how it is to be run
+ * @param root the container's root file system
+ * @param config the image's run configuration
  */
 record Image(Path root, JsonNode config) {
 
-  /** Unpacks it, with the layers in their order. */
-  static Image unpack(Path file, Path folder) throws IOException, InterruptedException {
-    Path parts = Files.createDirectories(folder.resolve("parts"));
-    Path root = Files.createDirectories(folder.resolve("root"));
+  /** Extracts the layers in order. */
+  static Image unpack(Path file, Path directory) throws IOException, InterruptedException {
+    Path parts = Files.createDirectories(directory.resolve("parts"));
+    Path root = Files.createDirectories(directory.resolve("root"));
     tar(file, parts);
     JsonMapper json = new JsonMapper();
     JsonNode manifest = json.readTree(parts.resolve("manifest.json").toFile()).path(0);
@@ -32,28 +32,26 @@ record Image(Path root, JsonNode config) {
     return new Image(root, json.readTree(config.toFile()).path("config"));
   }
 
-  private static void tar(Path file, Path folder) throws IOException, InterruptedException {
+  private static void tar(Path file, Path directory) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(
                 "tar",
                 "--extract",
                 "--warning=no-unknown-keyword",
                 "--file=" + file,
-                "--directory=" + folder)
+                "--directory=" + directory)
             .redirectErrorStream(true)
             .start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (process.waitFor() != 0) {
-      throw new IOException(file + ": " + said);
+      throw new IOException(file + ": " + output);
     }
   }
 
-  /** What it runs, before the arguments of a container. */
   List<String> entryPoint() {
     return ComposeFile.texts(config.path("Entrypoint"));
   }
 
-  /** Its variables. */
   Map<String, String> environment() {
     Map<String, String> environment = new TreeMap<>();
     for (String variable : ComposeFile.texts(config.path("Env"))) {

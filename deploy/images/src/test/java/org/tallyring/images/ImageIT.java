@@ -26,7 +26,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The image, and what compose file and chart run from it. */
+/** Runs the image as the compose file and the chart configure it. */
 @EnabledOnOs(value = OS.LINUX, disabledReason = "elsewhere a machine has one loopback address")
 final class ImageIT {
 
@@ -36,7 +36,7 @@ final class ImageIT {
   private static final int KEYS = 50;
   private static final JsonMapper JSON = new JsonMapper();
 
-  @TempDir static Path folder;
+  @TempDir static Path directory;
 
   @SuppressWarnings("NullAway.Init")
   private static Image image;
@@ -45,13 +45,13 @@ final class ImageIT {
   private final ComposeFile compose = ComposeFile.read();
   private final Chart chart = Chart.with();
   private final List<ContainerProcess> processes = new ArrayList<>();
-  private @Nullable Asking admin;
+  private @Nullable ContainerClient admin;
 
   @BeforeAll
   static void unpack() throws Exception {
-    // The user of the image is another than the one of the tests, and has to get there.
-    Files.setPosixFilePermissions(folder, PosixFilePermissions.fromString("rwxr-xr-x"));
-    image = Image.unpack(BuildFiles.image(), folder);
+    // The image's user differs from the test's user and needs access to the directory.
+    Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwxr-xr-x"));
+    image = Image.unpack(BuildFiles.image(), directory);
   }
 
   @AfterEach
@@ -60,7 +60,7 @@ final class ImageIT {
   }
 
   @Test
-  void itSaysWhatItIsAndHowToRunIt() {
+  void imageDeclaresItsEntryPointUserAndVersion() {
     assertThat(image.entryPoint()).containsExactly("/usr/share/tallyring/bin/tally");
     assertThat(image.config().path("User").asText()).isEqualTo("10001:10001");
     assertThat(image.config().path("Volumes").has("/var/lib/tallyring")).isTrue();
@@ -73,13 +73,13 @@ final class ImageIT {
   }
 
   /**
-   * One cluster of both: of each role the first process is as the compose file has it, and the
-   * second as the chart has it. Of three ZooKeeper servers two are enough, and nobody knows the
-   * third. There is one aggregator, the chart's: that of the compose file is told the same.
+   * Builds one mixed cluster: the first process of each role comes from the compose file, the
+   * second from the chart. Two of three ZooKeeper servers form a quorum; the third does not
+   * resolve. Only the chart's aggregator runs, because the compose file's has the same settings.
    */
   @Test
   @Tag("long")
-  void whatComposeFileAndChartDescribeCountsTogether() throws Exception {
+  void composeAndChartContainersFormAWorkingCluster() throws Exception {
     for (int number = 1; number <= 2; number++) {
       hosts.name(number, "zookeeper-" + number, pod("zookeeper", number));
     }
@@ -87,8 +87,8 @@ final class ImageIT {
     hosts.name(12, pod("bookie", 2));
     hosts.name(21, "shard-1");
     hosts.name(22, pod("shard", 2), "shop-shard" + DOMAIN);
-    hosts.writeTo(folder.resolve(HOSTS));
-    secure();
+    hosts.writeTo(directory.resolve(HOSTS));
+    createSecurityFiles();
 
     startBoth("zookeeper", 1);
     awaitAll();
@@ -106,18 +106,21 @@ final class ImageIT {
       sent.put("product-" + i, (long) i);
     }
     HttpResponse<String> recorded =
-        asking().post(aggregator.at("/v1/namespaces/default/events"), events.toString());
+        adminClient().post(aggregator.at("/v1/namespaces/default/events"), events.toString());
     assertThat(recorded.statusCode()).as(recorded.body()).isEqualTo(200);
-    Asking prometheus = Asking.with(folder.resolve("prometheus-security"), CA, "metrics.token");
-    for (ContainerProcess watched : List.of(leaving, aggregator)) {
-      assertThat(prometheus.get(watched.at("/metrics")).statusCode()).isEqualTo(200);
-      assertThat(prometheus.statusForAnybody(watched.at("/metrics"))).isEqualTo(401);
+    ContainerClient prometheus =
+        ContainerClient.with(directory.resolve("prometheus-security"), CA, "metrics.token");
+    for (ContainerProcess scraped : List.of(leaving, aggregator)) {
+      assertThat(prometheus.get(scraped.at("/metrics")).statusCode()).isEqualTo(200);
+      assertThat(prometheus.statusWithoutToken(scraped.at("/metrics"))).isEqualTo(401);
     }
     awaitCounts(aggregator, sent);
 
-    // The chart gives it five minutes to hand its ranges on; with little in them it takes a moment.
+    // The chart allows five minutes for the hand-off, but small ranges move quickly.
     assertThat(leaving.stop()).as("exit code").isZero();
-    assertThat(leaving.said()).contains("handing off its ranges").doesNotContain("not handed off");
+    assertThat(leaving.output())
+        .contains("handing off its ranges")
+        .doesNotContain("not handed off");
     awaitCounts(aggregator, sent);
   }
 
@@ -125,25 +128,27 @@ final class ImageIT {
     return "shop-" + role + "-" + number + ".shop-" + role + DOMAIN;
   }
 
-  /** Makes what all others wait for. The chart's finds what the compose file's has made. */
-  private void secure() throws Exception {
+  /**
+   * Runs the jobs that create the security files. The chart's job finds those of the compose file.
+   */
+  private void createSecurityFiles() throws Exception {
     Container ofCompose = compose.container("security");
-    finish(ofCompose);
-    finish(compose.container("prometheus-security"));
+    runJob(ofCompose);
+    runJob(compose.container("prometheus-security"));
 
-    // A server has names of both here, so its certificate has to have them.
+    // The certificate must cover the host names of both deployments.
     String[] names = ofCompose.arguments().get(ofCompose.arguments().size() - 1).split(",", -1);
     for (int i = 0; i < names.length; i++) {
       names[i] = "security.hosts[" + i + "]=" + names[i];
     }
     JsonNode job = Chart.with(names).job();
     Container ofChart = Chart.container(job, 1, hosts.address(41));
-    Files.createSymbolicLink(folder.resolve("shop-security"), folder.resolve("security"));
+    Files.createSymbolicLink(directory.resolve("shop-security"), directory.resolve("security"));
     List<String> arguments = new ArrayList<>(ofChart.arguments());
-    // There is no Kubernetes whose secret it would be.
+    // There is no Kubernetes API to store the secret in.
     assertThat(arguments.remove(arguments.size() - 1)).isEqualTo("shop-security");
     assertThat(arguments.remove(arguments.size() - 1)).isEqualTo("--kubernetes-secret");
-    finish(
+    runJob(
         new Container(
             ofChart.name(),
             ofChart.entryPoint(),
@@ -152,20 +157,20 @@ final class ImageIT {
             ofChart.memoryBytes(),
             Map.of("/tmp/security", "shop-security"),
             null));
-    admin = Asking.with(folder.resolve("security"), CA, "admin.token");
+    admin = ContainerClient.with(directory.resolve("security"), CA, "admin.token");
   }
 
-  private void finish(Container container) throws Exception {
-    ContainerProcess.start(image, container, hosts.address(41), folder.resolve(HOSTS), folder)
+  private void runJob(Container container) throws Exception {
+    ContainerProcess.start(image, container, hosts.address(41), directory.resolve(HOSTS), directory)
         .awaitDone();
   }
 
-  private Asking asking() {
+  private ContainerClient adminClient() {
     return Objects.requireNonNull(admin);
   }
 
   /**
-   * Starts the first of the compose file and the second of the chart, at addresses side by side.
+   * Starts instance 1 from the compose file and instance 2 from the chart, at adjacent addresses.
    */
   private void startBoth(String role, int address) throws IOException {
     start(compose.container(role + "-1"), address);
@@ -179,13 +184,13 @@ final class ImageIT {
   private ContainerProcess start(Container container, int address) throws IOException {
     ContainerProcess process =
         ContainerProcess.start(
-            image, container, hosts.address(address), folder.resolve(HOSTS), folder);
+            image, container, hosts.address(address), directory.resolve(HOSTS), directory);
     processes.add(process);
     return process;
   }
 
   private void awaitAll() {
-    processes.forEach(process -> process.awaitReady(asking()));
+    processes.forEach(process -> process.awaitReady(adminClient()));
   }
 
   private void awaitCounts(ContainerProcess aggregator, Map<String, Long> sent) {
@@ -196,7 +201,7 @@ final class ImageIT {
   }
 
   private Map<String, Long> counts(ContainerProcess aggregator) throws Exception {
-    String body = asking().get(aggregator.at("/top-k?metric=clicks&k=" + 2 * KEYS)).body();
+    String body = adminClient().get(aggregator.at("/top-k?metric=clicks&k=" + 2 * KEYS)).body();
     Map<String, Long> counts = new TreeMap<>();
     for (JsonNode item : JSON.readTree(body).path("items")) {
       counts.put(item.path("id").asText(), item.path("count").longValue());

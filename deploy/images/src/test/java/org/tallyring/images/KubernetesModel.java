@@ -16,7 +16,7 @@ import io.fabric8.kubernetes.api.model.rbac.Role;
 import io.fabric8.kubernetes.api.model.rbac.RoleBinding;
 import java.util.Map;
 
-/** What objects of Kubernetes may have in them. */
+/** Validates objects against the Kubernetes API model. */
 final class KubernetesModel {
 
   private static final Map<String, Class<? extends HasMetadata>> KINDS =
@@ -31,12 +31,12 @@ final class KubernetesModel {
           "policy/v1 PodDisruptionBudget", PodDisruptionBudget.class);
 
   private static final JsonMapper STRICT =
-      JsonMapper.builder().annotationIntrospector(new NothingElse()).build();
+      JsonMapper.builder().annotationIntrospector(new RejectUnknownFields()).build();
 
   private KubernetesModel() {}
 
-  /** The classes of the model keep what they do not know; here it is to be refused. */
-  private static final class NothingElse extends JacksonAnnotationIntrospector {
+  /** Disables the model's any-setters, so that unknown fields are rejected. */
+  private static final class RejectUnknownFields extends JacksonAnnotationIntrospector {
 
     private static final long serialVersionUID = 1;
 
@@ -47,10 +47,9 @@ final class KubernetesModel {
   }
 
   /**
-   * Reads an object.
+   * Parses an object.
    *
-   * @throws JsonProcessingException if it has a field that its kind does not have, or one of
-   *     another type
+   * @throws JsonProcessingException if a field is unknown or has the wrong type
    */
   static HasMetadata read(JsonNode object) throws JsonProcessingException {
     String kind = object.path("apiVersion").asText() + " " + object.path("kind").asText();

@@ -8,18 +8,18 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
-/** Reads YAML with all that it can do, anchors and merged maps among it. */
+/** Parses YAML, including anchors and merge keys. */
 final class YamlText {
 
   private static final JsonMapper JSON = new JsonMapper();
 
   private YamlText() {}
 
-  /** The documents of a text, without empty ones. A key that is there twice is an error. */
+  /** Returns the non-empty documents. A duplicate key is an error. */
   static List<JsonNode> documents(String text) {
     LoaderOptions options = new LoaderOptions();
     options.setAllowDuplicateKeys(false);
-    // The texts are our own, and none is a bomb.
+    // The input is trusted, so the limit on alias expansion is not needed.
     options.setMaxAliasesForCollections(Integer.MAX_VALUE);
     List<JsonNode> documents = new ArrayList<>();
     for (Object document : new Yaml(new SafeConstructor(options)).loadAll(text)) {

@@ -1,7 +1,6 @@
 /**
- * Tests of what runs Tallyring in containers, without a container engine: the image, the compose
- * file and the Helm chart are read as an engine reads them, and what they describe is run as
- * processes.
+ * Tests the container deployments without a container engine. The tests parse the image, the
+ * compose file and the Helm chart, and run the containers as plain processes.
  */
 @NullMarked
 package org.tallyring.images;

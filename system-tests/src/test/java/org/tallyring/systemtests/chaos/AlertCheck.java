@@ -26,15 +26,13 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.AlertReceiver;
 
-/**
- * Lets new keys cross a threshold all the time, and checks that a webhook receives each crossing.
- */
+/** Continuously pushes new keys over a threshold, and checks that a webhook receives each alert. */
 final class AlertCheck implements AutoCloseable {
 
   private static final String NAMESPACE = "alerts";
   private static final String METRIC = "clicks";
   private static final long PERIOD_MILLIS = 200;
-  private static final Duration DELIVERY_LIMIT = Duration.ofSeconds(45);
+  private static final Duration DELIVERY_TIMEOUT = Duration.ofSeconds(45);
 
   private final AlertReceiver receiver = new AlertReceiver();
   private final TallyringClient client;
@@ -82,12 +80,12 @@ final class AlertCheck implements AutoCloseable {
     var unused = client.recordAsync(Increment.of(METRIC, key)).thenRun(() -> crossed.add(key));
   }
 
-  /** How many crossings were acknowledged. */
+  /** The number of acknowledged crossings. */
   int crossings() {
     return crossed.size();
   }
 
-  /** Waits for the alerts of all crossings so far, and returns what is wrong with them. */
+  /** Waits for the alerts of all crossings so far, and describes missing or invalid ones. */
   List<String> differences() {
     client.flush();
     Set<String> missing = new HashSet<>(crossed);
@@ -96,7 +94,7 @@ final class AlertCheck implements AutoCloseable {
       await()
           .pollDelay(Duration.ZERO)
           .pollInSameThread()
-          .atMost(DELIVERY_LIMIT)
+          .atMost(DELIVERY_TIMEOUT)
           .until(
               () -> {
                 missing.removeAll(Set.copyOf(receiver.keys().values()));
@@ -105,7 +103,7 @@ final class AlertCheck implements AutoCloseable {
     } catch (ConditionTimeoutException late) {
       differences.add(missing.size() + " of " + crossings() + " alerts did not arrive");
     }
-    differences.addAll(receiver.complaints());
+    differences.addAll(receiver.violations());
     return differences;
   }
 

@@ -13,12 +13,12 @@ import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
 
-/** A cache file of a shard. It is unlinked, so only the shard's file descriptor leads to it. */
+/** A shard's cache file. It is unlinked, so only the shard's file descriptor gives access to it. */
 record CacheFile(Path descriptor, String name) {
 
   private static final int PAGE_BYTES = 4 << 10;
 
-  /** Whether this system shows the file descriptors of a process. */
+  /** Whether this OS exposes file descriptors under {@code /proc}. */
   static boolean isReachable() {
     return Files.isDirectory(Path.of("/proc/self/fd"));
   }
@@ -47,7 +47,7 @@ record CacheFile(Path descriptor, String name) {
     }
   }
 
-  /** Truncates it to nothing. */
+  /** Truncates the file to 0 bytes. */
   void wipe() {
     try (FileChannel file = FileChannel.open(descriptor, StandardOpenOption.WRITE)) {
       file.truncate(0);

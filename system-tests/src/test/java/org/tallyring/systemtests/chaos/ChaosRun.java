@@ -14,16 +14,16 @@ import org.tallyring.systemtests.cluster.ProcessCluster;
 import org.tallyring.systemtests.driver.Figures;
 
 /**
- * One run: faults one after the other under load, and the oracle. Not thread-safe.
+ * Injects faults one at a time under load, and checks the results with the {@link Oracle}. Not
+ * thread-safe.
  *
- * <p>The seed decides which faults happen, to whom and for how long, and what is sent. What it
- * cannot decide is at which moment a fault meets which increment, so a run that failed is repeated
- * with its seed more than once.
+ * <p>The seed determines the faults, their targets and durations, and the traffic. It does not
+ * determine their interleaving, so reproducing a failure may take several runs with its seed.
  */
 public final class ChaosRun implements AutoCloseable {
 
-  /** How a fault went, over all times that it happened. */
-  private static final class Row {
+  /** The worst write gap of each injection of one fault. */
+  private static final class FaultStats {
     private final List<Long> gapsMillis = new ArrayList<>();
 
     private int times() {
@@ -35,8 +35,8 @@ public final class ChaosRun implements AutoCloseable {
     }
   }
 
-  /** A range without an answer for so long is not served; what it waits for ends sooner. */
-  private static final Duration LONG_SILENCE = Duration.ofMinutes(1);
+  /** A range without an acknowledgement for this long is unserved: normal waits are shorter. */
+  private static final Duration UNSERVED_AFTER = Duration.ofMinutes(1);
 
   private final ProcessCluster cluster;
   private final Workload load;
@@ -47,19 +47,19 @@ public final class ChaosRun implements AutoCloseable {
   private final Stage stage;
   private final AlertCheck alerts;
   private final OutageCheck health;
-  private final Map<Fault, Row> rows = new EnumMap<>(Fault.class);
-  private Duration calm = Duration.ZERO;
-  private final List<String> wrong = new ArrayList<>();
+  private final Map<Fault, FaultStats> faultStats = new EnumMap<>(Fault.class);
+  private Duration quietPeriod = Duration.ZERO;
+  private final List<String> differences = new ArrayList<>();
 
-  /** The most that a comparison has found. */
+  /** The maximum over all comparisons. */
   private long lost;
 
   private long doubled;
 
   /**
-   * A run on a cluster whose load has begun.
+   * Creates a run. The load must already be running.
    *
-   * @param disks the disks of bookies that can be filled; may be empty
+   * @param disks the bookie disks that faults can fill; may be empty
    */
   public ChaosRun(
       ProcessCluster cluster,
@@ -83,110 +83,111 @@ public final class ChaosRun implements AutoCloseable {
   }
 
   /**
-   * Leaves the cluster alone before each fault, for so long after every shard has its share; not at
-   * all if that is zero, so that faults also meet ranges on the move.
+   * Sets the quiet period before each fault, counted from when the shards are balanced. Zero also
+   * skips the wait for balance, so that faults can hit ranges during a hand-off.
    */
-  public void calm(Duration time) {
-    calm = time;
+  public void quietPeriod(Duration time) {
+    quietPeriod = time;
   }
 
-  /**
-   * Waits until every shard has its share of the ranges, and leaves the cluster alone for a bit.
-   */
-  public void calmDown() {
-    stage.calmDown(calm);
+  /** Waits until the shards are balanced, and then for the quiet period. */
+  public void awaitBalanced() {
+    stage.awaitBalanced(quietPeriod);
   }
 
-  /** Lets a fault happen, and waits until it is over. */
-  public void happen(Fault fault) {
-    if (!calm.isZero()) {
-      stage.calmDown(calm);
+  /** Injects a fault and waits until the cluster has recovered. */
+  public void inject(Fault fault) {
+    if (!quietPeriod.isZero()) {
+      stage.awaitBalanced(quietPeriod);
       load.gaps().takeWorst();
     }
-    long begun = load.now();
+    long startNanos = load.now();
     Instant at = Instant.now();
-    long answered = load.answeredReads();
-    long unanswered = load.unansweredReads();
+    long succeededBefore = load.successfulReads();
+    long failedBefore = load.failedReads();
     long stale = load.staleReads();
     try {
-      fault.happen(stage);
+      fault.inject(stage);
       stage.recover();
     } catch (RuntimeException | AssertionError failed) {
-      throw brokenOff(fault, begun, failed);
+      throw recoveryFailure(fault, startNanos, failed);
     }
     WriteGaps.Gap gap = load.gaps().takeWorst();
-    rows.computeIfAbsent(fault, first -> new Row()).gapsMillis.add(gap.millis());
+    faultStats.computeIfAbsent(fault, first -> new FaultStats()).gapsMillis.add(gap.millis());
     Figures.print(
         "%s at %s: %d ms, worst write gap %s, reads: %d answered, %d not, %d stale",
         fault.text(),
         at,
-        (load.now() - begun) / 1_000_000,
-        gap.since(begun),
-        load.answeredReads() - answered,
-        load.unansweredReads() - unanswered,
+        (load.now() - startNanos) / 1_000_000,
+        gap.since(startNanos),
+        load.successfulReads() - succeededBefore,
+        load.failedReads() - failedBefore,
         load.staleReads() - stale);
   }
 
   /**
-   * The cluster did not get over a fault. Nothing can be compared then, since some ranges are not
-   * served, so everything acknowledged that belongs to them is as good as lost.
+   * Reports a fault from which the cluster did not recover. Unserved ranges cannot be compared, so
+   * all their acknowledged increments count as lost.
    */
-  private AssertionError brokenOff(Fault fault, long begun, Throwable cause) {
+  private AssertionError recoveryFailure(Fault fault, long startNanos, Throwable cause) {
     long now = load.now();
-    int[] silent = load.gaps().silentSince(Math.max(begun, now - LONG_SILENCE.toNanos()));
-    rows.computeIfAbsent(fault, first -> new Row()).gapsMillis.add((now - begun) / 1_000_000);
+    int[] silent = load.gaps().silentSince(Math.max(startNanos, now - UNSERVED_AFTER.toNanos()));
+    faultStats
+        .computeIfAbsent(fault, first -> new FaultStats())
+        .gapsMillis
+        .add((now - startNanos) / 1_000_000);
     lost = Math.max(lost, load.acknowledgedIn(Arrays.stream(silent)));
-    load.wrongReads().forEach(this::note);
-    lastLine(faults(), load.acknowledged());
+    load.wrongReads().forEach(this::report);
+    printSummary(faults(), load.acknowledged());
     return new AssertionError(
         "fault: %s, seed %d, ranges that have been silent since it began or for long: %s"
             .formatted(fault.text(), seed, Arrays.toString(silent)),
         cause);
   }
 
-  /** How many faults have happened. */
+  /** The number of faults injected so far. */
   public int faults() {
-    return rows.values().stream().mapToInt(Row::times).sum();
+    return faultStats.values().stream().mapToInt(FaultStats::times).sum();
   }
 
   /**
-   * Lets faults happen by chance, each by its weight, until the time is over or there were enough.
+   * Injects random faults, by weight, until the time is up or the limit is reached.
    *
-   * @param atMost how many faults are enough, with those that happened before
+   * @param maxFaults the limit on faults, including earlier ones
    */
-  public void happen(List<Fault> faults, Duration time, int atMost) {
+  public void inject(List<Fault> faults, Duration time, int maxFaults) {
     List<Fault> possible = faults.stream().filter(stage::allows).toList();
     if (possible.isEmpty()) {
       throw new IllegalArgumentException("faults: " + faults + " (expected: some possible here)");
     }
     int weights = possible.stream().mapToInt(Fault::weight).sum();
     long end = load.now() + time.toNanos();
-    while (load.now() < end && faults() < atMost) {
+    while (load.now() < end && faults() < maxFaults) {
       int draw = random.nextInt(weights);
       int next = 0;
       while (draw >= possible.get(next).weight()) {
         draw -= possible.get(next).weight();
         next++;
       }
-      happen(possible.get(next));
+      inject(possible.get(next));
     }
   }
 
   /**
-   * Pauses the load and compares everything, counts with what was sent and states with a replay of
-   * their journals; what differs is remembered, and printed.
+   * Pauses the load, then compares the counts with the sent increments and each range's state with
+   * a journal replay. Records and prints the differences.
    */
   public Verdict compare(String when) {
     load.settle();
     Verdict verdict =
         Oracle.compare(journal, new ClusterCounts(load.client(), cluster.api(), namespace));
-    verdict.differences().forEach(difference -> note(when + ": " + difference));
-    Replays.differences(cluster.api()).forEach(difference -> note(when + ": " + difference));
-    alerts.differences().forEach(difference -> note(when + ": " + difference));
+    verdict.differences().forEach(difference -> report(when + ": " + difference));
+    Replays.differences(cluster.api()).forEach(difference -> report(when + ": " + difference));
+    alerts.differences().forEach(difference -> report(when + ": " + difference));
     lost = Math.max(lost, verdict.lost());
     doubled = Math.max(doubled, verdict.doubled());
-    if (verdict.refused() > 0) {
-      note(when + ": " + verdict.refused() + " increments refused (expected: none)");
+    if (verdict.rejected() > 0) {
+      report(when + ": " + verdict.rejected() + " increments refused (expected: none)");
     }
     Figures.print(
         "%s: compared %d increments: in doubt %d, lost %d, doubled %d",
@@ -194,39 +195,38 @@ public final class ChaosRun implements AutoCloseable {
     return verdict;
   }
 
-  private void note(String difference) {
+  private void report(String difference) {
     System.out.println("difference: " + difference);
-    wrong.add(difference);
+    differences.add(difference);
   }
 
   /**
-   * Compares, kills the whole cluster, starts it again on what it left behind and compares again;
-   * then prints the figures and the last line.
+   * Compares, kills and restarts the whole cluster, compares again, and prints the summary.
    *
-   * @return what is wrong; empty if nothing is
+   * @return the differences found during the run
    */
   public List<String> finish() {
     compare("at the end");
     stage.killCluster();
     cluster.startAll();
     Verdict after = compare("after the restart");
-    load.wrongReads().forEach(this::note);
-    rows.forEach(
-        (fault, row) ->
+    load.wrongReads().forEach(this::report);
+    faultStats.forEach(
+        (fault, stats) ->
             Figures.print(
                 "%s: happened %d times, write gaps %s ms",
-                fault.text(), row.times(), row.gapsMillis.stream().sorted().toList()));
+                fault.text(), stats.times(), stats.gapsMillis.stream().sorted().toList()));
     Figures.print(
         "reads: %d answered, %d not; %d answered by shards that were asked themselves",
-        load.answeredReads(), load.unansweredReads(), load.answeredShardReads());
+        load.successfulReads(), load.failedReads(), load.successfulShardReads());
     List<WriteGaps.Gap> outages = load.gaps().outages();
     List<WriteGaps.Gap> unreported = health.unreported(outages);
-    unreported.forEach(gap -> note("health did not report a write gap of " + gap.since(0)));
+    unreported.forEach(gap -> report("health did not report a write gap of " + gap.since(0)));
     Figures.print(
         "alerts: %d crossings; write outages of a range: %d, not reported by health: %d",
         alerts.crossings(), outages.size(), unreported.size());
-    lastLine(faults() + 1, after.increments());
-    return List.copyOf(wrong);
+    printSummary(faults() + 1, after.increments());
+    return List.copyOf(differences);
   }
 
   @Override
@@ -235,8 +235,8 @@ public final class ChaosRun implements AutoCloseable {
     alerts.close();
   }
 
-  private void lastLine(int faults, long increments) {
-    long gap = rows.values().stream().mapToLong(Row::worstGapMillis).max().orElse(0);
+  private void printSummary(int faults, long increments) {
+    long gap = faultStats.values().stream().mapToLong(FaultStats::worstGapMillis).max().orElse(0);
     System.out.println(
         String.format(
             Locale.ROOT,

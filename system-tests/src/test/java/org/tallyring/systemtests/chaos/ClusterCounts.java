@@ -15,7 +15,7 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.client.TopK;
 import org.tallyring.systemtests.driver.ClusterApi;
 
-/** The counts of a running cluster; takes no answer that lacks a range or is not exact. */
+/** Reads counts from a running cluster, and accepts only complete, exact responses. */
 public final class ClusterCounts implements CountSource {
 
   private final TallyringClient client;
@@ -24,9 +24,9 @@ public final class ClusterCounts implements CountSource {
   private final Set<String> fresh = new HashSet<>();
 
   /**
-   * Counts of a namespace that is not written to any more.
+   * The namespace must no longer be written to.
    *
-   * @param client knows the aggregator and the namespace
+   * @param client configured with the aggregator and the namespace
    * @param api the aggregator
    */
   public ClusterCounts(TallyringClient client, ClusterApi api, String namespace) {
@@ -37,7 +37,8 @@ public final class ClusterCounts implements CountSource {
 
   @Override
   public Map<String, Long> counts(String metric, List<String> keys, Slice slice) {
-    Counts counts = whole(() -> client.count(metric, keys, slice.selection()), Counts::label);
+    Counts counts =
+        awaitComplete(() -> client.count(metric, keys, slice.selection()), Counts::label);
     if (counts.byKey().size() != keys.size() || !counts.label().exact()) {
       throw new AssertionError(
           "counts: " + counts.byKey().size() + " of " + keys.size() + ", " + counts.label());
@@ -50,21 +51,22 @@ public final class ClusterCounts implements CountSource {
     if (fresh.add(metric)) {
       api.awaitFreshRankings(namespace, metric);
     }
-    TopK top = whole(() -> client.topK(metric, slice.selection(), k), TopK::label);
+    TopK top = awaitComplete(() -> client.topK(metric, slice.selection(), k), TopK::label);
     if (top.label().rangesIncluded() != top.label().rangesTotal() || !top.label().exact()) {
       throw new AssertionError("top: " + top.label());
     }
     return top.items();
   }
 
-  /** While ranges are handed on, an answer may lack one for a moment; it says so. */
-  private static <T> T whole(Callable<T> question, Function<T, Label> label) {
+  /** Retries until a response includes every range. One can be missing during a hand-off. */
+  private static <T> T awaitComplete(Callable<T> query, Function<T, Label> label) {
     return await("an answer that lacks no range")
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))
         .atMost(Duration.ofSeconds(60))
         .until(
-            question,
-            answer -> label.apply(answer).rangesIncluded() == label.apply(answer).rangesTotal());
+            query,
+            response ->
+                label.apply(response).rangesIncluded() == label.apply(response).rangesTotal());
   }
 }

@@ -4,16 +4,16 @@ import java.util.List;
 import java.util.Map;
 import org.tallyring.client.TopK;
 
-/** What can be asked of whatever counted. */
+/** The counts that the {@link Oracle} checks. */
 interface CountSource {
 
   /**
-   * The counts of keys, one for each.
+   * Returns one count per key.
    *
-   * @throws RuntimeException if some key has no answer
+   * @throws RuntimeException if a key's count is unavailable
    */
   Map<String, Long> counts(String metric, List<String> keys, Slice slice);
 
-  /** The best keys, best first. */
+  /** Returns the top {@code k} keys, highest count first. */
   List<TopK.Item> top(String metric, Slice slice, int k);
 }

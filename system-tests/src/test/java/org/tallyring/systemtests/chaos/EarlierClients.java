@@ -12,13 +12,13 @@ import org.tallyring.systemtests.driver.Figures;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** A {@link Workload} from the client library of an earlier release. Not thread-safe. */
+/** Runs a {@link Workload} with the client library of an earlier release. Not thread-safe. */
 public final class EarlierClients {
 
-  /** Longer than the deadline of an increment, so that each has its answer. */
-  private static final Duration END = Duration.ofMinutes(6);
+  /** Longer than an increment's deadline, so that every increment completes. */
+  private static final Duration EXIT_TIMEOUT = Duration.ofMinutes(6);
 
-  private static final Duration ANSWER = Duration.ofMinutes(1);
+  private static final Duration OUTPUT_TIMEOUT = Duration.ofMinutes(1);
 
   private final TallyProcess process;
 
@@ -27,10 +27,10 @@ public final class EarlierClients {
   }
 
   /**
-   * Makes the namespace, and begins with a load of it.
+   * Creates the namespace and starts the load.
    *
-   * @param jar the program of the release, which has the library with it
-   * @param journal the file that gets what is sent, see {@link SentJournal}
+   * @param jar the release's program, which includes the client library
+   * @param journal the file for the {@link SentJournal}
    */
   public static EarlierClients start(
       Processes processes,
@@ -55,36 +55,36 @@ public final class EarlierClients {
                 journal.toString(),
                 Long.toString(seed),
                 Integer.toString(perSecond)));
-    process.awaitOutput("started", ANSWER);
+    process.awaitOutput("started", OUTPUT_TIMEOUT);
     return new EarlierClients(process);
   }
 
-  /** Where the load's own classes are, without the library that this test runs with. */
+  /** The class path of the workload classes, without this build's client library. */
   private static String testClasses() {
     return WorkloadProgram.class.getProtectionDomain().getCodeSource().getLocation().getPath();
   }
 
-  /** Prints for how long writes stood still since the last call. */
-  public void printGap(String what) throws IOException {
+  /** Prints the worst write gap since the previous call. */
+  public void printGap(String label) throws IOException {
     OutputStream input = process.stdin();
-    input.write((what + "\n").getBytes(StandardCharsets.UTF_8));
+    input.write((label + "\n").getBytes(StandardCharsets.UTF_8));
     input.flush();
-    process.awaitOutput(what + ": ", ANSWER);
+    process.awaitOutput(label + ": ", OUTPUT_TIMEOUT);
     process
         .stdout()
         .lines()
-        .filter(line -> line.startsWith(what + ": "))
+        .filter(line -> line.startsWith(label + ": "))
         .forEach(line -> Figures.print("%s", line));
   }
 
   /**
-   * Lets it end when everything sent has its answer.
+   * Waits for all increments in flight and ends the process.
    *
-   * @return what it said; the exit code is 0 if no read was wrong
+   * @return the exit code, 0 if no read was wrong
    */
   public int end() throws IOException {
     process.stdin().close();
-    int exitCode = process.awaitExit(END);
+    int exitCode = process.awaitExit(EXIT_TIMEOUT);
     Figures.print("%s", process.stdout().lines().reduce((first, last) -> last).orElse(""));
     return exitCode;
   }

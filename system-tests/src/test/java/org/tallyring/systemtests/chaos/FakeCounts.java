@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Map;
 import org.tallyring.client.TopK;
 
-/** Counts in memory, with the mistakes that a test makes it make. */
+/** In-memory counts, into which tests can introduce errors. */
 final class FakeCounts implements CountSource {
 
   private final Map<String, Map<Slice, Map<String, Long>>> counts = new HashMap<>();
@@ -34,9 +34,9 @@ final class FakeCounts implements CountSource {
 
   @Override
   public Map<String, Long> counts(String metric, List<String> keys, Slice slice) {
-    Map<String, Long> answer = new LinkedHashMap<>();
-    keys.forEach(key -> answer.put(key, of(metric, slice).getOrDefault(key, 0L)));
-    return answer;
+    Map<String, Long> result = new LinkedHashMap<>();
+    keys.forEach(key -> result.put(key, of(metric, slice).getOrDefault(key, 0L)));
+    return result;
   }
 
   @Override

@@ -8,71 +8,66 @@ import java.util.stream.Stream;
 import org.tallyring.systemtests.proxy.Link;
 
 /**
- * What can go wrong. Each happens under load, lasts as long as it does, and is over when {@link
- * Stage#recover} has brought back everything and all ranges are written to again.
+ * The faults that a chaos run can inject under load. A fault is over when {@link Stage#recover} has
+ * restored the cluster and every range acknowledges writes again.
  */
 public enum Fault {
-  /** A shard is killed, and started again when others serve its ranges. */
+  /** Kills a shard, and restarts it once other shards serve its ranges. */
   KILL_SHARD(8, stage -> stage.killUntilEvicted(List.of(stage.anyShard()))),
-  /** The shard that decides who takes over is the one that is killed. */
+  /** Like {@link #KILL_SHARD}, for the controller. */
   KILL_CONTROLLER(6, stage -> stage.killUntilEvicted(List.of(stage.controller()))),
-  /** A shard is killed and started again at once. */
+  /** Kills a shard and restarts it immediately. */
   BOUNCE_SHARD(6, stage -> stage.kill(stage.anyShard())),
-  /** All shards but one are killed. */
   KILL_SHARDS_BUT_ONE(3, stage -> stage.killUntilEvicted(stage.allShardsButOne())),
-  /** The aggregator is killed. */
   KILL_AGGREGATOR(2, stage -> stage.kill("aggregator")),
-  /** A bookie is killed. */
   KILL_BOOKIE(
       6,
       stage -> {
         stage.kill(stage.anyBookie());
         stage.hold(Duration.ofSeconds(3));
       }),
-  /** Two bookies of three are killed: nothing can be written until one is back. */
+  /** Kills two of the three bookies, which blocks all writes until one is back. */
   KILL_BOOKIES_BUT_ONE(
       3,
       stage -> {
         stage.killBookiesButOne();
         stage.hold(Duration.ofSeconds(5));
       }),
-  /** The same for long enough that health must report the outage. */
+  /** The same, for long enough that the health check must report the outage. */
   KILL_BOOKIES_BUT_ONE_20S(
       2,
       stage -> {
         stage.killBookiesButOne();
         stage.hold(Duration.ofSeconds(20));
       }),
-  /** ZooKeeper is killed, all of it. */
+  /** Kills all ZooKeeper servers. */
   KILL_ZOOKEEPER(
       4,
       stage -> {
         stage.killZookeeper();
-        stage.hold(stage.upTo(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
-  /** The ZooKeeper server that leads the others is killed. Only where there are three. */
+  /** Requires a three-server ensemble. */
   KILL_ZOOKEEPER_LEADER(
       4,
       stage -> {
         stage.kill(stage.zookeeperLeader());
-        stage.hold(stage.upTo(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
-  /** A shard and a bookie are killed at once. */
   KILL_SHARD_AND_BOOKIE(
       4,
       stage -> {
         stage.kill(stage.anyBookie());
         stage.killUntilEvicted(List.of(stage.anyShard()));
       }),
-  /** A bookie is killed while ZooKeeper, which keeps who has which entry, is stopped. */
+  /** Kills a bookie while ZooKeeper, which stores the ledger metadata, is paused. */
   KILL_BOOKIE_WITHOUT_ZOOKEEPER(
       3,
       stage -> {
         stage.pauseZookeeper();
         stage.kill(stage.anyBookie());
-        stage.hold(stage.upTo(Duration.ofSeconds(1), Duration.ofSeconds(8)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(1), Duration.ofSeconds(8)));
       }),
-  /** A shard and ZooKeeper are killed at once. */
   KILL_SHARD_AND_ZOOKEEPER(
       3,
       stage -> {
@@ -80,14 +75,14 @@ public enum Fault {
         stage.kill(stage.anyShard());
         stage.hold(Duration.ofSeconds(2));
       }),
-  /** Everything is killed at once. */
+  /** Kills all processes at once. */
   KILL_CLUSTER(2, Stage::killCluster),
-  /** A shard is stopped for longer than its session lives, and goes on as if nothing had been. */
+  /** Pauses a shard for longer than its ZooKeeper session timeout, then resumes it. */
   PAUSE_SHARD(
       6,
       stage -> {
         stage.pause(stage.anyShard());
-        stage.hold(stage.upTo(Duration.ofSeconds(4), Duration.ofSeconds(12)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(4), Duration.ofSeconds(12)));
       }),
   /** The same for 40 seconds. */
   PAUSE_SHARD_40S(
@@ -96,73 +91,73 @@ public enum Fault {
         stage.pause(stage.anyShard());
         stage.hold(Duration.ofSeconds(40));
       }),
-  /** A shard is stopped for less than its session lives. */
+  /** Pauses a shard for less than its ZooKeeper session timeout. */
   PAUSE_SHARD_BRIEFLY(
       4,
       stage -> {
         stage.pause(stage.anyShard());
         stage.hold(Duration.ofSeconds(1));
       }),
-  /** A bookie is stopped: it keeps its connections and acknowledges nothing. */
+  /** Pauses a bookie: its connections stay open, but it acknowledges nothing. */
   PAUSE_BOOKIE(
       4,
       stage -> {
         stage.pause(stage.anyBookie());
-        stage.hold(stage.upTo(Duration.ofSeconds(3), Duration.ofSeconds(12)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(3), Duration.ofSeconds(12)));
       }),
-  /** ZooKeeper is stopped, and goes on. */
+  /** Pauses all ZooKeeper servers, then resumes them. */
   PAUSE_ZOOKEEPER(
       4,
       stage -> {
         stage.pauseZookeeper();
-        stage.hold(stage.upTo(Duration.ofSeconds(1), Duration.ofSeconds(8)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(1), Duration.ofSeconds(8)));
       }),
-  /** A shard cannot reach ZooKeeper, but everything else, and loses its session. */
+  /** Partitions a shard from ZooKeeper only, so that its session expires. */
   CUT_SHARD_FROM_ZOOKEEPER(
       6,
       stage -> {
         stage.links().zookeeper(stage.anyShard()).cut();
-        stage.hold(stage.upTo(Duration.ofSeconds(3), Duration.ofSeconds(10)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(3), Duration.ofSeconds(10)));
       }),
   /**
-   * The ZooKeeper server of a shard cannot reach the other two for longer than a session lives,
-   * while the shard reaches it, and clients the shard. Only where there are three.
+   * Partitions a shard's ZooKeeper server from the other two for longer than the session timeout.
+   * The shard still reaches that server, and clients still reach the shard. Requires an ensemble.
    */
   CUT_FOLLOWER_FROM_LEADER(
       6,
       stage -> {
         stage.links().betweenZookeepers().cutOff(stage.followerOfAnyShard());
-        stage.hold(stage.upTo(Duration.ofSeconds(6), Duration.ofSeconds(12)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(6), Duration.ofSeconds(12)));
       }),
-  /** The same with the server that leads the others. */
+  /** The same for the ZooKeeper leader. */
   CUT_LEADER_FROM_FOLLOWERS(
       4,
       stage -> {
         stage.links().betweenZookeepers().cutOff(stage.zookeeperLeader());
-        stage.hold(stage.upTo(Duration.ofSeconds(6), Duration.ofSeconds(12)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(6), Duration.ofSeconds(12)));
       }),
-  /** A shard cannot reach the bookies, but ZooKeeper, so it stays the owner. */
+  /** Partitions a shard from all bookies. It still reaches ZooKeeper, so it remains the owner. */
   CUT_SHARD_FROM_BOOKIES(
       5,
       stage -> {
         stage.links().bookies(stage.anyShard()).forEach(Link::cut);
-        stage.hold(stage.upTo(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
-  /** A shard cannot reach one of the bookies. */
+  /** Partitions a shard from one bookie. */
   CUT_SHARD_FROM_BOOKIE(
       4,
       stage -> {
         stage.links().bookies(stage.anyShard()).get(0).cut();
-        stage.hold(stage.upTo(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
-  /** Clients cannot reach a shard, which everybody else can. */
+  /** Partitions the clients from a shard, which the other servers still reach. */
   CUT_CLIENTS_FROM_SHARD(
       5,
       stage -> {
         stage.links().clients(stage.anyShard()).cut();
-        stage.hold(stage.upTo(Duration.ofSeconds(2), Duration.ofSeconds(10)));
+        stage.hold(stage.randomDuration(Duration.ofSeconds(2), Duration.ofSeconds(10)));
       }),
-  /** The bookies are slow: 100 ms more for all that goes to them or comes from them. */
+  /** Adds 100 ms of latency in each direction between the shards and the bookies. */
   SLOW_BOOKIES(
       3,
       stage -> {
@@ -171,15 +166,15 @@ public enum Fault {
         }
         stage.hold(Duration.ofSeconds(5));
       }),
-  /** A bookie's disk is full, and has room again. Only where a file system can be mounted. */
+  /** Fills the disk of one or all bookies temporarily. Requires permission to mount. */
   DISK_FULL(2, Stage::fillBookieDisk),
-  /** The history caches of all shards are emptied behind their backs. Only on Linux. */
+  /** Truncates the history caches of all running shards. Linux only. */
   WIPE_CACHES(3, stage -> stage.damageCaches(CacheFile::wipe)),
-  /** Every page in the history caches of all shards is corrupted. Only on Linux. */
+  /** Corrupts every page in the history caches of all shards. Linux only. */
   CORRUPT_CACHES(3, Stage::corruptCaches),
-  /** The caches are emptied and their disk is full. Only where a file system can be mounted. */
+  /** Truncates the caches and fills their disk. Requires permission to mount. */
   CACHE_DISK_FULL(3, Stage::fillCacheDisk),
-  /** Each shard is asked to end, and started again when it has. */
+  /** Stops each shard in turn with SIGTERM, and restarts it. */
   ROLLING_RESTART(
       2,
       stage -> {
@@ -188,7 +183,7 @@ public enum Fault {
           stage.recover();
         }
       }),
-  /** Each bookie is asked to end, and started again when it has. */
+  /** Stops each bookie in turn with SIGTERM, and restarts it. */
   ROLLING_RESTART_OF_BOOKIES(
       2,
       stage -> {
@@ -197,9 +192,9 @@ public enum Fault {
           stage.recover();
         }
       }),
-  /** A shard joins. */
+  /** Adds a shard. */
   SCALE_OUT(4, Stage::scaleOut),
-  /** A shard is asked to end and does not come back; at three, one joins first. */
+  /** Removes a shard with SIGTERM. If only two are left, adds one first. */
   SCALE_IN(
       4,
       stage -> {
@@ -209,14 +204,14 @@ public enum Fault {
         }
         stage.scaleIn();
       }),
-  /** A bookie is killed while ranges move to a shard that joins. */
+  /** Kills a bookie while ranges move to a new shard. */
   SCALE_OUT_AND_KILL_BOOKIE(
       3,
       stage -> {
         stage.scaleOut();
         stage.kill(stage.anyBookie());
       }),
-  /** The controller is killed while ranges move to a shard that joins. */
+  /** Kills the controller while ranges move to a new shard. */
   SCALE_OUT_AND_KILL_CONTROLLER(
       3,
       stage -> {
@@ -226,32 +221,28 @@ public enum Fault {
       });
 
   private final int weight;
-  private final Consumer<Stage> course;
+  private final Consumer<Stage> action;
 
-  Fault(int weight, Consumer<Stage> course) {
+  Fault(int weight, Consumer<Stage> action) {
     this.weight = weight;
-    this.course = course;
+    this.action = action;
   }
 
-  /** How often it happens in a random schedule, relative to others. */
+  /** The relative frequency of this fault in a random schedule. */
   int weight() {
     return weight;
   }
 
-  void happen(Stage stage) {
-    course.accept(stage);
+  void inject(Stage stage) {
+    action.accept(stage);
   }
 
-  /** Its name on a command line, for example {@code kill-shard}. */
+  /** The name on the command line, such as {@code kill-shard}. */
   String text() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
-  /**
-   * The faults of a list of names.
-   *
-   * @param names separated by commas; empty for all
-   */
+  /** Parses comma-separated fault names. An empty string selects all faults. */
   public static List<Fault> parse(String names) {
     if (names.isEmpty()) {
       return List.of(values());

@@ -8,24 +8,24 @@ import org.junit.jupiter.api.Test;
 final class FaultTest {
 
   @Test
-  void aListOfNamesIsRead() {
+  void parsesAListOfNames() {
     assertThat(Fault.parse("kill-shard,disk-full"))
         .containsExactly(Fault.KILL_SHARD, Fault.DISK_FULL);
   }
 
   @Test
-  void noNamesAreAll() {
+  void anEmptyListSelectsAllFaults() {
     assertThat(Fault.parse("")).containsExactly(Fault.values());
   }
 
   @Test
-  void anUnknownNameIsRefused() {
+  void rejectsAnUnknownName() {
     assertThatThrownBy(() -> Fault.parse("kill-shard,flood"))
         .hasMessageStartingWith("fault: flood (expected: one of [kill-shard, kill-controller,");
   }
 
   @Test
-  void everyFaultHappensByChance() {
+  void everyFaultHasAPositiveWeight() {
     for (Fault fault : Fault.values()) {
       assertThat(fault.weight()).as(fault.text()).isPositive();
     }

@@ -3,30 +3,29 @@ package org.tallyring.systemtests.chaos;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Two streams in turn; they may have no keys or metrics in common. */
+/** Alternates between two streams, which must not share keys or metrics. */
 public final class MixedTraffic implements Traffic {
 
   private final Traffic[] parts;
-  private final int[][] keyPlaces;
-  private final int[] metricPlaces;
+  private final int[][] keyIndexes;
+  private final int[] metricOffsets;
   private final List<String> keys = new ArrayList<>();
   private final List<String> metrics = new ArrayList<>();
   private int turn;
 
-  /** The two streams from where they are. */
   public MixedTraffic(Traffic first, Traffic second) {
     parts = new Traffic[] {first, second};
-    keyPlaces = new int[][] {new int[first.keys().size()], new int[second.keys().size()]};
-    // The favourites of both come first.
-    for (int i = 0; i < Math.max(keyPlaces[0].length, keyPlaces[1].length); i++) {
+    keyIndexes = new int[][] {new int[first.keys().size()], new int[second.keys().size()]};
+    // Interleaves the keys, so that the hot keys of both streams come first.
+    for (int i = 0; i < Math.max(keyIndexes[0].length, keyIndexes[1].length); i++) {
       for (int part = 0; part < parts.length; part++) {
-        if (i < keyPlaces[part].length) {
-          keyPlaces[part][i] = keys.size();
+        if (i < keyIndexes[part].length) {
+          keyIndexes[part][i] = keys.size();
           keys.add(parts[part].keys().get(i));
         }
       }
     }
-    metricPlaces = new int[] {0, first.metrics().size()};
+    metricOffsets = new int[] {0, first.metrics().size()};
     metrics.addAll(first.metrics());
     metrics.addAll(second.metrics());
   }
@@ -47,8 +46,8 @@ public final class MixedTraffic implements Traffic {
     turn = 1 - turn;
     Step step = parts[part].next();
     return new Step(
-        keyPlaces[part][step.key()],
-        metricPlaces[part] + step.metric(),
+        keyIndexes[part][step.key()],
+        metricOffsets[part] + step.metric(),
         step.delta(),
         step.timeMillis());
   }

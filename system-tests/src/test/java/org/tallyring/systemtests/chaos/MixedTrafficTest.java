@@ -8,10 +8,11 @@ import org.junit.jupiter.api.Test;
 
 final class MixedTrafficTest {
 
-  /** Goes through its keys, each with another metric and delta. */
-  private record Rounds(List<String> keys, List<String> metrics, int[] steps) implements Traffic {
+  /** Cycles through its keys and metrics, with an increasing delta. */
+  private record RoundRobin(List<String> keys, List<String> metrics, int[] steps)
+      implements Traffic {
 
-    Rounds(List<String> keys, List<String> metrics) {
+    RoundRobin(List<String> keys, List<String> metrics) {
       this(keys, metrics, new int[1]);
     }
 
@@ -24,17 +25,17 @@ final class MixedTrafficTest {
 
   private final Traffic mixed =
       new MixedTraffic(
-          new Rounds(List.of("a", "b", "c"), List.of("clicks", "views")),
-          new Rounds(List.of("x"), List.of("likes")));
+          new RoundRobin(List.of("a", "b", "c"), List.of("clicks", "views")),
+          new RoundRobin(List.of("x"), List.of("likes")));
 
   @Test
-  void theFavouritesOfBothComeFirst() {
+  void hotKeysOfBothStreamsComeFirst() {
     assertThat(mixed.keys()).containsExactly("a", "x", "b", "c");
     assertThat(mixed.metrics()).containsExactly("clicks", "views", "likes");
   }
 
   @Test
-  void bothComeInTurnWithTheirOwnKeysAndMetrics() {
+  void alternatesStreamsAndKeepsTheirKeysAndMetrics() {
     List<String> sent = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       Traffic.Step step = mixed.next();

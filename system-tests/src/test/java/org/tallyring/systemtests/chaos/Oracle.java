@@ -13,24 +13,23 @@ import org.tallyring.systemtests.chaos.SentJournal.Outcome;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Compares what was sent with what is counted: every key, in every window, of every metric, and the
- * best of each window.
+ * Compares the sent increments with the counts: every key in every window of every metric, and each
+ * window's top keys.
  *
- * <p>What was acknowledged must count and what was refused must not; only an increment that stayed
- * in doubt may do either, and how many of those there were is part of the verdict. A ranking is
- * compared with the counts that were read for the same window, which by then were compared with the
- * journal: so it is held to the sorted journal, also where a doubt leaves two possible counts.
+ * <p>An acknowledged increment must count and a rejected one must not. One that is in doubt may do
+ * either, and the verdict reports how many there were. A ranking is compared with the counts read
+ * for the same window, which were just checked against the journal. That keeps the ranking check
+ * exact even where an increment in doubt allows two counts.
  */
 public final class Oracle {
 
-  /** How many rows of a ranking are compared. */
+  /** The number of ranking rows to compare. */
   private static final int TOP = 100;
 
-  /** How many keys one question asks for. */
-  private static final int PAGE = 5_000;
+  /** The number of keys per query. */
+  private static final int PAGE_SIZE = 5_000;
 
-  /** Of thousands of wrong keys a few are enough to begin with. */
-  private static final int DESCRIBED = 30;
+  private static final int MAX_DIFFERENCES = 30;
 
   private static final class Bounds {
     long atLeast;
@@ -48,11 +47,11 @@ public final class Oracle {
   private final Map<WindowLevel, long[]> wrong = new EnumMap<>(WindowLevel.class);
   private long increments;
   private long inDoubt;
-  private long refused;
+  private long rejected;
 
   private Oracle() {}
 
-  /** Reads the journal, asks the source, and says what differs. */
+  /** Compares the source's counts with the journal. */
   public static Verdict compare(SentJournal journal, CountSource source) {
     Oracle oracle = new Oracle();
     journal.read(oracle::expect);
@@ -64,8 +63,8 @@ public final class Oracle {
     increments++;
     if (outcome == Outcome.IN_DOUBT) {
       inDoubt++;
-    } else if (outcome == Outcome.REFUSED) {
-      refused++;
+    } else if (outcome == Outcome.REJECTED) {
+      rejected++;
     }
     for (Slice slice : Slice.of(sent.timeMillis())) {
       Bounds bounds =
@@ -75,7 +74,7 @@ public final class Oracle {
       if (outcome == Outcome.COUNTED) {
         bounds.atLeast += sent.delta();
       }
-      if (outcome != Outcome.REFUSED) {
+      if (outcome != Outcome.REJECTED) {
         bounds.atMost += sent.delta();
       }
     }
@@ -84,18 +83,18 @@ public final class Oracle {
   private void compare(Section section, Map<String, Bounds> keys, CountSource source) {
     List<String> all = List.copyOf(keys.keySet());
     Map<String, Long> counted = new TreeMap<>();
-    for (int from = 0; from < all.size(); from += PAGE) {
-      List<String> page = all.subList(from, Math.min(all.size(), from + PAGE));
+    for (int from = 0; from < all.size(); from += PAGE_SIZE) {
+      List<String> page = all.subList(from, Math.min(all.size(), from + PAGE_SIZE));
       counted.putAll(source.counts(section.metric(), page, section.slice()));
     }
     keys.forEach((key, bounds) -> compare(section, key, bounds, counted.getOrDefault(key, 0L)));
     List<TopK.Item> ranking = sorted(counted);
-    List<TopK.Item> answered = source.top(section.metric(), section.slice(), TOP);
-    for (int i = 0; i < Math.max(ranking.size(), answered.size()); i++) {
+    List<TopK.Item> actualRanking = source.top(section.metric(), section.slice(), TOP);
+    for (int i = 0; i < Math.max(ranking.size(), actualRanking.size()); i++) {
       TopK.Item wanted = i < ranking.size() ? ranking.get(i) : null;
-      TopK.Item found = i < answered.size() ? answered.get(i) : null;
+      TopK.Item found = i < actualRanking.size() ? actualRanking.get(i) : null;
       if (wanted == null || !wanted.equals(found)) {
-        differ(section, "row " + (i + 1) + " is " + found + " (expected: " + wanted + ")");
+        addDifference(section, "row " + (i + 1) + " is " + found + " (expected: " + wanted + ")");
         return;
       }
     }
@@ -114,12 +113,12 @@ public final class Oracle {
         bounds.atLeast == bounds.atMost
             ? Long.toString(bounds.atLeast)
             : bounds.atLeast + ".." + bounds.atMost;
-    differ(section, key + ": " + count + " (expected: " + wanted + ")");
+    addDifference(section, key + ": " + count + " (expected: " + wanted + ")");
   }
 
-  private void differ(Section section, String what) {
-    if (differences.size() < DESCRIBED) {
-      differences.add(section.metric() + ", " + section.slice() + ": " + what);
+  private void addDifference(Section section, String description) {
+    if (differences.size() < MAX_DIFFERENCES) {
+      differences.add(section.metric() + ", " + section.slice() + ": " + description);
     }
   }
 
@@ -145,6 +144,6 @@ public final class Oracle {
   private Verdict verdict() {
     long lost = wrong.values().stream().mapToLong(sums -> sums[0]).max().orElse(0);
     long doubled = wrong.values().stream().mapToLong(sums -> sums[1]).max().orElse(0);
-    return new Verdict(increments, inDoubt, refused, lost, doubled, List.copyOf(differences));
+    return new Verdict(increments, inDoubt, rejected, lost, doubled, List.copyOf(differences));
   }
 }

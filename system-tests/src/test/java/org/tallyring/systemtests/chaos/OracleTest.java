@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.tallyring.client.TopK;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The oracle finds what it is there for, in a cluster that is a map. */
+/** Checks that the oracle detects each kind of error, using in-memory counts. */
 final class OracleTest {
 
   private static final long NOON = Instant.parse("2026-03-04T12:00:00Z").toEpochMilli();
@@ -52,7 +52,7 @@ final class OracleTest {
   }
 
   @Test
-  void nothingIsWrongWhenEverythingCountsOnce() {
+  void findsNoDifferenceWhenEveryIncrementCountsOnce() {
     sendAndCount(1, "lamp", 2, NOON);
     sendAndCount(2, "lamp", 1, MORNING);
     sendAndCount(3, "desk", 3, NOON);
@@ -86,7 +86,7 @@ final class OracleTest {
   }
 
   @Test
-  void aLossOfOneKeyIsNotMadeUpForByAnother() {
+  void aLossIsNotOffsetByADuplicateOfAnotherKey() {
     send(1, "lamp", 1, NOON);
     journal.counted(1);
     sendAndCount(2, "desk", 1, NOON);
@@ -99,7 +99,7 @@ final class OracleTest {
   }
 
   @Test
-  void anIncrementInTheWrongHourIsFoundThoughTheTotalIsRight() {
+  void detectsAnIncrementInTheWrongHour() {
     send(1, "lamp", 1, NOON);
     journal.counted(1);
     cluster.count(new Sent(1, "clicks", "lamp", 1, MORNING));
@@ -112,7 +112,7 @@ final class OracleTest {
   }
 
   @Test
-  void anIncrementInDoubtMayCountOrNotButOnlyOnce() {
+  void anIncrementInDoubtMayCountAtMostOnce() {
     Sent doubtful = send(1, "lamp", 2, NOON);
     journal.inDoubt(1, "deadline");
 
@@ -124,16 +124,16 @@ final class OracleTest {
   }
 
   @Test
-  void anIncrementWithoutAnyAnswerIsInDoubt() {
+  void anIncrementWithoutAResponseIsInDoubt() {
     send(1, "lamp", 2, NOON);
 
     assertThat(compare().inDoubt()).isEqualTo(1);
   }
 
   @Test
-  void aRefusedIncrementMustNotCount() {
+  void aRejectedIncrementMustNotCount() {
     Sent sent = send(1, "lamp", 2, NOON);
-    journal.refused(1, "BAD_KEY");
+    journal.rejected(1, "BAD_KEY");
 
     assertThat(compare()).isEqualTo(new Verdict(1, 0, 1, 0, 0, List.of()));
     cluster.count(sent);
@@ -153,7 +153,7 @@ final class OracleTest {
   }
 
   @Test
-  void aRankingThatContradictsTheCountsIsFound() {
+  void detectsARankingThatContradictsTheCounts() {
     sendAndCount(1, "lamp", 2, NOON);
     sendAndCount(2, "desk", 2, NOON);
     CountSource wrongOrder =
@@ -180,7 +180,7 @@ final class OracleTest {
   }
 
   @Test
-  void aKeyThatNobodySentIsFoundInTheRanking() {
+  void detectsARankedKeyThatWasNeverSent() {
     sendAndCount(1, "lamp", 2, NOON);
     cluster.add("clicks", new Slice(WindowLevel.ALL, 0), "ghost", 1);
 

@@ -15,7 +15,7 @@ final class OutageCheck implements AutoCloseable {
 
   private static final long POLL_MILLIS = 500;
 
-  /** When health was anything but {@code serving}, on the load's clock. */
+  /** The times at which health was not {@code serving}, on the load's clock. */
   private final NavigableSet<Long> reports = new ConcurrentSkipListSet<>();
 
   private final ScheduledExecutorService polls = Executors.newSingleThreadScheduledExecutor();
@@ -41,7 +41,9 @@ final class OutageCheck implements AutoCloseable {
     }
   }
 
-  /** The outages during whose first {@link WriteGaps#OUTAGE} health always said {@code serving}. */
+  /**
+   * Returns the outages that health did not report within {@link WriteGaps#OUTAGE} of their start.
+   */
   List<WriteGaps.Gap> unreported(List<WriteGaps.Gap> outages) {
     return outages.stream()
         .filter(

@@ -6,15 +6,14 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * What reads may answer: a count must not lack what was acknowledged before the question was sent,
- * nor have what was never sent. Thread-safe.
+ * Checks the bounds of reads: a count must include everything acknowledged before the query was
+ * sent, and nothing that was never sent. Thread-safe.
  *
- * <p>A cell is a key in a metric; whoever counts in it numbers them.
+ * <p>A cell is a pair of key and metric. The caller numbers the cells.
  */
 final class ReadCheck {
 
-  /** Of thousands of wrong answers a few are enough to begin with. */
-  private static final int DESCRIBED = 30;
+  private static final int MAX_DESCRIPTIONS = 30;
 
   private final AtomicLongArray sent;
   private final AtomicLongArray acknowledged;
@@ -27,7 +26,7 @@ final class ReadCheck {
     acknowledged = new AtomicLongArray(cells);
   }
 
-  /** Before it is sent. */
+  /** Must be called before the increment is sent. */
   void sending(int cell, long delta) {
     sent.addAndGet(cell, delta);
   }
@@ -36,18 +35,18 @@ final class ReadCheck {
     acknowledged.addAndGet(cell, delta);
   }
 
-  /** What a question that is sent from now on must find at least. */
+  /** The minimum count that a query sent from now on must return. */
   long atLeast(int cell) {
     return acknowledged.get(cell);
   }
 
   /**
-   * Compares an answer.
+   * Checks a returned count.
    *
-   * @param what who was asked for what, for the message
-   * @param atLeast what was acknowledged before the question was sent
+   * @param description identifies the read in the message
+   * @param atLeast the result of {@link #atLeast} before the query was sent
    */
-  void answered(String what, int cell, long atLeast, long count) {
+  void verify(String description, int cell, long atLeast, long count) {
     long atMost = sent.get(cell);
     if (count >= atLeast && count <= atMost) {
       return;
@@ -55,17 +54,18 @@ final class ReadCheck {
     if (count < atLeast) {
       stale.incrementAndGet();
     }
-    if (wrong.incrementAndGet() <= DESCRIBED) {
-      descriptions.add("read of %s: %d (expected: %d..%d)".formatted(what, count, atLeast, atMost));
+    if (wrong.incrementAndGet() <= MAX_DESCRIPTIONS) {
+      descriptions.add(
+          "read of %s: %d (expected: %d..%d)".formatted(description, count, atLeast, atMost));
     }
   }
 
-  /** How many counts lacked something. */
+  /** The number of reads that missed an acknowledged increment. */
   long stale() {
     return stale.get();
   }
 
-  /** The first counts that were wrong. */
+  /** Describes the first wrong reads. */
   List<String> descriptions() {
     return List.copyOf(descriptions);
   }

@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import org.tallyring.systemtests.dataset.PublicDataSet;
 
 /**
- * The events of {@link PublicDataSet#HIGGS} in their order and with their times, again and again:
- * seven days of 2012, of which one has most of them. From the second time on all of them are late.
+ * Loops over the events of {@link PublicDataSet#HIGGS} with their original order and times: seven
+ * days of 2012, one of which has most events. From the second pass on, all events are late.
  */
 public final class ReplayedTraffic implements Traffic {
 
@@ -26,12 +26,11 @@ public final class ReplayedTraffic implements Traffic {
   private final List<Step> steps;
   private int next;
 
-  /** The stream from its first event on. */
   public ReplayedTraffic() {
     this(rows(), 0);
   }
 
-  /** The same with times moved by whole hours, so that the last event is of the hour before now. */
+  /** Shifts the times by whole hours, so that the last event falls into the previous hour. */
   public static ReplayedTraffic upToNow() {
     List<String[]> rows = rows();
     long last = rows.stream().mapToLong(row -> Long.parseLong(row[2])).max().orElseThrow();
@@ -50,21 +49,21 @@ public final class ReplayedTraffic implements Traffic {
                     .reversed()
                     .thenComparing(Comparator.naturalOrder()))
             .toList();
-    Map<String, Integer> places = new HashMap<>();
-    keys.forEach(key -> places.put(key, places.size()));
+    Map<String, Integer> indexes = new HashMap<>();
+    keys.forEach(key -> indexes.put(key, indexes.size()));
     steps = new ArrayList<>(rows.size());
     for (String[] row : rows) {
       int metric = METRICS.indexOf(row[3].toLowerCase(Locale.ROOT));
       steps.add(
           new Step(
-              places.getOrDefault(row[1], -1),
+              indexes.getOrDefault(row[1], -1),
               metric,
               1,
               Long.parseLong(row[2]) * 1_000 + shiftMillis));
     }
   }
 
-  /** Who acted, on whom, when in seconds, and how. */
+  /** The columns are acting user, target user, time in seconds, and action. */
   private static List<String[]> rows() {
     try (BufferedReader lines =
         new BufferedReader(

@@ -18,16 +18,16 @@ import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.systemtests.driver.ClusterApi;
 
 /**
- * What the ranges hold and what they have stored, beside a replay of their journals: also what no
- * count shows before it is too late, as producers' sequences and event ids are.
+ * Compares each range's in-memory state and snapshot with a replay of its journal. This also covers
+ * state that counts do not reveal, such as producer sequences and event ids.
  */
 public final class Replays {
 
-  private static final Duration LIMIT = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private Replays() {}
 
-  /** What differs, of all ranges, and what cannot be verified; waits for those on the move. */
+  /** Describes mismatches and unverifiable ranges. Waits for ranges that are being handed off. */
   public static List<String> differences(ClusterApi api) {
     List<String> differences = new ArrayList<>();
     Set<Integer> verified = new HashSet<>();
@@ -37,7 +37,7 @@ public final class Replays {
     } catch (ConditionTimeoutException unverified) {
       differences.add(
           "ranges %s not verified within %s"
-              .formatted(allBut(verified, ranges).getRangeIdsList(), LIMIT));
+              .formatted(allBut(verified, ranges).getRangeIdsList(), TIMEOUT));
     }
     return differences;
   }
@@ -45,7 +45,7 @@ public final class Replays {
   private static void verifyAll(
       ClusterApi api, int ranges, Set<Integer> verified, List<String> differences) {
     await("all ranges verified")
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .ignoreExceptionsMatching(
             failure ->
                 switch (Status.fromThrowable(failure).getCode()) {
@@ -54,10 +54,10 @@ public final class Replays {
                 })
         .until(
             () -> {
-              Iterator<VerifyRangesResponse> answers =
+              Iterator<VerifyRangesResponse> responses =
                   api.admin().verifyRanges(allBut(verified, ranges));
-              while (answers.hasNext()) {
-                RangeVerification range = answers.next().getRange();
+              while (responses.hasNext()) {
+                RangeVerification range = responses.next().getRange();
                 if (range.getProblem().isEmpty() && verified.add(range.getRangeId())) {
                   range.getMismatchesList().stream()
                       .limit(1)
@@ -68,7 +68,7 @@ public final class Replays {
             });
   }
 
-  /** A call ends after some seconds, and the next one goes on where it was. */
+  /** A call ends after a few seconds, so the next one requests only the remaining ranges. */
   private static VerifyRangesRequest allBut(Set<Integer> verified, int ranges) {
     return VerifyRangesRequest.newBuilder()
         .addAllRangeIds(

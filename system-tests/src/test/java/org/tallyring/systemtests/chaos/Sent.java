@@ -1,12 +1,10 @@
 package org.tallyring.systemtests.chaos;
 
 /**
- * An increment as the driver's journal has it.
+ * An increment as recorded in the {@link SentJournal}.
  *
- * @param id its number in the run, from 1
- * @param metric the metric
- * @param key the key
- * @param delta how much, positive
+ * @param id its sequence number in the run, from 1
+ * @param delta positive
  * @param timeMillis the event time
  */
 record Sent(long id, String metric, String key, long delta, long timeMillis) {}

@@ -14,29 +14,29 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the driver sends, written to a file before it is sent, and what was answered.
+ * A write-ahead file of the increments that the driver sends, and of their outcomes.
  *
- * <p>A line is a sign and columns: {@code +} an increment that is about to be sent, {@code =} it
- * was applied or found to be a duplicate, {@code ?} in doubt, {@code -} refused; the last three
- * have its number, and the reason. An increment that is sent twice, with an event id, may have two
- * answers. Writing is thread-safe.
+ * <p>Each line is a marker followed by columns: {@code +} about to be sent, {@code =} applied or
+ * duplicate, {@code ?} in doubt, {@code -} rejected. The last three give the increment's id, and
+ * the last two a reason. An increment that is sent twice with an event id may have two outcomes.
+ * Writing is thread-safe.
  */
 public final class SentJournal implements AutoCloseable {
 
-  /** What is known of an increment when all answers are in. */
+  /** The combined outcome of all sends of an increment. */
   enum Outcome {
-    /** Some send of it was acknowledged: it must count, once. */
+    /** At least one send was acknowledged: the increment must count once. */
     COUNTED,
-    /** No send of it was acknowledged and not all were refused: it may count, once. */
+    /** No send was acknowledged, and not all were rejected: it may count once. */
     IN_DOUBT,
-    /** Every send of it that was answered was refused, and all were answered: it must not count. */
-    REFUSED
+    /** Every recorded outcome is a rejection: it must not count. */
+    REJECTED
   }
 
   private final Path file;
   private final BufferedWriter out;
 
-  /** A journal that goes on where the file ends, and begins one that is not there. */
+  /** Appends to the file, creating it if necessary. */
   public SentJournal(Path file) {
     this.file = file;
     try {
@@ -48,25 +48,21 @@ public final class SentJournal implements AutoCloseable {
     }
   }
 
-  /** Notes what is about to be sent. */
   void sending(Sent sent) {
     line(
         "+\t%d\t%s\t%s\t%d\t%d"
             .formatted(sent.id(), sent.metric(), sent.key(), sent.delta(), sent.timeMillis()));
   }
 
-  /** Notes that an increment counts. */
   void counted(long id) {
     line("=\t" + id);
   }
 
-  /** Notes that nobody knows whether an increment counts. */
   void inDoubt(long id, String reason) {
     line("?\t" + id + "\t" + reason);
   }
 
-  /** Notes that an increment does not count. */
-  void refused(long id, String reason) {
+  void rejected(long id, String reason) {
     line("-\t" + id + "\t" + reason);
   }
 
@@ -79,7 +75,7 @@ public final class SentJournal implements AutoCloseable {
     }
   }
 
-  /** Hands what was noted to the operating system. To be called before anything of it is sent. */
+  /** Flushes to the operating system. Must be called before the recorded increments are sent. */
   synchronized void flush() {
     try {
       out.flush();
@@ -88,14 +84,14 @@ public final class SentJournal implements AutoCloseable {
     }
   }
 
-  /** Every increment of the file, with what is known of it, in the order of the sends. */
+  /** Passes each increment and its outcome to the reader, in send order. */
   void read(BiConsumer<Sent, Outcome> reader) {
     flush();
-    Map<Long, String> answers = new HashMap<>();
+    Map<Long, String> markers = new HashMap<>();
     lines(
         columns -> {
           if (!columns[0].equals("+")) {
-            answers.merge(Long.valueOf(columns[1]), columns[0], String::concat);
+            markers.merge(Long.valueOf(columns[1]), columns[0], String::concat);
           }
         });
     lines(
@@ -108,7 +104,7 @@ public final class SentJournal implements AutoCloseable {
                     columns[3],
                     Long.parseLong(columns[4]),
                     Long.parseLong(columns[5]));
-            reader.accept(sent, outcome(answers.get(sent.id())));
+            reader.accept(sent, outcome(markers.get(sent.id())));
           }
         });
   }
@@ -125,11 +121,11 @@ public final class SentJournal implements AutoCloseable {
     }
   }
 
-  private static Outcome outcome(@Nullable String answers) {
-    if (answers == null || (answers.indexOf('?') >= 0 && answers.indexOf('=') < 0)) {
+  private static Outcome outcome(@Nullable String markers) {
+    if (markers == null || (markers.indexOf('?') >= 0 && markers.indexOf('=') < 0)) {
       return Outcome.IN_DOUBT;
     }
-    return answers.indexOf('=') >= 0 ? Outcome.COUNTED : Outcome.REFUSED;
+    return markers.indexOf('=') >= 0 ? Outcome.COUNTED : Outcome.REJECTED;
   }
 
   @Override

@@ -18,16 +18,13 @@ import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
 /**
- * Asks each shard itself, whoever owns what by now. A shard answers for the ranges that it believes
- * to own, so one that others have replaced without its knowledge is found out here, and not by
- * clients, which ask the next owner. Not thread-safe.
+ * Queries every shard directly, regardless of current ownership. A shard responds for the ranges
+ * that it believes it owns, so this detects reads from a stale owner. Normal clients would miss
+ * them, because they query the new owner. Not thread-safe.
  */
 final class ShardReads implements AutoCloseable {
 
-  /**
-   * Short, so that a shard that wakes up finds a question that was sent when others had replaced it
-   * already.
-   */
+  /** Short, so that a resumed shard finds a query that was sent after it had been replaced. */
   private static final long DEADLINE_SECONDS = 2;
 
   private final String namespace;
@@ -35,13 +32,13 @@ final class ShardReads implements AutoCloseable {
   private final List<String> metrics;
   private final ReadCheck check;
   private final List<Shard> shards = new ArrayList<>();
-  private final AtomicLong answered = new AtomicLong();
+  private final AtomicLong responses = new AtomicLong();
   private int next;
 
   private static final class Shard {
     private final String address;
     private final ManagedChannel channel;
-    private final AtomicBoolean isAsked = new AtomicBoolean();
+    private final AtomicBoolean inFlight = new AtomicBoolean();
 
     Shard(String address, ChannelCredentials credentials) {
       this.address = address;
@@ -50,11 +47,10 @@ final class ShardReads implements AutoCloseable {
   }
 
   /**
-   * Questions for some keys in all metrics.
+   * Prepares queries for the given keys in all metrics.
    *
-   * @param addresses all shards that there can be; those that do not run are not waited for
-   * @param keys the cell of a key in a metric is its place here times the number of metrics, and
-   *     the metric's place
+   * @param addresses all possible shards; those that are not running do not block the others
+   * @param keys the {@link ReadCheck} cell is {@code keyIndex * metrics.size() + metricIndex}
    */
   ShardReads(
       List<String> addresses,
@@ -70,8 +66,8 @@ final class ShardReads implements AutoCloseable {
     addresses.forEach(address -> shards.add(new Shard(address, credentials)));
   }
 
-  /** Asks every shard that is not being asked, for the next metric. */
-  void ask() {
+  /** Queries the next metric on every shard that has no query in flight. */
+  void queryAll() {
     int metric = next++ % metrics.size();
     GetCountsRequest request =
         GetCountsRequest.newBuilder()
@@ -81,27 +77,27 @@ final class ShardReads implements AutoCloseable {
             .addAllKeys(keys.stream().map(ByteString::copyFromUtf8).toList())
             .build();
     for (Shard shard : shards) {
-      if (shard.isAsked.compareAndSet(false, true)) {
-        // It may have been away for long, and is asked again as soon as it is back.
+      if (shard.inFlight.compareAndSet(false, true)) {
+        // After a long outage, the backoff would delay the first query to the restarted shard.
         shard.channel.resetConnectBackoff();
         CounterServiceGrpc.newStub(shard.channel)
             .withDeadlineAfter(DEADLINE_SECONDS, TimeUnit.SECONDS)
-            .getCounts(request, new Answer(shard, metric));
+            .getCounts(request, new ResponseObserver(shard, metric));
       }
     }
   }
 
-  /** How many questions had an answer. */
-  long answered() {
-    return answered.get();
+  /** The number of queries that got a response. */
+  long responses() {
+    return responses.get();
   }
 
-  private final class Answer implements StreamObserver<GetCountsResponse> {
+  private final class ResponseObserver implements StreamObserver<GetCountsResponse> {
     private final Shard shard;
     private final int metric;
     private final long[] atLeast = new long[keys.size()];
 
-    Answer(Shard shard, int metric) {
+    ResponseObserver(Shard shard, int metric) {
       this.shard = shard;
       this.metric = metric;
       for (int key = 0; key < atLeast.length; key++) {
@@ -115,10 +111,10 @@ final class ShardReads implements AutoCloseable {
 
     @Override
     public void onNext(GetCountsResponse response) {
-      answered.incrementAndGet();
+      responses.incrementAndGet();
       for (KeyCount count : response.getCountsList()) {
         int key = keys.indexOf(count.getKey().toStringUtf8());
-        check.answered(
+        check.verify(
             "%s, %s at %s".formatted(metrics.get(metric), keys.get(key), shard.address),
             cell(key),
             atLeast[key],
@@ -127,13 +123,13 @@ final class ShardReads implements AutoCloseable {
     }
 
     @Override
-    public void onError(Throwable unanswered) {
-      shard.isAsked.set(false);
+    public void onError(Throwable failure) {
+      shard.inFlight.set(false);
     }
 
     @Override
     public void onCompleted() {
-      shard.isAsked.set(false);
+      shard.inFlight.set(false);
     }
   }
 

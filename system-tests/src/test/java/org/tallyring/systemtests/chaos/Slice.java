@@ -7,10 +7,10 @@ import org.tallyring.client.WindowSelection;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * One window of all that increments count in.
+ * A calendar window in which increments are counted.
  *
  * @param level hour, day, month or all time
- * @param startMillis where it starts; 0 for all time
+ * @param startMillis the window's start; 0 for all time
  */
 record Slice(WindowLevel level, long startMillis) {
 
@@ -22,7 +22,6 @@ record Slice(WindowLevel level, long startMillis) {
         .toList();
   }
 
-  /** The window as the client asks for it. */
   WindowSelection selection() {
     return level == WindowLevel.ALL
         ? WindowSelection.allTime()

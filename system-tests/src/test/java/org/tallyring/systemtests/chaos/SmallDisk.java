@@ -7,13 +7,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 
-/** A file system of some hundred megabytes in memory, which can be filled to the last byte. */
+/** A small tmpfs that tests can fill completely. */
 public final class SmallDisk implements AutoCloseable {
 
   /**
-   * Room for a bookie's journals and logs in an hour of load, and for what it keeps free. A bookie
-   * that is killed again and again collects little of what it could: 512 MiB were full after 40
-   * minutes.
+   * Enough for a bookie's journals and entry logs during an hour of load, plus its reserve. A
+   * bookie that is killed repeatedly collects little garbage: it filled 512 MiB in 40 minutes.
    */
   private static final String SIZE = "1536m";
 
@@ -25,7 +24,7 @@ public final class SmallDisk implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** A new one; empty where this process may not mount, which takes Linux and its superuser. */
+  /** Mounts a new disk. Returns empty if mounting fails; it requires Linux and root. */
   public static Optional<SmallDisk> mount() {
     try {
       Path directory = Files.createTempDirectory("tallyring-disk");
@@ -39,7 +38,6 @@ public final class SmallDisk implements AutoCloseable {
     }
   }
 
-  /** Where it is. */
   public Path directory() {
     return directory;
   }
@@ -48,7 +46,7 @@ public final class SmallDisk implements AutoCloseable {
     return directory.resolve("ballast");
   }
 
-  /** Leaves no room at all. */
+  /** Uses up all free space. */
   void fill() {
     byte[] chunk = new byte[CHUNK_BYTES];
     try (OutputStream out = Files.newOutputStream(ballast())) {
@@ -56,11 +54,11 @@ public final class SmallDisk implements AutoCloseable {
         out.write(chunk);
       }
     } catch (IOException full) {
-      // As intended.
+      // Expected: the disk is full.
     }
   }
 
-  /** Gives the room back. */
+  /** Frees the space that {@link #fill} used. */
   void empty() {
     try {
       Files.deleteIfExists(ballast());
@@ -70,8 +68,8 @@ public final class SmallDisk implements AutoCloseable {
   }
 
   /**
-   * Gone at once for everybody who comes later, and for good when nobody uses it any more. What
-   * cannot be tidied up is told and no more: this comes after a run, whose own failure matters.
+   * Unmounts lazily, so processes that still use the disk can continue. A failure is only logged,
+   * so that it does not mask the run's own failure.
    */
   @Override
   public void close() {

@@ -16,16 +16,16 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.systemtests.cluster.ClusterLinks;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 
-/** Where faults happen: a running cluster under load, and what can be done to it. */
+/** The operations that faults perform on a running cluster under load. */
 final class Stage {
 
-  /** The longest that anything may take on a busy machine, far above what is expected. */
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  /** Far above the expected durations, to allow for a busy machine. */
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
-  private static final int FEWEST_SHARDS = 2;
+  private static final int MIN_SHARDS = 2;
 
-  /** ZooKeeper's client waits for up to a second before it connects again. */
-  private static final Duration RECONNECTED = Duration.ofSeconds(2);
+  /** The ZooKeeper client waits up to a second before it reconnects. */
+  private static final Duration RECONNECT_DELAY = Duration.ofSeconds(2);
 
   private final ProcessCluster cluster;
   private final Workload load;
@@ -40,7 +40,7 @@ final class Stage {
     this.random = random;
   }
 
-  /** Whether a fault can happen here. */
+  /** Whether this cluster and machine support the fault. */
   boolean allows(Fault fault) {
     return switch (fault) {
       case DISK_FULL, CACHE_DISK_FULL -> !disks.isEmpty();
@@ -75,10 +75,10 @@ final class Stage {
     return names.get(random.nextInt(names.size()));
   }
 
-  /** The shard that decides assignments. */
+  /** Waits for a controller and returns its name. */
   String controller() {
     await("a controller")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(() -> shards().contains(cluster.api().topology().getController()));
     return cluster.api().topology().getController();
@@ -88,17 +88,14 @@ final class Stage {
     return cluster.zookeeperLeader();
   }
 
-  /**
-   * A ZooKeeper server that does not lead, and that a shard with its share of the ranges is
-   * connected to.
-   */
+  /** Returns a ZooKeeper follower to which an active shard is connected. */
   String followerOfAnyShard() {
     String leader = zookeeperLeader();
     String shard =
         any(shards().stream().filter(name -> !cluster.zookeeperOf(name).equals(leader)).toList());
-    // After an earlier fault it may be connected to another one; then it comes back.
+    // An earlier fault may have moved the shard to another server. A reset brings it back.
     links().zookeeper(shard).reset();
-    calmDown(RECONNECTED);
+    awaitBalanced(RECONNECT_DELAY);
     return cluster.zookeeperOf(shard);
   }
 
@@ -116,14 +113,13 @@ final class Stage {
     return victims;
   }
 
-  /** A time between two. */
-  Duration upTo(Duration shortest, Duration longest) {
+  Duration randomDuration(Duration shortest, Duration longest) {
     return shortest.plusMillis(random.nextLong(longest.minus(shortest).toMillis()));
   }
 
-  /** Lets the fault last. */
+  /** Keeps the fault in effect for the given time. */
   void hold(Duration time) {
-    await("the fault to last").pollDelay(time).atMost(time.plus(PATIENCE)).until(() -> true);
+    await("the fault to last").pollDelay(time).atMost(time.plus(TIMEOUT)).until(() -> true);
   }
 
   void kill(String name) {
@@ -156,7 +152,7 @@ final class Stage {
     await("ranges of " + victims + " to be served by others")
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(() -> servesWithout(victims, cluster.api().topology()));
   }
@@ -172,30 +168,30 @@ final class Stage {
     return topology.getRangesCount() > 0;
   }
 
-  /** A shard joins; where there are as many as can be, one leaves instead. */
+  /** Adds a shard, or removes one if the cluster is at its maximum size. */
   void scaleOut() {
-    if (shards().size() < ProcessCluster.MOST_SHARDS) {
+    if (shards().size() < ProcessCluster.MAX_SHARDS) {
       cluster.addShard();
     } else {
       scaleIn();
     }
   }
 
-  /** The shard with the highest number leaves; the first stay, since seeds name them. */
+  /** Removes the highest-numbered shard. The first ones stay, because they are the seeds. */
   void scaleIn() {
-    if (shards().size() > FEWEST_SHARDS) {
+    if (shards().size() > MIN_SHARDS) {
       cluster.removeShard("shard-" + shards().size());
     }
   }
 
-  /** One bookie's disk, or all of them. */
+  /** Fills the disk of one bookie or of all bookies. */
   void fillBookieDisk() {
     if (random.nextBoolean()) {
       disks.get(random.nextInt(disks.size())).fill();
     } else {
       disks.forEach(SmallDisk::fill);
     }
-    hold(upTo(Duration.ofSeconds(5), Duration.ofSeconds(15)));
+    hold(randomDuration(Duration.ofSeconds(5), Duration.ofSeconds(15)));
   }
 
   /** The caches share the disk of the first bookie. */
@@ -207,12 +203,12 @@ final class Stage {
   }
 
   void corruptCaches() {
-    // A generator of its own: the size of a cache must not change which faults follow.
+    // A separate generator, so that the cache size does not change which faults follow.
     Random bytes = new Random(random.nextLong());
     damageCaches(file -> file.corrupt(bytes));
   }
 
-  /** Damages the block caches, which unlike the files of filters stay open. */
+  /** Damages the block caches, which stay open, unlike the filter files. */
   void damageCaches(Consumer<CacheFile> damage) {
     List<CacheFile> before = cacheFiles();
     hold(Duration.ofSeconds(1));
@@ -226,8 +222,8 @@ final class Stage {
   }
 
   /**
-   * Ends what goes on: gives back room, heals links, resumes what is paused, starts what is dead.
-   * Returns when the cluster is complete and every range has acknowledged a write since.
+   * Ends all faults: frees disks, heals links, resumes paused processes and restarts dead ones.
+   * Returns when the cluster is complete and every range has since acknowledged a write.
    */
   void recover() {
     disks.forEach(SmallDisk::empty);
@@ -246,16 +242,16 @@ final class Stage {
     await("writes to all ranges to go on")
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(50))
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .failFast(
             "a process ended", () -> cluster.names().stream().anyMatch(name -> hasEnded(name)))
-        .until(() -> load.gaps().allAnsweredAfter(complete));
+        .until(() -> load.gaps().allAcknowledgedSince(complete));
   }
 
-  /** Waits until every shard has its share of the ranges, and then for so long. */
-  void calmDown(Duration time) {
+  /** Waits until every shard has its share of the ranges, and then for {@code time}. */
+  void awaitBalanced(Duration time) {
     await("every shard to have its share")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(
             () ->

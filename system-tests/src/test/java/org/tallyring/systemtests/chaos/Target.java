@@ -8,11 +8,11 @@ import org.tallyring.client.TallyringClient;
 import org.tallyring.systemtests.cluster.ProcessCluster;
 
 /**
- * What a load has to know of its cluster.
+ * The cluster that a {@link Workload} runs against.
  *
- * @param servers who is asked where the ranges are, {@code host:port} each
- * @param possibleShards where any shard that there can be is, running or not
- * @param ranges how many there are
+ * @param servers the bootstrap servers, as {@code host:port}
+ * @param possibleShards the addresses of all possible shards, running or not
+ * @param ranges the number of ranges
  */
 record Target(
     List<String> servers,

@@ -3,19 +3,19 @@ package org.tallyring.systemtests.chaos;
 import java.util.List;
 
 /**
- * What the oracle found.
+ * The result of an {@link Oracle} comparison.
  *
- * @param increments how many were compared: all that were sent
- * @param inDoubt how many of them may count or not
- * @param refused how many of them must not count
- * @param lost how much is missing in some level of windows, at least
- * @param doubled how much is too much in some level of windows, at least
- * @param differences what is wrong, in words; empty if nothing is
+ * @param increments the number of increments sent
+ * @param inDoubt the number that may or may not count
+ * @param rejected the number that must not count
+ * @param lost a lower bound on the missing sum, at the worst window level
+ * @param doubled a lower bound on the excess sum, at the worst window level
+ * @param differences descriptions of the errors found
  */
 public record Verdict(
     long increments,
     long inDoubt,
-    long refused,
+    long rejected,
     long lost,
     long doubled,
     List<String> differences) {}

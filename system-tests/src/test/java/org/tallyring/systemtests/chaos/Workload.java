@@ -26,10 +26,10 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Increments at a steady rate from two clients, as two processes of a service would send them, and
- * reads of what they write to.
+ * Sends increments at a steady rate from two clients, like two instances of a service, and reads
+ * the keys back concurrently.
  *
- * <p>Of every ten increments one has an event id and is sent by both clients. The calls are for one
+ * <p>Every tenth increment has an event id and is sent by both clients. Call the methods from one
  * thread.
  */
 public final class Workload implements AutoCloseable {
@@ -37,10 +37,10 @@ public final class Workload implements AutoCloseable {
   private static final int TICK_MILLIS = 10;
   private static final int READ_MILLIS = 100;
 
-  /** How many of the keys are read; those that are written to most. */
+  /** Reads go to this many of the hottest keys. */
   private static final int READ_KEYS = 50;
 
-  /** Longer than any fault lasts, so that every increment gets a definite answer. */
+  /** Longer than any fault, so that every increment gets a definite outcome. */
   private static final Duration DEADLINE = Duration.ofMinutes(5);
 
   /** Reads may fail while a range has no owner; they must not pile up. */
@@ -59,22 +59,21 @@ public final class Workload implements AutoCloseable {
   private final ReadCheck readCheck;
   private final ShardReads shardReads;
 
-  /** By range: how many increments were acknowledged. */
+  /** The number of acknowledged increments per range. */
   private final AtomicLongArray acknowledgedByRange;
 
-  private final AtomicLong answeredReads = new AtomicLong();
-  private final AtomicLong unansweredReads = new AtomicLong();
+  private final AtomicLong successfulReads = new AtomicLong();
+  private final AtomicLong failedReads = new AtomicLong();
   private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
   private final ScheduledExecutorService reads = Executors.newSingleThreadScheduledExecutor();
   private final List<ScheduledFuture<?>> running = new ArrayList<>();
   private long nextId = 1;
 
   /**
-   * A load that waits to be started.
+   * Creates a load that is not yet started.
    *
-   * @param target where the clients find shards and aggregator, and how many ranges there are
-   * @param namespace where it writes; has the metrics of the traffic
-   * @param perSecond how many increments
+   * @param namespace must have the traffic's metrics
+   * @param perSecond increments per second
    */
   Workload(
       Target target,
@@ -110,7 +109,7 @@ public final class Workload implements AutoCloseable {
             readCheck);
   }
 
-  /** Makes the namespace, and begins with a load of it. */
+  /** Creates the namespace and starts the load. */
   public static Workload on(
       ProcessCluster cluster,
       String namespace,
@@ -124,7 +123,7 @@ public final class Workload implements AutoCloseable {
     return load;
   }
 
-  /** Makes a namespace with the metrics of the traffic. */
+  /** Creates a namespace with the traffic's metrics. */
   static void createNamespace(ProcessCluster cluster, String namespace, Traffic traffic) {
     NamespaceDefinition.Builder definition = NamespaceDefinition.newBuilder().setName(namespace);
     traffic
@@ -146,17 +145,17 @@ public final class Workload implements AutoCloseable {
         .build();
   }
 
-  /** Begins, or goes on. */
+  /** Starts or resumes the load. */
   public void start() {
     running.add(ticks.scheduleAtFixedRate(this::tick, 0, TICK_MILLIS, TimeUnit.MILLISECONDS));
     running.add(reads.scheduleWithFixedDelay(this::read, 0, READ_MILLIS, TimeUnit.MILLISECONDS));
   }
 
-  /** Pauses, and waits until everything sent has its answer. */
+  /** Pauses the load and waits for all increments in flight. */
   public void settle() {
     running.forEach(task -> task.cancel(false));
     running.clear();
-    // A task that was under way is done when the next one of its thread is.
+    // The executors are single-threaded, so an empty task waits for the one in progress.
     CompletableFuture.runAsync(() -> {}, ticks).join();
     CompletableFuture.runAsync(() -> {}, reads).join();
     clients.forEach(TallyringClient::flush);
@@ -196,30 +195,30 @@ public final class Workload implements AutoCloseable {
       increment.eventId(Long.toString(sent.id()).getBytes(StandardCharsets.UTF_8));
     }
     Increment built = increment.build();
-    Answers answers = new Answers(sent, cell, System.nanoTime() - origin);
+    Outcomes outcomes = new Outcomes(sent, cell, System.nanoTime() - origin);
     if (byBoth) {
-      clients.forEach(client -> send(client, built, answers));
+      clients.forEach(client -> send(client, built, outcomes));
     } else {
-      send(clients.get((int) (sent.id() % clients.size())), built, answers);
+      send(clients.get((int) (sent.id() % clients.size())), built, outcomes);
     }
   }
 
-  private static void send(TallyringClient client, Increment increment, Answers answers) {
+  private static void send(TallyringClient client, Increment increment, Outcomes outcomes) {
     try {
-      client.recordAsync(increment).whenComplete((result, failure) -> answers.add(failure));
+      client.recordAsync(increment).whenComplete((result, failure) -> outcomes.add(failure));
     } catch (TallyringException notSent) {
-      answers.add(notSent);
+      outcomes.add(notSent);
     }
   }
 
-  /** What becomes of one increment; one that is sent twice gets two answers. */
-  private final class Answers {
+  /** Records the outcomes of one increment: two if both clients send it. */
+  private final class Outcomes {
     private final Sent sent;
     private final int cell;
     private final long sentAt;
     private boolean counted;
 
-    Answers(Sent sent, int cell, long sentAt) {
+    Outcomes(Sent sent, int cell, long sentAt) {
       this.sent = sent;
       this.cell = cell;
       this.sentAt = sentAt;
@@ -242,16 +241,16 @@ public final class Workload implements AutoCloseable {
               ? wrapped.getCause()
               : failure;
       if (cause instanceof TallyringException definite && !definite.isInDoubt()) {
-        journal.refused(sent.id(), definite.reason() + ": " + definite.getMessage());
+        journal.rejected(sent.id(), definite.reason() + ": " + definite.getMessage());
       } else {
         journal.inDoubt(sent.id(), cause.toString());
       }
     }
   }
 
-  /** Asks for a key as a client, and for all of them from each shard. */
+  /** Reads one key through a client, and all hot keys directly from each shard. */
   private void read() {
-    shardReads.ask();
+    shardReads.queryAll();
     int metrics = traffic.metrics().size();
     int cell = readRandom.nextInt(READ_KEYS * metrics);
     String key = traffic.keys().get(cell / metrics);
@@ -260,60 +259,57 @@ public final class Workload implements AutoCloseable {
     long count;
     try {
       count = reader.count(metric, key);
-    } catch (TallyringException unanswered) {
-      unansweredReads.incrementAndGet();
+    } catch (TallyringException failure) {
+      failedReads.incrementAndGet();
       return;
     }
-    answeredReads.incrementAndGet();
-    readCheck.answered(metric + ", " + key, cell, atLeast, count);
+    successfulReads.incrementAndGet();
+    readCheck.verify(metric + ", " + key, cell, atLeast, count);
   }
 
-  /** How many increments were acknowledged. */
   long acknowledged() {
     return acknowledgedIn(IntStream.range(0, acknowledgedByRange.length()));
   }
 
-  /** How many of them belong to some ranges. */
+  /** The number of acknowledged increments in the given ranges. */
   long acknowledgedIn(IntStream ranges) {
     return ranges.mapToLong(acknowledgedByRange::get).sum();
   }
 
-  /** Nanoseconds on the clock of the load. */
+  /** The load's clock, in nanoseconds since its creation. */
   long now() {
     return System.nanoTime() - origin;
   }
 
-  /** How long writes stood still. */
   WriteGaps gaps() {
     return gaps;
   }
 
-  /** How many reads had an answer. */
-  long answeredReads() {
-    return answeredReads.get();
+  long successfulReads() {
+    return successfulReads.get();
   }
 
-  /** How many reads had none within two seconds. */
-  long unansweredReads() {
-    return unansweredReads.get();
+  /** The number of reads that failed or exceeded their deadline. */
+  long failedReads() {
+    return failedReads.get();
   }
 
-  /** How many questions shards have answered that were asked themselves. */
-  long answeredShardReads() {
-    return shardReads.answered();
+  /** The number of direct shard queries that got a response. */
+  long successfulShardReads() {
+    return shardReads.responses();
   }
 
-  /** How many counts that were read lacked what had been acknowledged. */
+  /** The number of reads that missed an acknowledged increment. */
   long staleReads() {
     return readCheck.stale();
   }
 
-  /** The first reads that were answered wrongly. */
+  /** Describes the first wrong reads. */
   List<String> wrongReads() {
     return readCheck.descriptions();
   }
 
-  /** A client of the namespace, to ask for what was counted. */
+  /** A client for querying the namespace. */
   public TallyringClient client() {
     return clients.get(0);
   }
@@ -322,7 +318,7 @@ public final class Workload implements AutoCloseable {
   public void close() {
     ticks.shutdownNow();
     reads.shutdownNow();
-    // Of a run that was broken off some increments will never be answered; nobody waits for those.
+    // Closes asynchronously: after an aborted run, some increments never complete.
     clients.forEach(client -> CompletableFuture.runAsync(client::close));
     reader.close();
     shardReads.close();

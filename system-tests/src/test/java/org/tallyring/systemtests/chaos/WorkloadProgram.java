@@ -10,20 +10,20 @@ import java.util.List;
 import org.tallyring.client.TallyringClient;
 
 /**
- * A {@link Workload} as a program, so that it can run with the client library of another release.
+ * Runs a {@link Workload} in its own process, so that it can use another release's client.
  *
- * <p>For each line that it reads it prints for how long writes stood still since the one before.
- * When its input ends it waits for what is unanswered, and ends with 1 if a read was wrong.
+ * <p>For each input line, it prints the worst write gap since the previous line. At the end of the
+ * input it waits for increments in flight, and exits with 1 if a read was wrong.
  */
 final class WorkloadProgram {
 
   private WorkloadProgram() {}
 
   /**
-   * Begins at once.
+   * Starts the load immediately.
    *
-   * @param arguments the addresses of the target, in two lists with commas, and its ranges; the
-   *     namespace, the file of the journal, the seed and the increments a second
+   * @param arguments servers and possible shards (both comma-separated), range count, namespace,
+   *     journal file, seed, and increments per second
    */
   public static void main(String[] arguments) throws IOException {
     Target target =
@@ -57,7 +57,7 @@ final class WorkloadProgram {
       wrong.forEach(System.out::println);
       System.out.printf(
           "%d increments acknowledged, %d reads answered%n",
-          load.acknowledged(), load.answeredReads());
+          load.acknowledged(), load.successfulReads());
     }
     System.exit(wrong.isEmpty() ? 0 : 1);
   }

@@ -7,26 +7,25 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * How long writes to each range stood still, at worst.
+ * Measures how long writes to each range stall.
  *
- * <p>A range stands still while a write to it waits and none is acknowledged. An acknowledgement
- * ends a gap that began with the one before it, or with the sending of what it answers if that was
- * later. So a range that nobody writes to has no gap, and the measure does not depend on how often
- * it is written to. Thread-safe.
+ * <p>A range stalls while a write is pending and none is acknowledged. A gap ends at an
+ * acknowledgement, and starts at the previous one or when the write was sent, whichever is later.
+ * An idle range therefore has no gap, and the result does not depend on the write rate.
+ * Thread-safe.
  */
 final class WriteGaps {
 
-  /** A time in which a range stood still, in nanoseconds of the load's clock. */
+  /** A stall of one range, in nanoseconds on the load's clock. */
   record Gap(int range, long from, long to) {
 
     private static final Gap NONE = new Gap(0, 0, 0);
 
-    /** How long it was. */
     long millis() {
       return (to - from) / 1_000_000;
     }
 
-    /** What it was, with times counted from that moment. */
+    /** Describes the gap with times relative to {@code moment}. */
     String since(long moment) {
       return "%d ms (range %d, from %d to %d ms)"
           .formatted(millis(), range, (from - moment) / 1_000_000, (to - moment) / 1_000_000);
@@ -36,30 +35,25 @@ final class WriteGaps {
   /** A gap of this length is an outage, which health must report. */
   static final Duration OUTAGE = Duration.ofSeconds(15);
 
-  private final long[] lastAnswer;
+  private final long[] lastAck;
   private final List<Gap> outages = new ArrayList<>();
   private Gap worst = Gap.NONE;
 
   WriteGaps(int ranges) {
-    lastAnswer = new long[ranges];
-    Arrays.fill(lastAnswer, Long.MIN_VALUE);
+    lastAck = new long[ranges];
+    Arrays.fill(lastAck, Long.MIN_VALUE);
   }
 
-  /**
-   * A write was acknowledged; times are in nanoseconds of one clock.
-   *
-   * @param sentAt when it was sent
-   * @param now when the answer came
-   */
+  /** Records an acknowledgement. Both times are nanoseconds on the same clock. */
   synchronized void acknowledged(int range, long sentAt, long now) {
-    long since = Math.max(lastAnswer[range], sentAt);
+    long since = Math.max(lastAck[range], sentAt);
     if (now - since > worst.to - worst.from) {
       worst = new Gap(range, since, now);
     }
     if (now - since > OUTAGE.toNanos()) {
       outages.add(new Gap(range, since, now));
     }
-    lastAnswer[range] = now;
+    lastAck[range] = now;
   }
 
   /** All gaps so far that were outages. */
@@ -67,17 +61,17 @@ final class WriteGaps {
     return List.copyOf(outages);
   }
 
-  /** Whether every range has acknowledged a write that was answered after that moment. */
-  synchronized boolean allAnsweredAfter(long moment) {
-    return Arrays.stream(lastAnswer).allMatch(answer -> answer > moment);
+  /** Whether every range has acknowledged a write after {@code moment}. */
+  synchronized boolean allAcknowledgedSince(long moment) {
+    return Arrays.stream(lastAck).allMatch(ack -> ack > moment);
   }
 
-  /** The ranges without an answer since that moment. */
+  /** The ranges without an acknowledgement after {@code moment}. */
   synchronized int[] silentSince(long moment) {
-    return IntStream.range(0, lastAnswer.length).filter(i -> lastAnswer[i] <= moment).toArray();
+    return IntStream.range(0, lastAck.length).filter(i -> lastAck[i] <= moment).toArray();
   }
 
-  /** The worst gap of any range since the last call; begins anew. */
+  /** Returns and resets the worst gap of any range. */
   synchronized Gap takeWorst() {
     Gap taken = worst;
     worst = Gap.NONE;

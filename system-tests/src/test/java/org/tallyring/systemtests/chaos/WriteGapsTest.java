@@ -11,7 +11,7 @@ final class WriteGapsTest {
   private final WriteGaps gaps = new WriteGaps(2);
 
   @Test
-  void aGapIsTheTimeBetweenTwoAnswersWhileAWriteWaits() {
+  void aGapSpansTwoAcknowledgementsWhileAWriteIsPending() {
     gaps.acknowledged(0, 0, 10 * MS);
     gaps.acknowledged(0, 5 * MS, 3_010 * MS);
 
@@ -19,7 +19,7 @@ final class WriteGapsTest {
   }
 
   @Test
-  void aRangeThatNobodyWritesToHasNoGap() {
+  void anIdleRangeHasNoGap() {
     gaps.acknowledged(0, 0, 10 * MS);
     gaps.acknowledged(0, 60_000 * MS, 60_007 * MS);
 
@@ -27,7 +27,7 @@ final class WriteGapsTest {
   }
 
   @Test
-  void answersOfOtherRangesEndNoGap() {
+  void acknowledgementsOfOtherRangesDoNotEndAGap() {
     gaps.acknowledged(0, 0, MS);
     gaps.acknowledged(1, 0, 2 * MS);
     gaps.acknowledged(1, 2 * MS, 100 * MS);
@@ -37,7 +37,7 @@ final class WriteGapsTest {
   }
 
   @Test
-  void takingTheWorstBeginsAnew() {
+  void takingTheWorstGapResetsIt() {
     gaps.acknowledged(0, 0, 10 * MS);
     gaps.takeWorst();
     gaps.acknowledged(0, 10 * MS, 11 * MS);
@@ -46,7 +46,7 @@ final class WriteGapsTest {
   }
 
   @Test
-  void aGapSaysWhichRangeAndWhen() {
+  void aGapDescribesItsRangeAndTimes() {
     gaps.acknowledged(0, 0, 10 * MS);
     gaps.acknowledged(1, 5 * MS, 3_010 * MS);
 
@@ -55,12 +55,12 @@ final class WriteGapsTest {
   }
 
   @Test
-  void aRangeThatHasNotAnsweredSinceIsSilent() {
+  void aRangeWithoutARecentAcknowledgementIsSilent() {
     gaps.acknowledged(0, 0, 10 * MS);
     assertThat(gaps.silentSince(5 * MS)).containsExactly(1);
-    assertThat(gaps.allAnsweredAfter(5 * MS)).isFalse();
+    assertThat(gaps.allAcknowledgedSince(5 * MS)).isFalse();
 
     gaps.acknowledged(1, 0, 11 * MS);
-    assertThat(gaps.allAnsweredAfter(5 * MS)).isTrue();
+    assertThat(gaps.allAcknowledgedSince(5 * MS)).isTrue();
   }
 }

@@ -1,4 +1,4 @@
-/** Load, faults and the oracle that compares what was sent with what is counted. */
+/** Load generation, fault injection, and the oracle that checks the resulting counts. */
 @NullMarked
 package org.tallyring.systemtests.chaos;
 

@@ -18,13 +18,13 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * Three ZooKeeper servers with certificates, each a process, and no other part of a cluster. Their
- * clients need no certificate. Not thread-safe.
+ * Three ZooKeeper processes with TLS certificates, without the rest of a cluster. Clients need no
+ * certificate. Not thread-safe.
  */
 public final class CertifiedEnsemble {
 
   private static final int SERVERS = 3;
-  private static final Duration START = Duration.ofMinutes(1);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(1);
 
   private final Processes processes;
   private final EnsemblePorts ports;
@@ -32,7 +32,7 @@ public final class CertifiedEnsemble {
   private final Path hosts;
   private final Map<Integer, TallyProcess> running = new HashMap<>();
 
-  /** One whose servers are not started. */
+  /** Prepares ports and certificates, but starts no server. */
   public CertifiedEnsemble(Processes processes) throws IOException {
     this.processes = processes;
     int[] offsets = IntStream.range(0, EnsemblePorts.OF_THREE).toArray();
@@ -44,27 +44,25 @@ public final class CertifiedEnsemble {
             ports.hosts().stream().map(name -> "127.0.0.1 " + name).toList());
   }
 
-  /** An authority of its own, with a certificate for the names of the servers. */
-  public SecurityDirectory authority(String folder) {
-    SecurityDirectory made = new SecurityDirectory(processes.directory().resolve(folder));
-    made.complete(ports.hosts(), Instant.now());
-    return made;
+  /** Creates a new CA and a certificate for the servers' host names. */
+  public SecurityDirectory authority(String directoryName) {
+    SecurityDirectory files = new SecurityDirectory(processes.directory().resolve(directoryName));
+    files.complete(ports.hosts(), Instant.now());
+    return files;
   }
 
-  /** The numbers of the servers. */
   public List<Integer> numbers() {
     return ports.numbers().boxed().toList();
   }
 
-  /** For clients that take any of them. */
   public String connectString() {
     return ports.connectString();
   }
 
   /**
-   * Starts a server, and does not wait.
+   * Starts a server without waiting for it.
    *
-   * @param settings what it is told besides, {@code tls.servers=required} for example
+   * @param settings additional settings, such as {@code tls.servers=required}
    */
   public TallyProcess start(int number, String... settings) {
     List<String> arguments = new ArrayList<>(arguments(number));
@@ -76,7 +74,7 @@ public final class CertifiedEnsemble {
     return started;
   }
 
-  /** The same with the program of an earlier release. */
+  /** Starts a server of an earlier release without waiting for it. */
   public void startEarlier(int number, Path jar) {
     running.put(number, processes.start(name(number), jar, jvmOptions(), arguments(number)));
   }
@@ -109,12 +107,12 @@ public final class CertifiedEnsemble {
     }
   }
 
-  /** Waits until a server has found the others and answers clients. */
+  /** Waits until a server has joined the quorum and serves clients. */
   public void awaitReady(int number) {
-    running(number).awaitOutput("zookeeper is ready", START);
+    running(number).awaitOutput("zookeeper is ready", START_TIMEOUT);
   }
 
-  /** Asks a server to end, and waits until it has. */
+  /** Sends SIGTERM and waits for the server to exit. */
   public void stop(int number) {
     running(number).terminate();
   }

@@ -20,17 +20,17 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.systemtests.proxy.Link;
 
 /**
- * The links between a shard and what it depends on, which can be cut one by one.
+ * Proxies each connection of a shard, so that faults can cut them individually.
  *
- * <p>Each shard reaches the others over a loopback address of its own, on which links listen at the
- * very ports that the servers have on 127.0.0.1. ZooKeeper's address is in the shard's
- * configuration. A bookie tells everybody the same name, which each JVM looks up in a file of hosts
- * of its own: the bookie finds 127.0.0.1 there and a shard its loopback address. Clients in this
- * JVM reach a shard through an HTTP proxy, so shards are told apart without another address.
+ * <p>Each shard reaches ZooKeeper and the bookies through its own loopback address, where links
+ * listen on the same ports that the servers use on 127.0.0.1. ZooKeeper's address is in the shard's
+ * configuration. A bookie advertises one host name, which each JVM resolves through its own hosts
+ * file: to 127.0.0.1 for the bookie, and to the shard's loopback address for a shard. Clients in
+ * this JVM reach a shard through an HTTP proxy, which needs no extra address.
  */
 public final class ClusterLinks implements AutoCloseable {
 
-  /** 127.0.0.10 and what follows. */
+  /** Shard {@code n} uses 127.0.0.(10 + n). */
   private static final int FIRST_ADDRESS = 10;
 
   private final Path directory;
@@ -41,18 +41,18 @@ public final class ClusterLinks implements AutoCloseable {
   private final Map<String, List<Link>> toBookies = new ConcurrentHashMap<>();
   private final Map<String, Link> fromClients = new ConcurrentHashMap<>();
   private final Map<Integer, Integer> proxyOfPort = new ConcurrentHashMap<>();
-  private final @Nullable ProxySelector before = ProxySelector.getDefault();
+  private final @Nullable ProxySelector previousSelector = ProxySelector.getDefault();
 
   ClusterLinks(Path directory, EnsemblePorts zookeepers, Map<String, Integer> bookiePorts) {
     this.directory = directory;
     this.zookeepers = zookeepers;
     betweenZookeepers = new ZooKeeperLinks(zookeepers);
     this.bookiePorts = bookiePorts;
-    ProxySelector.setDefault(new ToShards());
+    ProxySelector.setDefault(new ShardProxySelector());
   }
 
-  /** What a shard's clients in this JVM go through; everything else goes directly. */
-  private final class ToShards extends ProxySelector {
+  /** Routes this JVM's connections to shards through their proxies. Others are direct. */
+  private final class ShardProxySelector extends ProxySelector {
     @Override
     public List<Proxy> select(URI uri) {
       Integer proxy = proxyOfPort.get(uri.getPort());
@@ -65,11 +65,11 @@ public final class ClusterLinks implements AutoCloseable {
 
     @Override
     public void connectFailed(URI uri, SocketAddress address, IOException failure) {
-      // The caller is told too.
+      // The caller also gets the exception.
     }
   }
 
-  /** Makes the links of a shard before it is started; nothing if they exist. */
+  /** Creates a shard's links unless they exist. Call this before starting the shard. */
   void add(String shard, int number, int shardPort) {
     if (toZookeeper.containsKey(shard)) {
       return;
@@ -93,19 +93,18 @@ public final class ClusterLinks implements AutoCloseable {
   }
 
   /**
-   * ZooKeeper as that shard knows it, {@code host:port}: of an ensemble a server of its own, and
-   * another only while that one is dead.
+   * The {@code host:port} of the shard's ZooKeeper link. In an ensemble it leads to the shard's
+   * preferred server, and to another only while that one is down.
    */
   String zookeeperOf(int number) {
     return address(number).getHostAddress() + ":" + zookeepers.clientPortsFrom(number).get(0);
   }
 
-  /** The links between the servers of an ensemble. */
   public ZooKeeperLinks betweenZookeepers() {
     return betweenZookeepers;
   }
 
-  /** How a JVM finds the bookies by their names; number 0 for the bookies themselves. */
+  /** The JVM option that resolves bookie names for a shard; number 0 is for the bookies. */
   String hostsOption(int number) {
     String bookieAddress = number == 0 ? "127.0.0.1" : address(number).getHostAddress();
     Map<String, String> addresses = new LinkedHashMap<>();
@@ -113,7 +112,7 @@ public final class ClusterLinks implements AutoCloseable {
     return hostsOption("hosts-" + number, addresses);
   }
 
-  /** How the JVM of a server of an ensemble finds the others. */
+  /** The JVM option that resolves the peers of a ZooKeeper server. */
   String zookeeperHostsOption(int number) {
     return hostsOption("hosts-zookeeper-" + number, betweenZookeepers.addressesFor(number));
   }
@@ -123,7 +122,7 @@ public final class ClusterLinks implements AutoCloseable {
     try {
       hosts.append("127.0.0.1 ").append(InetAddress.getLocalHost().getHostName()).append('\n');
     } catch (UnknownHostException e) {
-      // Then the processes do not know the machine by its name either.
+      // The child processes could not resolve the local host name either.
     }
     addresses.forEach(
         (host, address) -> hosts.append(address).append(' ').append(host).append('\n'));
@@ -136,7 +135,7 @@ public final class ClusterLinks implements AutoCloseable {
     return "-Djdk.net.hosts.file=" + file;
   }
 
-  /** What a bookie tells others to connect to. */
+  /** The host name that a bookie advertises. */
   static String host(String bookie) {
     return bookie + ".test";
   }
@@ -165,7 +164,6 @@ public final class ClusterLinks implements AutoCloseable {
     return link;
   }
 
-  /** Heals everything. */
   public void heal() {
     betweenZookeepers.heal();
     toZookeeper.values().forEach(Link::heal);
@@ -175,7 +173,7 @@ public final class ClusterLinks implements AutoCloseable {
 
   @Override
   public void close() {
-    ProxySelector.setDefault(before);
+    ProxySelector.setDefault(previousSelector);
     betweenZookeepers.close();
     toZookeeper.values().forEach(Link::close);
     toBookies.values().forEach(links -> links.forEach(Link::close));

@@ -17,7 +17,7 @@ import org.tallyring.proto.credential.ShownToken;
 /** TLS on every port of a cluster, tokens for callers and a login to ZooKeeper; or none of them. */
 public final class ClusterSecurity {
 
-  /** Of a cluster that anyone may call in plain text. */
+  /** No TLS and no authentication. */
   public static final ClusterSecurity NONE = new ClusterSecurity(null);
 
   private final @Nullable SecurityDirectory files;
@@ -55,7 +55,7 @@ public final class ClusterSecurity {
     return settings;
   }
 
-  /** An admin's. */
+  /** The admin's credentials. */
   public Credentials credentials() {
     return files == null
         ? Credentials.NONE
@@ -64,7 +64,7 @@ public final class ClusterSecurity {
             ShownToken.in(files.adminToken()));
   }
 
-  /** An admin's client. */
+  /** A client builder with the admin's credentials. */
   public TallyringClient.Builder client() {
     TallyringClient.Builder client = TallyringClient.builder();
     return files == null

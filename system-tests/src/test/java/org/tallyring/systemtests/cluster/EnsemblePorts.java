@@ -7,18 +7,18 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Where the ZooKeeper servers of a cluster listen on 127.0.0.1: one, or an ensemble.
+ * The ports of a cluster's ZooKeeper servers on 127.0.0.1.
  *
- * @param first the port for clients of the first; those of the others follow, then what they need
- *     for each other
- * @param servers how many there are
+ * @param first the first client port; the other client ports, the quorum ports and the election
+ *     ports follow
+ * @param servers the number of servers
  */
 record EnsemblePorts(int first, int servers) {
 
-  /** How many ports an ensemble of three takes. */
+  /** The number of ports that a three-server ensemble needs. */
   static final int OF_THREE = 9;
 
-  /** The names of the servers as processes. */
+  /** The process names of the servers. */
   List<String> names() {
     return servers == 1
         ? List.of("zookeeper")
@@ -41,17 +41,17 @@ record EnsemblePorts(int first, int servers) {
     return quorumPort(number) + servers;
   }
 
-  /** What a server tells the others to connect to. */
+  /** The host name that a server advertises to its peers. */
   static String host(int number) {
     return "zookeeper-" + number + ".test";
   }
 
-  /** By which the servers find each other, and what their certificates are for. */
+  /** The advertised host names, which the certificates must cover. */
   List<String> hosts() {
     return numbers().mapToObj(EnsemblePorts::host).toList();
   }
 
-  /** The servers as their configuration has them. */
+  /** The value of {@code zookeeper.servers}. */
   String peers() {
     return numbers()
         .mapToObj(
@@ -60,14 +60,13 @@ record EnsemblePorts(int first, int servers) {
         .collect(Collectors.joining(","));
   }
 
-  /** The clients' ports, beginning with the server that a shard of that number prefers. */
+  /** The client ports, starting with the server that the given shard prefers. */
   List<Integer> clientPortsFrom(int shard) {
     List<Integer> ports = new ArrayList<>(numbers().mapToObj(this::clientPort).toList());
     Collections.rotate(ports, -((shard - 1) % servers));
     return List.copyOf(ports);
   }
 
-  /** For clients that take any of them. */
   String connectString() {
     return numbers()
         .mapToObj(number -> "127.0.0.1:" + clientPort(number))

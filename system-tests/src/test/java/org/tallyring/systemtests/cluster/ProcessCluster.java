@@ -29,34 +29,30 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * A cluster of processes: one ZooKeeper server or three, three bookies, three shards or more, and
- * an aggregator. Three bookies keep two copies of everything, so that one bookie may be lost. Not
- * thread-safe.
+ * A multi-process cluster: one or three ZooKeeper servers, three bookies, initially three shards,
+ * and an aggregator. Each entry has two replicas, so one bookie may fail. Not thread-safe.
  */
 public final class ProcessCluster implements AutoCloseable {
 
-  /** After how long a silent shard is dead. */
+  /** The ZooKeeper session timeout of the shards. */
   public static final Duration SESSION_TIMEOUT = Duration.ofSeconds(2);
 
-  /** How many shards it begins with. */
+  /** The initial number of shards. */
   public static final int SHARDS = 3;
 
-  /** The highest number that a shard may have. */
-  public static final int MOST_SHARDS = 6;
+  public static final int MAX_SHARDS = 6;
 
-  /** How many ranges it has if nobody says so. */
-  /** Into how many ranges its ring is cut, unless a test wants another number. */
+  /** The default number of ranges. */
   public static final int RANGES = 64;
 
-  /** How many bookies it has. */
   public static final int BOOKIES = 3;
 
   /** The name of the directory in which the shards cache history files. */
   public static final String CACHES = "caches";
 
   /**
-   * Nine or eleven young JVMs on a few cores would mostly compile: with the quick compiler alone,
-   * and one thread to collect garbage, there is more of the machine for what is tested.
+   * C1 only and a serial GC: otherwise the many freshly started JVMs would spend most of the few
+   * cores on JIT compilation.
    */
   private static final List<String> JVM_OPTIONS =
       List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
@@ -65,13 +61,13 @@ public final class ProcessCluster implements AutoCloseable {
   private static final int FIRST_BOOKIE_OFFSET = 21;
   private static final int METRICS_OFFSET = 30;
   private static final int ENSEMBLE_OFFSET = 40;
-  private static final Duration START = Duration.ofMinutes(3);
+  private static final Duration START_TIMEOUT = Duration.ofMinutes(3);
 
-  /** Long enough to hand all ranges over on a busy machine. */
-  private static final Duration STOP = Duration.ofSeconds(60);
+  /** Long enough to hand off all ranges on a busy machine. */
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(60);
 
-  /** How a process is started, the first time and again. */
-  private record Role(String verb, List<String> jvmOptions, Path config) {}
+  /** The command line of a process, kept for restarts. */
+  private record Role(String command, List<String> jvmOptions, Path config) {}
 
   private final Processes processes;
   private final int port;
@@ -84,7 +80,7 @@ public final class ProcessCluster implements AutoCloseable {
   private final Map<String, Role> roles = new LinkedHashMap<>();
   private final Map<String, TallyProcess> running = new LinkedHashMap<>();
 
-  /** Those that run the program of an earlier release, and its jar. */
+  /** The jars of the processes that run an earlier release, by process name. */
   private final Map<String, Path> earlier = new HashMap<>();
 
   private ProcessCluster(
@@ -118,37 +114,37 @@ public final class ProcessCluster implements AutoCloseable {
     links = linked ? new ClusterLinks(processes.directory(), zookeepers, bookiePorts) : null;
   }
 
-  /** Starts all processes and waits until every range is served and the aggregator answers. */
+  /** Starts all processes, and waits until the aggregator reports every range as served. */
   public static ProcessCluster start(Processes processes) {
     return startOfRanges(processes, RANGES);
   }
 
-  /** The same with another number of ranges. */
+  /** As {@link #start(Processes)}, with the given number of ranges. */
   public static ProcessCluster startOfRanges(Processes processes, int ranges) {
     return start(processes, 1, false, Map.of(), ranges);
   }
 
   /**
-   * The same, with links between the shards and what they depend on, which can be cut.
+   * Starts a cluster with {@link ClusterLinks} that faults can cut.
    *
-   * @param directories where processes keep their data, by name, if not beside their logs
+   * @param directories overrides the data directories of processes, by name
    */
   public static ProcessCluster startWithLinks(Processes processes, Map<String, Path> directories) {
     return start(processes, 1, true, directories, RANGES);
   }
 
   /**
-   * The same, secured, with three ZooKeeper servers and links between them; each shard prefers
-   * another of them.
+   * As {@link #startWithLinks}, with security enabled and three linked ZooKeeper servers. The
+   * shards prefer different servers.
    */
   public static ProcessCluster startWithEnsemble(
       Processes processes, Map<String, Path> directories) {
     return start(processes, 3, true, directories, RANGES);
   }
 
-  /** The same with the program of an earlier release. */
+  /** Starts a cluster that runs an earlier release. */
   public static ProcessCluster startEarlier(Processes processes, Path jar) {
-    // Makes the class-data archive of this build now, and not while the first process is replaced.
+    // Creates this build's class-data archive now, instead of during the first restart.
     Processes.quickStart();
     ProcessCluster cluster = new ProcessCluster(processes, 1, false, Map.of(), RANGES);
     cluster.define();
@@ -176,7 +172,7 @@ public final class ProcessCluster implements AutoCloseable {
     hosts.addAll(zookeepers.hosts());
     IntStream.rangeClosed(1, BOOKIES)
         .forEach(number -> hosts.add(ClusterLinks.host("bookie-" + number)));
-    IntStream.rangeClosed(1, MOST_SHARDS)
+    IntStream.rangeClosed(1, MAX_SHARDS)
         .forEach(number -> hosts.add(ClusterLinks.address(number).getHostAddress()));
     return List.copyOf(hosts);
   }
@@ -220,7 +216,7 @@ public final class ProcessCluster implements AutoCloseable {
     if (links != null && zookeepers.servers() > 1) {
       settings.put("zookeeper.id", number);
       settings.put("zookeeper.servers", zookeepers.peers());
-      // The test asks for the leader in plain text.
+      // The test looks up the leader over a plaintext connection.
       settings.put("tls.optional", true);
       settings.put("tls.servers", "required");
       jvmOptions = List.of(links.zookeeperHostsOption(number));
@@ -240,7 +236,7 @@ public final class ProcessCluster implements AutoCloseable {
     Map<String, Object> settings = new LinkedHashMap<>();
     settings.put("cluster.ranges", ranges);
     if (links != null) {
-      // A range gets some kilobytes a second: faults shall meet snapshots and new segments.
+      // A range gets a few KiB/s. Small limits make faults overlap snapshots and segment rolls.
       settings.put("journal.snapshot-bytes", 32 << 10);
       // Flushes and merges happen all the time, and the cache is too small to hide the bookies.
       settings.put("history.head-bytes", 16 << 10);
@@ -266,10 +262,10 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   private void define(
-      String verb, String name, List<String> jvmOptions, Map<String, Object> settings) {
+      String command, String name, List<String> jvmOptions, Map<String, Object> settings) {
     StringBuilder text = new StringBuilder();
     Map<String, Object> all = new LinkedHashMap<>(settings);
-    all.putAll(security.settings(verb));
+    all.putAll(security.settings(command));
     all.forEach((key, value) -> text.append(key).append(" = ").append(value).append('\n'));
     Path config = processes.directory().resolve(name + ".conf");
     try {
@@ -279,20 +275,21 @@ public final class ProcessCluster implements AutoCloseable {
     }
     List<String> options = new ArrayList<>(JVM_OPTIONS);
     options.addAll(jvmOptions);
-    roles.put(name, new Role(verb, options, config));
+    roles.put(name, new Role(command, options, config));
   }
 
-  /** Starts, in the order of their dependencies, whatever does not run, and waits for it. */
+  /** Starts all processes that are not running, in dependency order, and waits for them. */
   public void startAll() {
     running.values().removeIf(process -> !process.isAlive());
     List<String> missing = roles.keySet().stream().filter(name -> !isRunning(name)).toList();
     List<String> coordinators = missing.stream().filter(zookeepers.names()::contains).toList();
     coordinators.forEach(this::launch);
-    coordinators.forEach(name -> role(name).awaitOutput("zookeeper is ready", START));
+    coordinators.forEach(name -> role(name).awaitOutput("zookeeper is ready", START_TIMEOUT));
     List<String> bookies = missing.stream().filter(name -> name.startsWith("bookie")).toList();
     bookies.forEach(this::launch);
-    // A bookie that replaces a dead one is ready only when that one's session has ended.
-    bookies.forEach(bookie -> role(bookie).awaitOutput("bookie " + bookie + " is ready", START));
+    // A restarted bookie is ready only after its previous ZooKeeper session has expired.
+    bookies.forEach(
+        bookie -> role(bookie).awaitOutput("bookie " + bookie + " is ready", START_TIMEOUT));
     missing.stream()
         .filter(name -> !coordinators.contains(name) && !bookies.contains(name))
         .forEach(this::launch);
@@ -305,7 +302,7 @@ public final class ProcessCluster implements AutoCloseable {
       throw new IllegalArgumentException(
           "role: " + name + " (expected: one of " + roles.keySet() + ")");
     }
-    List<String> arguments = List.of(role.verb(), "--config", role.config().toString());
+    List<String> arguments = List.of(role.command(), "--config", role.config().toString());
     Path jar = earlier.get(name);
     running.put(
         name,
@@ -314,7 +311,7 @@ public final class ProcessCluster implements AutoCloseable {
             : processes.start(name, jar, role.jvmOptions(), arguments));
   }
 
-  /** Stops a process of an earlier release, and starts it as this one; waits until it is ready. */
+  /** Restarts a process of an earlier release with this build, and waits until it is ready. */
   public void upgrade(String name) {
     stop(name);
     earlier.remove(name);
@@ -327,7 +324,7 @@ public final class ProcessCluster implements AutoCloseable {
       String metrics = metricsAddresses().get(number - 1);
       await(name + " to be ready")
           .pollDelay(Duration.ZERO)
-          .atMost(START)
+          .atMost(START_TIMEOUT)
           .ignoreExceptionsInstanceOf(UncheckedIOException.class)
           .until(() -> Scrape.status(metrics, "/readyz") == 200);
     }
@@ -350,7 +347,7 @@ public final class ProcessCluster implements AutoCloseable {
     return process != null && process.isAlive();
   }
 
-  /** Starts one that has ended, with the configuration that it had, and does not wait. */
+  /** Restarts an exited process with the same configuration, without waiting for it. */
   public void restart(String name) {
     if (isRunning(name)) {
       throw new IllegalStateException(name + ": running (expected: ended)");
@@ -358,9 +355,9 @@ public final class ProcessCluster implements AutoCloseable {
     launch(name);
   }
 
-  /** Starts another shard, with the lowest number that is free, and does not wait. */
+  /** Starts a shard with the lowest free number, without waiting for it. */
   public String addShard() {
-    for (int number = 1; number <= MOST_SHARDS; number++) {
+    for (int number = 1; number <= MAX_SHARDS; number++) {
       String name = "shard-" + number;
       if (!roles.containsKey(name)) {
         defineShard(number);
@@ -369,21 +366,21 @@ public final class ProcessCluster implements AutoCloseable {
       }
     }
     throw new IllegalStateException(
-        "shards: " + shards() + " (expected: less than " + MOST_SHARDS + ")");
+        "shards: " + shards() + " (expected: less than " + MAX_SHARDS + ")");
   }
 
-  /** Stops a shard for good, with SIGTERM. */
+  /** Stops a shard with SIGTERM and removes it from the cluster. */
   public void removeShard(String name) {
     roles.remove(name);
     stop(name);
     running.remove(name);
   }
 
-  /** Asks a process to end, with SIGTERM, and waits until it has. */
+  /** Sends SIGTERM and waits for the process to exit. */
   public void stop(String name) {
     TallyProcess process = role(name);
-    process.askToEnd();
-    process.awaitExit(STOP);
+    process.sendSigterm();
+    process.awaitExit(STOP_TIMEOUT);
   }
 
   /** The shards that belong to the cluster, running or not. */
@@ -396,17 +393,17 @@ public final class ProcessCluster implements AutoCloseable {
     return zookeepers.names();
   }
 
-  /** The ZooKeeper server that a shard is connected to, unless that one was dead. */
+  /** The ZooKeeper server that a shard prefers. It uses another only if that one was down. */
   public String zookeeperOf(String shard) {
     int number = Integer.parseInt(shard.substring("shard-".length()));
     return zookeepers.names().get((number - 1) % zookeepers.servers());
   }
 
-  /** The ZooKeeper server that leads the others; waits until there is one. */
+  /** Waits for a ZooKeeper leader and returns its name. */
   public String zookeeperLeader() {
     return await("a leader of " + zookeepers())
         .pollDelay(Duration.ZERO)
-        .atMost(START)
+        .atMost(START_TIMEOUT)
         .until(
             () ->
                 zookeepers
@@ -418,17 +415,17 @@ public final class ProcessCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** All processes that belong to the cluster, in the order in which they are started. */
+  /** The names of all processes, in start order. */
   public List<String> names() {
     return List.copyOf(roles.keySet());
   }
 
-  /** Waits until every shard is a member and serves what it is assigned, and that is all. */
+  /** Waits until every shard is a member and every range is served by its assigned shard. */
   public void awaitComplete() {
     await("all ranges to be served by " + shards())
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofMillis(100))
-        .atMost(START)
+        .atMost(START_TIMEOUT)
         .failFast("a process ended", this::hasProcessEnded)
         .ignoreExceptionsInstanceOf(StatusRuntimeException.class)
         .until(() -> isComplete(api.topology()));
@@ -456,8 +453,8 @@ public final class ProcessCluster implements AutoCloseable {
   }
 
   /**
-   * A process by its name: {@code zookeeper}, of an ensemble {@code zookeeper-1}, {@code bookie-1},
-   * {@code shard-1}, {@code aggregator}.
+   * Returns a process by name, such as {@code zookeeper} ({@code zookeeper-1} in an ensemble),
+   * {@code bookie-1}, {@code shard-1} or {@code aggregator}.
    */
   public TallyProcess role(String name) {
     TallyProcess process = running.get(name);
@@ -473,19 +470,19 @@ public final class ProcessCluster implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
-  /** The shards that it begins with, {@code host:port} each. */
+  /** The {@code host:port} of each initial shard. */
   public List<String> shardAddresses() {
     return addressesFrom(port);
   }
 
-  /** Where any shard that there can be is, {@code host:port} each, running or not. */
+  /** The {@code host:port} of every possible shard, running or not. */
   public List<String> possibleShardAddresses() {
-    return IntStream.rangeClosed(1, MOST_SHARDS)
+    return IntStream.rangeClosed(1, MAX_SHARDS)
         .mapToObj(number -> "127.0.0.1:" + (port + number))
         .toList();
   }
 
-  /** Where the shards show their metrics, {@code host:port} each. */
+  /** The {@code host:port} of each initial shard's metrics endpoint. */
   public List<String> metricsAddresses() {
     return addressesFrom(port + METRICS_OFFSET);
   }
@@ -506,17 +503,15 @@ public final class ProcessCluster implements AutoCloseable {
     return links;
   }
 
-  /** How to call the cluster. */
   public ClusterSecurity security() {
     return security;
   }
 
-  /** Calls to the aggregator. */
   public ClusterApi api() {
     return api;
   }
 
-  /** Commands of a user. */
+  /** Runs CLI commands against this cluster. */
   public Tally tally() {
     return new Tally(processes, address());
   }

@@ -12,14 +12,14 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** A whole cluster in one process, which can be killed and started again on the same data. */
+/** A whole cluster in one process, which can be killed and restarted on the same data. */
 public final class Standalone implements AutoCloseable {
 
-  /** Into how many ranges its ring is cut, whatever machine it runs on. */
+  /** Fixed, so that tests do not depend on the machine's core count. */
   public static final int RANGES = 8;
 
   private static final int SHARDS = 3;
-  private static final Duration START = Duration.ofSeconds(60);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   private static @Nullable Standalone shared;
 
@@ -52,7 +52,7 @@ public final class Standalone implements AutoCloseable {
     process = launch();
   }
 
-  /** Starts one in an empty directory and waits until it is ready. */
+  /** Starts a cluster in an empty directory and waits until it is ready. */
   public static Standalone start(Processes processes) {
     return withHeap(processes, "512m");
   }
@@ -79,7 +79,7 @@ public final class Standalone implements AutoCloseable {
    * ready. Callers use their own namespaces or keys, and do not load the large public data sets,
    * which would fill its heap.
    *
-   * @param processes those of the class, for the commands of users
+   * @param processes the test class's processes, for CLI commands
    */
   public static synchronized Standalone shared(Processes processes) {
     if (shared == null || !shared.process.isAlive()) {
@@ -93,7 +93,7 @@ public final class Standalone implements AutoCloseable {
     return DataSelection.isFullSize() ? start(processes) : shared(processes);
   }
 
-  /** Starts it again on what the last one left behind, and waits until it is ready. */
+  /** Restarts the cluster on the same data and waits until it is ready. */
   public void restart() {
     process = launch();
     awaitReady();
@@ -102,7 +102,7 @@ public final class Standalone implements AutoCloseable {
   private TallyProcess launch() {
     return processes.start(
         "standalone",
-        // A test is over before the slow compiler has paid.
+        // Tests end before C2 compilation pays off.
         Stream.concat(jvmOptions.stream(), Stream.of("-XX:TieredStopAtLevel=1")).toList(),
         List.of(
             "standalone",
@@ -117,10 +117,9 @@ public final class Standalone implements AutoCloseable {
   }
 
   private void awaitReady() {
-    process.awaitOutput("tallyring is ready: http://127.0.0.1:" + port, START);
+    process.awaitOutput("tallyring is ready: http://127.0.0.1:" + port, START_TIMEOUT);
   }
 
-  /** The one process. */
   public TallyProcess process() {
     return process;
   }
@@ -130,17 +129,16 @@ public final class Standalone implements AutoCloseable {
     return "127.0.0.1:" + port;
   }
 
-  /** A shard, {@code host:port}; the first is 1. */
+  /** The {@code host:port} of a shard, numbered from 1. */
   public String shardAddress(int number) {
     return "127.0.0.1:" + (port + number);
   }
 
-  /** Calls to the aggregator. */
   public ClusterApi api() {
     return api;
   }
 
-  /** Commands of a user. */
+  /** Runs CLI commands against this cluster. */
   public Tally tally() {
     return new Tally(processes, address());
   }

@@ -9,29 +9,29 @@ import java.util.Map;
 import org.tallyring.systemtests.proxy.Link;
 
 /**
- * The links between the servers of a ZooKeeper ensemble, so that one can be cut off from the others
- * while its clients still reach it; a single server has none.
+ * Proxies the connections within a ZooKeeper ensemble, so that a server can be partitioned from its
+ * peers while its clients still reach it. A single server has no links.
  *
- * <p>Servers tell each other names, not addresses. Each finds itself at 127.0.0.1 and the others at
- * a loopback address of its own, where links listen at the ports that they have.
+ * <p>Servers advertise host names. Each resolves its own name to 127.0.0.1, and its peers to a
+ * loopback address reserved for it, where links listen on the peers' ports.
  */
 public final class ZooKeeperLinks implements AutoCloseable {
 
-  /** 127.0.0.30 and what follows; shards have those before. */
+  /** Server {@code n} uses 127.0.0.(30 + n). Lower addresses belong to the shards. */
   private static final int FIRST_ADDRESS = 30;
 
-  private record Between(int from, int to, Link link) {}
+  private record PeerLink(int from, int to, Link link) {}
 
   private final EnsemblePorts ports;
-  private final List<Between> links = new ArrayList<>();
+  private final List<PeerLink> links = new ArrayList<>();
 
   ZooKeeperLinks(EnsemblePorts ports) {
     this.ports = ports;
     for (int from = 1; from <= ports.servers(); from++) {
       for (int to = 1; to <= ports.servers(); to++) {
         if (from != to) {
-          links.add(new Between(from, to, Link.to(address(from), ports.quorumPort(to))));
-          links.add(new Between(from, to, Link.to(address(from), ports.electionPort(to))));
+          links.add(new PeerLink(from, to, Link.to(address(from), ports.quorumPort(to))));
+          links.add(new PeerLink(from, to, Link.to(address(from), ports.electionPort(to))));
         }
       }
     }
@@ -45,7 +45,7 @@ public final class ZooKeeperLinks implements AutoCloseable {
     }
   }
 
-  /** Where a server finds each of the servers, itself among them. */
+  /** The addresses to which a server resolves each host name, including its own. */
   Map<String, String> addressesFor(int number) {
     Map<String, String> addresses = new LinkedHashMap<>();
     ports
@@ -59,23 +59,23 @@ public final class ZooKeeperLinks implements AutoCloseable {
   }
 
   /**
-   * Cuts a server off from the others, in both directions.
+   * Partitions a server from its peers, in both directions.
    *
-   * @param name as a process, for example {@code zookeeper-2}
+   * @param name the process name, such as {@code zookeeper-2}
    */
   public void cutOff(String name) {
     int number = ports.names().indexOf(name) + 1;
     links.stream()
-        .filter(between -> between.from() == number || between.to() == number)
-        .forEach(between -> between.link().cut());
+        .filter(peer -> peer.from() == number || peer.to() == number)
+        .forEach(peer -> peer.link().cut());
   }
 
   void heal() {
-    links.forEach(between -> between.link().heal());
+    links.forEach(peer -> peer.link().heal());
   }
 
   @Override
   public void close() {
-    links.forEach(between -> between.link().close());
+    links.forEach(peer -> peer.link().close());
   }
 }

@@ -6,23 +6,23 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/** What a ZooKeeper server says of itself. */
+/** Queries a ZooKeeper server with the {@code srvr} command. */
 final class ZooKeeperStatus {
 
-  private static final int PATIENCE_MILLIS = 2_000;
+  private static final int TIMEOUT_MILLIS = 2_000;
 
   private ZooKeeperStatus() {}
 
-  /** Whether the server at that port of 127.0.0.1 leads an ensemble; false if it does not say. */
+  /** Whether the server on this loopback port is the leader; false if it does not respond. */
   static boolean isLeader(int port) {
     try (Socket socket = new Socket()) {
-      socket.connect(
-          new InetSocketAddress(InetAddress.getLoopbackAddress(), port), PATIENCE_MILLIS);
-      socket.setSoTimeout(PATIENCE_MILLIS);
+      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), TIMEOUT_MILLIS);
+      socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.getOutputStream().write("srvr".getBytes(StandardCharsets.US_ASCII));
-      String answer = new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
-      return answer.lines().anyMatch("Mode: leader"::equals);
-    } catch (IOException silent) {
+      String response =
+          new String(socket.getInputStream().readAllBytes(), StandardCharsets.US_ASCII);
+      return response.lines().anyMatch("Mode: leader"::equals);
+    } catch (IOException unreachable) {
       return false;
     }
   }

@@ -1,4 +1,4 @@
-/** Running clusters, in one process or in many. */
+/** Starts single-process and multi-process clusters for tests. */
 @NullMarked
 package org.tallyring.systemtests.cluster;
 

@@ -9,9 +9,7 @@ import java.util.Locale;
 import java.util.stream.Stream;
 import org.tallyring.systemtests.process.BuildPaths;
 
-/**
- * The public data sets: what they are called, how many rows they have, and how replay reads them.
- */
+/** The public data sets, with their files, row counts and {@code replay} options. */
 public enum PublicDataSet implements DataSet {
   /** Retweets, mentions and replies around the Higgs announcement; in time order, very bursty. */
   HIGGS(
@@ -29,7 +27,7 @@ public enum PublicDataSet implements DataSet {
       0,
       "--format csv --key brand_id --time visit_datetime --time-format M-d --metric-column type"),
 
-  /** Readers of articles over a year, not in time order; a metric with a space in its name. */
+  /** A year of article views, not in time order. One metric name contains a space. */
   DESKDROP(
       "deskdrop",
       "users_interactions.csv.gz",
@@ -38,7 +36,7 @@ public enum PublicDataSet implements DataSet {
       "--format csv --key contentId --time timestamp --time-format epoch_s"
           + " --metric-column eventType"),
 
-  /** Edits of Wikipedia; keys with spaces, quotes and letters of many scripts. */
+  /** Wikipedia edits. Keys contain spaces, quotes and many scripts. */
   WIKITICKER(
       "wikiticker",
       "wikiticker-2015-09-12-sampled.json.gz",
@@ -47,7 +45,7 @@ public enum PublicDataSet implements DataSet {
       "--format jsonl --key page --time time --time-format iso --metric-column isNew") {
     @Override
     String textOf(String type) {
-      // The truth calls an edit "new" if its field isNew is true.
+      // The truth files call an edit "new" if its field isNew is true.
       return type.equals("new") ? "true" : "false";
     }
   },
@@ -80,7 +78,7 @@ public enum PublicDataSet implements DataSet {
     this.format = format;
   }
 
-  /** Skips the test that calls this where the data sets are absent. */
+  /** Skips the calling test if the data sets are absent. */
   public static void assumePresent() {
     assumeTrue(
         Files.isDirectory(BuildPaths.data()),
@@ -109,7 +107,7 @@ public enum PublicDataSet implements DataSet {
 
   @Override
   public List<String> replayOptions() {
-    // The delimiter is a space and cannot stand in the text that is split at spaces.
+    // The delimiter is a space, so it cannot be part of the space-separated options.
     return this == HIGGS
         ? concat(List.of("--delimiter", " "), List.of(format.split(" ")))
         : List.of(format.split(" "));
@@ -124,12 +122,12 @@ public enum PublicDataSet implements DataSet {
     return BuildPaths.data().resolve(directory).resolve(name);
   }
 
-  /** How the file writes a type of event. */
+  /** Maps an event type of the truth files to its spelling in the data file. */
   String textOf(String type) {
     return type;
   }
 
-  /** The metric that replay makes of a type of event. */
+  /** The metric name that {@code replay} derives from an event type. */
   String metricOf(String type) {
     return textOf(type).toLowerCase(Locale.ROOT).replaceAll("[^a-z0-9_-]", "_");
   }

@@ -19,9 +19,9 @@ import java.util.zip.GZIPInputStream;
  * Reads the expected results of a public data set from the files next to it. These files were made
  * with sort and uniq, without any product code.
  *
- * <p>The type {@code *} of the truth files, all types together, is left out: no metric adds up
- * others, and every increment is of a type that is checked. Keys over 2,048 bytes are left out too:
- * they must have been rejected.
+ * <p>Rows of type {@code *} (all types together) are skipped: no metric sums up the others, and
+ * each type is checked separately. Keys over 2,048 bytes are skipped too, because the cluster must
+ * reject them.
  */
 final class TruthFiles implements Truth {
 

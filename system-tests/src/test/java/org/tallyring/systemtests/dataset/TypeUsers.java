@@ -1,11 +1,10 @@
 package org.tallyring.systemtests.dataset;
 
 /**
- * How many different users did something of one type.
+ * The number of distinct users with events of one type.
  *
- * @param type the type as the file writes it
+ * @param type the type as the data file spells it
  * @param scope {@code all}, {@code day} or {@code hour}
- * @param at the day or hour, for example {@code 2012-07-04T07}; empty for all time
- * @param users how many
+ * @param at the day or hour, such as {@code 2012-07-04T07}; empty for all time
  */
 public record TypeUsers(String type, String scope, String at, long users) {}

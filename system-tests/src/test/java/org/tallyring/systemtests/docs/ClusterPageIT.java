@@ -23,7 +23,7 @@ final class ClusterPageIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  void everyBlockPrintsWhatThePageShows() throws IOException {
+  void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Scenes scenes = Scenes.of("guides/cluster.md");
     assertThat(scenes.size()).isEqualTo(3);
     scenes.run(

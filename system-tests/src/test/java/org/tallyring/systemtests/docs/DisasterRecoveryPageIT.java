@@ -18,7 +18,7 @@ final class DisasterRecoveryPageIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  void everyBlockPrintsWhatThePageShows() throws IOException {
+  void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Scenes scenes = Scenes.of("guides/disaster-recovery.md");
     assertThat(scenes.size()).isEqualTo(7);
 

@@ -35,8 +35,7 @@ final class DocsTest {
   private static final Pattern CLASS =
       Pattern.compile("`((?:[a-z-]+/)*)([A-Z][a-z0-9]+[A-Z]\\w*)(?:\\.([a-z]\\w*))?`");
 
-  /** JDK classes. */
-  private static final Set<String> FOREIGN = Set.of("HashMap");
+  private static final Set<String> JDK_CLASSES = Set.of("HashMap");
 
   /** A page of the manual, in the sources or where the Debian package installs it. */
   private static final Pattern PAGE_PATH =
@@ -76,13 +75,13 @@ final class DocsTest {
   }
 
   @Test
-  void everyLinkLeadsSomewhere() {
+  void everyLinkResolves() {
     List<String> dead = new ArrayList<>();
     pages.forEach(
         (page, text) -> {
           for (MatchResult link : matches(LINK, text)) {
             String target = link.group(1);
-            if (!target.matches("[a-z]+:.*") && !leadsSomewhere(page, target)) {
+            if (!target.matches("[a-z]+:.*") && !resolves(page, target)) {
               dead.add(page + ": " + target);
             }
           }
@@ -90,14 +89,14 @@ final class DocsTest {
     assertThat(dead).isEmpty();
   }
 
-  private static boolean leadsSomewhere(Path page, String target) {
+  private static boolean resolves(Path page, String target) {
     int hash = target.indexOf('#');
     String file = hash < 0 ? target : target.substring(0, hash);
-    Path there = file.isEmpty() ? page : page.resolveSibling(file).normalize();
-    if (!Files.exists(ROOT.resolve(there))) {
+    Path linked = file.isEmpty() ? page : page.resolveSibling(file).normalize();
+    if (!Files.exists(ROOT.resolve(linked))) {
       return false;
     }
-    return hash < 0 || anchors(pages.getOrDefault(there, "")).contains(target.substring(hash + 1));
+    return hash < 0 || anchors(pages.getOrDefault(linked, "")).contains(target.substring(hash + 1));
   }
 
   /** The anchors that GitHub derives from a page's headings. */
@@ -141,7 +140,7 @@ final class DocsTest {
     pages.forEach(
         (page, text) -> {
           for (MatchResult name : matches(CLASS, text)) {
-            if (!FOREIGN.contains(name.group(2)) && !exists(name)) {
+            if (!JDK_CLASSES.contains(name.group(2)) && !exists(name)) {
               unknown.add(page + ": " + name.group());
             }
           }
@@ -166,7 +165,7 @@ final class DocsTest {
   }
 
   @Test
-  void everyReasonForARefusalIsListedAndNoOther() {
+  void theErrorReferenceListsExactlyTheErrorReasons() {
     String page = pages.get(Path.of("docs/reference/errors.md"));
     Set<String> listed = new TreeSet<>();
     for (String row : String.valueOf(page).lines().filter(line -> line.startsWith("|")).toList()) {

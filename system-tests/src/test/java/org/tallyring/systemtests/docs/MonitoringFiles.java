@@ -29,12 +29,12 @@ public final class MonitoringFiles {
   }
 
   /** The dashboard's PromQL queries. */
-  static List<String> boardQueries() {
+  static List<String> dashboardQueries() {
     try {
-      JsonNode board =
+      JsonNode dashboard =
           new ObjectMapper()
               .readTree(read(BuildPaths.root().resolve("deploy/grafana/tallyring.json")));
-      return board.findValuesAsText("expr");
+      return dashboard.findValuesAsText("expr");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -43,7 +43,7 @@ public final class MonitoringFiles {
   /** The server metrics that the rules and the dashboard use. */
   public static Set<String> metricNames() {
     Set<String> names = new TreeSet<>();
-    for (String text : List.of(rules(), String.join("\n", boardQueries()))) {
+    for (String text : List.of(rules(), String.join("\n", dashboardQueries()))) {
       for (Matcher metric = METRIC.matcher(text); metric.find(); ) {
         names.add(metric.group());
       }

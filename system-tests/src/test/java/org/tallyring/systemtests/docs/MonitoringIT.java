@@ -25,7 +25,7 @@ final class MonitoringIT {
   private static final Pattern ALERT = Pattern.compile("- alert: (\\w+)");
   private static final Pattern RUNBOOK = Pattern.compile("runbook: (\\S+)#(\\S+)");
 
-  @TempDir private Path folder;
+  @TempDir private Path directory;
 
   private static void promtool(String... arguments) throws IOException, InterruptedException {
     assumeTrue(
@@ -40,20 +40,20 @@ final class MonitoringIT {
             .directory(MonitoringFiles.prometheus().toFile())
             .redirectErrorStream(true)
             .start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(said).isZero();
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isZero();
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"check config prometheus.yml", "test rules tallyring.rules.test.yml"})
-  void prometheusTakesTheFilesAndEachAlertFiresWhenItShould(String command) throws Exception {
+  void configAndRuleTestsPassPromtool(String command) throws Exception {
     promtool(command.split(" ", -1));
   }
 
   @Test
-  void prometheusUnderstandsWhatTheDashboardAsks() throws Exception {
+  void dashboardQueriesAreValidPromQl() throws Exception {
     StringBuilder rules = new StringBuilder("groups:\n  - name: board\n    rules:\n");
-    for (String query : MonitoringFiles.boardQueries()) {
+    for (String query : MonitoringFiles.dashboardQueries()) {
       rules
           .append("      - record: board:query:")
           .append(rules.length())
@@ -61,7 +61,7 @@ final class MonitoringIT {
           .append(query.replace("'", "''"))
           .append("'\n");
     }
-    Path file = Files.writeString(folder.resolve("board.yml"), rules);
+    Path file = Files.writeString(directory.resolve("board.yml"), rules);
     promtool("check", "rules", file.toString());
   }
 

@@ -15,7 +15,7 @@ final class RestPageIT {
   @RegisterExtension static final Processes processes = new Processes();
 
   @Test
-  void everyBlockPrintsWhatThePageShows() throws IOException {
+  void everyBlockPrintsTheDocumentedOutput() throws IOException {
     Scenes scenes = Scenes.of("reference/rest.md");
     assertThat(scenes.size()).isEqualTo(4);
     try (Standalone cluster = Standalone.start(processes)) {

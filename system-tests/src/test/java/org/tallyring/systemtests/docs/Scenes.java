@@ -19,7 +19,7 @@ import org.tallyring.systemtests.process.TallyProcess;
 /** Runs the {@code sh} blocks of a page, and compares the output with its {@code text} blocks. */
 public final class Scenes {
 
-  private static final Duration LIMIT = Duration.ofMinutes(9);
+  private static final Duration TIMEOUT = Duration.ofMinutes(9);
   private static final Pattern BLOCK =
       Pattern.compile("^```(sh|text)\n(.*?)^```$", Pattern.MULTILINE | Pattern.DOTALL);
   private static final String END = "--- end of block ---\n";
@@ -55,7 +55,7 @@ public final class Scenes {
     return scenes.size();
   }
 
-  /** Runs all of them in one shell at the root of the project, and compares every line. */
+  /** Runs all blocks in one shell at the project root, and compares every output line. */
   public void run(Processes processes, Map<String, String> environment) throws IOException {
     StringBuilder script =
         new StringBuilder("trap '[ -z \"$cluster\" ] || kill -9 $cluster 2>/dev/null' EXIT\n");
@@ -68,17 +68,17 @@ public final class Scenes {
 
     TallyProcess bash = processes.startScript(file, BuildPaths.root(), all);
 
-    assertThat(bash.awaitExit(LIMIT)).as(bash.stderr()).isZero();
+    assertThat(bash.awaitExit(TIMEOUT)).as(bash.stderr()).isZero();
     String[] printed = bash.stdout().split(END, -1);
     assertThat(printed).as(bash.stderr()).hasSize(scenes.size() + 1);
     for (int i = 0; i < scenes.size(); i++) {
-      assertThat(withoutMoments(printed[i]))
+      assertThat(withoutTimestamps(printed[i]))
           .as("%s%s", scenes.get(i).commands, bash.stderr())
-          .isEqualTo(withoutMoments(scenes.get(i).output));
+          .isEqualTo(withoutTimestamps(scenes.get(i).output));
     }
   }
 
-  private static String withoutMoments(String text) {
+  private static String withoutTimestamps(String text) {
     return text.replaceAll("as of \\S+Z", "as of now").stripTrailing();
   }
 }

@@ -21,71 +21,69 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes webhooks as a user's program would: checks who sent them, and knows a message that comes
- * again by its id. It can refuse some, be away, and come back.
+ * A webhook receiver that verifies signatures and deduplicates messages by id. It can simulate
+ * errors and outages.
  */
 public final class AlertReceiver implements AutoCloseable {
 
   private static final String SECRET_PREFIX = "whsec_";
 
   private final Map<String, String> keys = new ConcurrentHashMap<>();
-  private final List<String> complaints = new CopyOnWriteArrayList<>();
-  private final AtomicInteger refusals = new AtomicInteger();
+  private final List<String> violations = new CopyOnWriteArrayList<>();
+  private final AtomicInteger failures = new AtomicInteger();
   private final ObjectMapper json = new ObjectMapper();
   private volatile byte[] secret = new byte[1];
   private int port;
   private @Nullable HttpServer server;
 
-  /** One that answers at once. */
+  /** Starts listening on a free port. */
   public AlertReceiver() {
-    comeBack();
+    start();
   }
 
-  /** Where messages are sent to. */
   public String url() {
     return "http://127.0.0.1:" + port + "/alerts";
   }
 
-  /** What messages are signed with, as it was told when the webhook was set. */
+  /** Sets the signing secret that was returned when the webhook was created. */
   public void expectSecret(String text) {
     secret = Base64.getDecoder().decode(text.substring(SECRET_PREFIX.length()));
   }
 
-  /** Answers 500 to the next few. */
-  public void refuse(int messages) {
-    refusals.set(messages);
+  /** Responds with 500 to the next {@code messages} messages. */
+  public void failNext(int messages) {
+    failures.set(messages);
   }
 
-  /** How many of those it still will. */
-  public int refusalsLeft() {
-    return Math.max(0, refusals.get());
+  public int failuresLeft() {
+    return Math.max(0, failures.get());
   }
 
-  /** The keys that were told of, by the ids of their messages. */
+  /** The keys of the received alerts, by message id. */
   public Map<String, String> keys() {
     return Map.copyOf(keys);
   }
 
-  /** What was wrong with messages. */
-  public List<String> complaints() {
-    return List.copyOf(complaints);
+  /** Describes bad signatures, and ids that were reused for another key. */
+  public List<String> violations() {
+    return List.copyOf(violations);
   }
 
-  /** Nobody answers at its address any more. */
-  public void leave() {
+  /** Stops listening. */
+  public void stop() {
     if (server != null) {
       server.stop(0);
       server = null;
     }
   }
 
-  /** Answers again, at the same address. */
-  public void comeBack() {
+  /** Starts listening, on the previous port if there was one. */
+  public void start() {
     try {
       HttpServer started =
           HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
       port = started.getAddress().getPort();
-      started.createContext("/alerts", this::take);
+      started.createContext("/alerts", this::handle);
       started.start();
       server = started;
     } catch (IOException e) {
@@ -93,10 +91,10 @@ public final class AlertReceiver implements AutoCloseable {
     }
   }
 
-  private void take(HttpExchange exchange) throws IOException {
+  private void handle(HttpExchange exchange) throws IOException {
     try (exchange) {
       byte[] body = exchange.getRequestBody().readAllBytes();
-      if (refusals.getAndDecrement() > 0) {
+      if (failures.getAndDecrement() > 0) {
         exchange.sendResponseHeaders(500, -1);
         return;
       }
@@ -104,12 +102,12 @@ public final class AlertReceiver implements AutoCloseable {
       String time = exchange.getRequestHeaders().getFirst("webhook-timestamp");
       if (!sign(id + "." + time + ".", body)
           .equals(exchange.getRequestHeaders().getFirst("webhook-signature"))) {
-        complaints.add(id + ": signed by somebody else");
+        violations.add(id + ": signed by somebody else");
       }
       JsonNode data = json.readTree(body).path("data");
       String before = keys.put(id, data.path("key").textValue());
       if (before != null && !before.equals(data.path("key").textValue())) {
-        complaints.add(id + ": another message than before");
+        violations.add(id + ": another message than before");
       }
       exchange.sendResponseHeaders(204, -1);
     }
@@ -128,6 +126,6 @@ public final class AlertReceiver implements AutoCloseable {
 
   @Override
   public void close() {
-    leave();
+    stop();
   }
 }

@@ -10,13 +10,13 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamRequest;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
-/** One RecordStream with a session of its own, for batches that no client library would send. */
+/** A raw RecordStream with its own producer session, for batches that no client would send. */
 public final class BatchStream implements AutoCloseable {
 
-  private static final long ANSWER_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
 
   private final ByteString session;
-  private final BlockingQueue<Object> answers = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Object> results = new LinkedBlockingQueue<>();
   private final StreamObserver<RecordStreamRequest> requests;
 
   /** Opens a stream to a server. */
@@ -29,54 +29,54 @@ public final class BatchStream implements AutoCloseable {
             .recordStream(
                 new StreamObserver<>() {
                   @Override
-                  public void onNext(RecordStreamResponse answer) {
-                    answers.add(answer);
+                  public void onNext(RecordStreamResponse result) {
+                    results.add(result);
                   }
 
                   @Override
                   public void onError(Throwable failure) {
-                    answers.add(failure);
+                    results.add(failure);
                   }
 
                   @Override
                   public void onCompleted() {
-                    answers.add(new IllegalStateException("stream: completed by the server"));
+                    results.add(new IllegalStateException("stream: completed by the server"));
                   }
                 });
   }
 
-  /** Sends a batch in this stream's session and waits for its answer. */
+  /** Sends a batch in this stream's session and waits for the response. */
   public RecordStreamResponse send(RecordBatch batch) {
     return send(session, batch);
   }
 
-  /** Sends a batch in any session and waits for its answer. */
+  /** Sends a batch in the given session and waits for the response. */
   public RecordStreamResponse send(ByteString sessionId, RecordBatch batch) {
-    Object answer = sendForAny(sessionId, batch);
-    if (answer instanceof RecordStreamResponse response) {
+    Object result = sendForAny(sessionId, batch);
+    if (result instanceof RecordStreamResponse response) {
       return response;
     }
-    throw new AssertionError("stream: ended (expected: an answer)", (Throwable) answer);
+    throw new AssertionError("stream: ended (expected: an answer)", (Throwable) result);
   }
 
-  /** Sends a batch that ends the stream. */
+  /** Sends a batch that must fail the stream, and returns the failure. */
   public Throwable sendForFailure(RecordBatch batch) {
-    Object answer = sendForAny(session, batch);
-    if (answer instanceof Throwable failure) {
+    Object result = sendForAny(session, batch);
+    if (result instanceof Throwable failure) {
       return failure;
     }
-    throw new AssertionError("answer: " + answer + " (expected: the end of the stream)");
+    throw new AssertionError("answer: " + result + " (expected: the end of the stream)");
   }
 
   private Object sendForAny(ByteString sessionId, RecordBatch batch) {
     requests.onNext(
         RecordStreamRequest.newBuilder().setSessionId(sessionId).setBatch(batch).build());
     try {
-      Object answer = answers.poll(ANSWER_SECONDS, TimeUnit.SECONDS);
-      if (answer == null) {
-        throw new AssertionError("stream: no answer within " + ANSWER_SECONDS + " s");
+      Object result = results.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+      if (result == null) {
+        throw new AssertionError("stream: no answer within " + TIMEOUT_SECONDS + " s");
       }
-      return answer;
+      return result;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new AssertionError("interrupted", e);

@@ -3,12 +3,12 @@ package org.tallyring.systemtests.driver;
 import kafka.Kafka;
 import kafka.tools.StorageTool;
 
-/** A broker of Kafka in a process of its own; makes its folder at the first start. */
+/** Runs a Kafka broker process. Formats its log directory at the first start. */
 final class BrokerProgram {
 
   private BrokerProgram() {}
 
-  /** Runs until it is killed; takes the file with the broker's properties and the cluster's id. */
+  /** Runs until killed. The arguments are the properties file and the cluster id. */
   public static void main(String[] arguments) {
     String[] format = {
       "format", "--ignore-formatted", "--cluster-id", arguments[1], "--config", arguments[0]

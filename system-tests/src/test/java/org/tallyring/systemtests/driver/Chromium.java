@@ -14,17 +14,17 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** The browser that this machine has, without a window. */
+/** The locally installed Chromium, in headless mode. */
 public final class Chromium implements AutoCloseable {
 
-  /** What a machine with two busy cores may take to show something. */
-  private static final double PATIENCE_MILLIS = 30_000;
+  /** Allows for slow rendering on two busy cores. */
+  private static final double TIMEOUT_MILLIS = 30_000;
 
   private final Playwright playwright;
   private final Browser browser;
 
   private Chromium(Path program) {
-    PlaywrightAssertions.setDefaultAssertionTimeout(PATIENCE_MILLIS);
+    PlaywrightAssertions.setDefaultAssertionTimeout(TIMEOUT_MILLIS);
     playwright =
         Playwright.create(
             new Playwright.CreateOptions().setEnv(Map.of("PLAYWRIGHT_SKIP_BROWSER_DOWNLOAD", "1")));
@@ -34,26 +34,26 @@ public final class Chromium implements AutoCloseable {
             .launch(
                 new BrowserType.LaunchOptions()
                     .setExecutablePath(program)
-                    // Its sandbox does not work for root, as whom tests run in containers.
+                    // The sandbox does not work for root, and tests run as root in containers.
                     .setArgs(List.of("--no-sandbox")));
   }
 
-  /** Starts the one that is on the PATH; empty if there is none. */
+  /** Starts the browser on the PATH; empty if there is none. */
   public static Optional<Chromium> find() {
     return Pattern.compile(File.pathSeparator)
         .splitAsStream(System.getenv().getOrDefault("PATH", ""))
-        .flatMap(folder -> Stream.of("chromium", "google-chrome").map(Path.of(folder)::resolve))
+        .flatMap(
+            directory -> Stream.of("chromium", "google-chrome").map(Path.of(directory)::resolve))
         .filter(Files::isExecutable)
         .findFirst()
         .map(Chromium::new);
   }
 
-  /** A browser that knows nothing yet. */
+  /** Creates a context without cookies or storage. */
   public BrowserContext newContext() {
     return browser.newContext();
   }
 
-  /** As above, with settings. */
   public BrowserContext newContext(Browser.NewContextOptions options) {
     return browser.newContext(options);
   }

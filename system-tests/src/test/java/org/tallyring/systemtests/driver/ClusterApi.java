@@ -34,14 +34,14 @@ import org.tallyring.proto.v1.TopologyServiceGrpc;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
-/** The calls of one server, a shard or an aggregator, without the client library. Thread-safe. */
+/** Raw gRPC and REST access to a shard or aggregator, without the client library. Thread-safe. */
 public final class ClusterApi implements AutoCloseable {
 
   private static final long CALL_SECONDS = 20;
   private static final int KEYS_PER_CALL = 10_000;
 
-  /** For the calls that must not hide a slow server. */
-  private static final Duration FRESHNESS = Duration.ofSeconds(20);
+  /** How long {@link #awaitFreshRankings} waits. */
+  private static final Duration FRESHNESS_TIMEOUT = Duration.ofSeconds(20);
 
   private final String address;
   private final ManagedChannel channel;
@@ -49,16 +49,12 @@ public final class ClusterApi implements AutoCloseable {
   private final HttpClient http;
   private final ObjectMapper json = new ObjectMapper();
 
-  /**
-   * Calls to one server.
-   *
-   * @param address {@code host:port}
-   */
+  /** Connects to {@code host:port} without TLS or a token. */
   public ClusterApi(String address) {
     this(address, Credentials.NONE);
   }
 
-  /** Calls to a server that may need TLS and a token. */
+  /** Connects to {@code host:port} with the given credentials. */
   public ClusterApi(String address, Credentials credentials) {
     this.address = address;
     this.credentials = credentials;
@@ -71,20 +67,13 @@ public final class ClusterApi implements AutoCloseable {
             .build();
   }
 
-  /**
-   * What REST answered.
-   *
-   * @param status the HTTP status
-   * @param body the JSON
-   */
+  /** The HTTP status and JSON body of a REST response. */
   public record RestAnswer(int status, JsonNode body) {}
 
-  /** Asks over REST. */
   public RestAnswer get(String pathAndQuery) {
     return send(request(pathAndQuery).build());
   }
 
-  /** Sends JSON over REST. */
   public RestAnswer post(String path, String document) {
     return send(
         request(path)
@@ -114,35 +103,31 @@ public final class ClusterApi implements AutoCloseable {
     }
   }
 
-  /** Calls to record and to count. */
   public CounterServiceGrpc.CounterServiceBlockingStub counters() {
     return CounterServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Calls to record in streams; without a deadline. */
+  /** An asynchronous stub without a deadline, for record streams. */
   public CounterServiceGrpc.CounterServiceStub streams() {
     return CounterServiceGrpc.newStub(channel);
   }
 
-  /** Calls to define and to operate. */
   public AdminServiceGrpc.AdminServiceBlockingStub admin() {
     return AdminServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Calls to watch; without a deadline. */
+  /** An asynchronous stub without a deadline, for watches. */
   public AdminServiceGrpc.AdminServiceStub adminStream() {
     return AdminServiceGrpc.newStub(channel);
   }
 
-  /** Calls to rank. */
   public TopKServiceGrpc.TopKServiceBlockingStub rankings() {
     return TopKServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 
-  /** Who owns what. */
   public Topology topology() {
     return TopologyServiceGrpc.newBlockingStub(channel)
         .withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS)
@@ -150,7 +135,7 @@ public final class ClusterApi implements AutoCloseable {
         .getTopology();
   }
 
-  /** The counts of keys over all time. */
+  /** The all-time counts of the keys. */
   public Map<String, Long> counts(String namespace, String metric, List<String> keys) {
     Map<String, Long> counts = new HashMap<>();
     for (int from = 0; from < keys.size(); from += KEYS_PER_CALL) {
@@ -171,7 +156,7 @@ public final class ClusterApi implements AutoCloseable {
     return counts;
   }
 
-  /** How many increments all ranges have applied. */
+  /** The number of increments applied by all ranges. */
   public long increments() {
     return admin().listRanges(ListRangesRequest.getDefaultInstance()).getRangesList().stream()
         .mapToLong(RangeStatus::getIncrements)
@@ -189,8 +174,8 @@ public final class ClusterApi implements AutoCloseable {
             .setRequireComplete(true)
             .build();
     await("rankings as of " + now)
-        .atMost(FRESHNESS)
-        // While a range is handed on, for a moment.
+        .atMost(FRESHNESS_TIMEOUT)
+        // A range is briefly unavailable during a hand-off.
         .ignoreExceptionsMatching(
             failure -> Status.fromThrowable(failure).getCode() == Status.Code.UNAVAILABLE)
         .until(

@@ -26,14 +26,14 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** A broker with one topic, which can be killed and started again on the same data. */
+/** A Kafka broker process that can be killed and restarted on the same data. */
 public final class KafkaBroker {
 
-  /** The topic. */
+  /** The topic that {@link #start} creates. */
   public static final String TOPIC = "clicks";
 
   private static final int PARTITIONS = 4;
-  private static final Duration START = Duration.ofSeconds(60);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(60);
 
   private final Processes processes;
   private final String address;
@@ -62,20 +62,20 @@ public final class KafkaBroker {
             "transaction.state.log.min.isr=1",
             "group.initial.rebalance.delay.ms=0",
             "auto.create.topics.enable=false",
-            // Half of the heap otherwise, in one piece.
+            // The default would allocate half of the heap as one block.
             "log.cleaner.dedupe.buffer.size=4194304"));
     process = launch();
   }
 
-  /** Starts one with an empty topic. */
+  /** Starts a broker and creates {@link #TOPIC}. */
   public static KafkaBroker start(Processes processes) throws IOException {
     KafkaBroker broker = new KafkaBroker(processes);
     await("the topic to be made")
-        .atMost(START)
+        .atMost(START_TIMEOUT)
         .ignoreExceptions()
         .until(
             () -> {
-              broker.makeTopic();
+              broker.createTopic();
               return true;
             });
     return broker;
@@ -86,23 +86,24 @@ public final class KafkaBroker {
         "broker", BrokerProgram.class, List.of(settings.toString(), clusterId));
   }
 
-  private void makeTopic() throws ExecutionException, InterruptedException {
+  private void createTopic() throws ExecutionException, InterruptedException {
     try (Admin admin = admin()) {
       admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 1))).all().get();
     }
   }
 
-  /** Where it listens. */
   public String address() {
     return address;
   }
 
-  /** A client that manages topics. */
   public Admin admin() {
     return Admin.create(Map.of("bootstrap.servers", address, "metadata.recovery.strategy", "none"));
   }
 
-  /** Loses the second half of a topic's first partition, as a broker's machine does in a crash. */
+  /**
+   * Kills the broker, drops the second half of the topic's partition 0 as a machine crash might,
+   * and restarts the broker.
+   */
   public void truncate(String topic) throws IOException {
     process.kill9();
     Path segment =
@@ -117,18 +118,18 @@ public final class KafkaBroker {
     process = launch();
   }
 
-  /** Kills it, and starts it again. */
+  /** Kills and restarts the broker. */
   public void restart() {
     process.kill9();
     process = launch();
   }
 
-  /** Writes to the topic; what is sent while the broker is away is written when it is back. */
+  /** Creates a producer. Records sent while the broker is down are delivered after its restart. */
   public KafkaProducer<String, String> producer() {
     return producer(Map.of());
   }
 
-  /** The same with settings of Kafka's producer. */
+  /** Creates a producer with additional Kafka settings. */
   public KafkaProducer<String, String> producer(Map<String, String> settings) {
     Properties properties = new Properties();
     properties.putAll(settings);
@@ -136,7 +137,7 @@ public final class KafkaBroker {
     return new KafkaProducer<>(properties, new StringSerializer(), new StringSerializer());
   }
 
-  /** How often each key is in the topic. */
+  /** Reads {@link #TOPIC} and counts the records per key. */
   public Map<String, Long> keys() {
     Map<String, Object> properties = Map.of("bootstrap.servers", address);
     Map<String, Long> keys = new HashMap<>();

@@ -19,38 +19,37 @@ import org.tallyring.client.TallyringException;
 import org.tallyring.client.WindowSelection;
 
 /**
- * A producer that brings new keys without end and sends again what was refused, while it goes on
- * counting some that are known. What became of each increment is kept, so that every count can be
- * held against it.
+ * Floods a cluster with new keys, including ones that were rejected before, while it keeps
+ * incrementing a set of known keys. Tracks the outcomes, so that counts can be verified.
  */
 public final class KeyFlood implements AutoCloseable {
 
-  /** How many keys are known from the beginning; each is counted once for so many new ones. */
+  /** The number of keys created up front. One is incremented per 20 new keys. */
   private static final int KNOWN = 1_000;
 
   private static final int NEW_FOR_EACH_KNOWN = 20;
 
-  private static final int MOST_UNANSWERED = 20_000;
+  private static final int MAX_IN_FLIGHT = 20_000;
 
-  /** Of so many new keys the count of one is held against what was acknowledged. */
-  private static final int LOOKED_AT = 997;
+  /** The count of every 997th new key is verified. */
+  private static final int SAMPLE_EVERY = 997;
 
   private static final int PRINT_EVERY = 500_000;
   private static final String METRIC = "clicks";
 
   private final TallyringClient client;
   private final String padding;
-  private final Semaphore unanswered = new Semaphore(MOST_UNANSWERED);
+  private final Semaphore inFlight = new Semaphore(MAX_IN_FLIGHT);
   private final Map<String, AtomicLong> outcomes = new ConcurrentHashMap<>();
   private final long[] counted = new long[KNOWN];
   private final Map<String, AtomicLong> samples = new HashMap<>();
   private long sent;
 
   /**
-   * Nothing sent yet.
+   * Connects to a server.
    *
-   * @param server "host:port"
-   * @param keyBytes how long keys are
+   * @param server {@code host:port}
+   * @param keyBytes the length of new keys
    */
   public KeyFlood(String server, int keyBytes) {
     client =
@@ -62,7 +61,7 @@ public final class KeyFlood implements AutoCloseable {
     padding = "x".repeat(Math.max(0, keyBytes - 12));
   }
 
-  /** Counts every known key once. */
+  /** Increments every known key once. */
   public void begin() {
     for (int known = 0; known < KNOWN; known++) {
       count(known);
@@ -71,12 +70,12 @@ public final class KeyFlood implements AutoCloseable {
   }
 
   /**
-   * Sends each new key once. Sent again, those that were taken count again, and those that were
-   * refused are refused again or taken.
+   * Sends each new key once, and waits for all responses. On a later call, accepted keys count
+   * again, and rejected keys may be accepted or rejected.
    *
-   * @param keys how many there are
-   * @param endNanos when to end at the latest, by {@link System#nanoTime}
-   * @return whether all were sent; they are answered in any case
+   * @param keys the number of new keys
+   * @param endNanos the deadline, on the {@link System#nanoTime} clock
+   * @return whether all keys were sent before the deadline
    */
   public boolean send(long keys, long endNanos) {
     for (long key = 0; key < keys; key++) {
@@ -88,7 +87,7 @@ public final class KeyFlood implements AutoCloseable {
         Figures.print("%d increments sent: %s", sent, outcomes());
       }
       String name = "new-" + HexFormat.of().toHexDigits(key, 8) + padding;
-      record(name, "new", key % LOOKED_AT == 0 ? sample(name) : null);
+      record(name, "new", key % SAMPLE_EVERY == 0 ? sample(name) : null);
       if (key % NEW_FOR_EACH_KNOWN == 0) {
         count((int) (key / NEW_FOR_EACH_KNOWN % KNOWN));
       }
@@ -109,10 +108,10 @@ public final class KeyFlood implements AutoCloseable {
   /**
    * Sends one increment.
    *
-   * @param applied counts it when it is applied
+   * @param applied if not null, incremented when the increment is applied
    */
   private void record(String key, String kind, @Nullable AtomicLong applied) {
-    unanswered.acquireUninterruptibly();
+    inFlight.acquireUninterruptibly();
     sent++;
     client
         .recordAsync(Increment.of(METRIC, key))
@@ -124,7 +123,7 @@ public final class KeyFlood implements AutoCloseable {
               outcomes
                   .computeIfAbsent(kind + " " + outcome(failure), name -> new AtomicLong())
                   .incrementAndGet();
-              unanswered.release();
+              inFlight.release();
             });
   }
 
@@ -133,35 +132,31 @@ public final class KeyFlood implements AutoCloseable {
       return "applied";
     }
     Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-    TallyringException told =
+    TallyringException error =
         failure instanceof TallyringException direct
             ? direct
             : cause instanceof TallyringException wrapped ? wrapped : null;
-    return told == null ? failure.toString() : told.reason().name().replace("ERROR_REASON_", "");
+    return error == null ? failure.toString() : error.reason().name().replace("ERROR_REASON_", "");
   }
 
-  /** Waits for all answers. */
+  /** Waits for all increments in flight. */
   public void settle() {
-    unanswered.acquireUninterruptibly(MOST_UNANSWERED);
-    unanswered.release(MOST_UNANSWERED);
+    inFlight.acquireUninterruptibly(MAX_IN_FLIGHT);
+    inFlight.release(MAX_IN_FLIGHT);
   }
 
-  /** How many increments had each outcome, by kind of key. */
+  /** The number of increments by kind of key and outcome. */
   public Map<String, Long> outcomes() {
     Map<String, Long> totals = new TreeMap<>();
     outcomes.forEach((name, count) -> totals.put(name, count.get()));
     return totals;
   }
 
-  /** How many increments were sent. */
   public long sent() {
     return sent;
   }
 
-  /**
-   * Every known key has the count that was sent of it, and of the new ones those that are looked at
-   * have what was acknowledged.
-   */
+  /** Checks that known keys match what was sent, and sampled new keys what was acknowledged. */
   public void assertCountsExactly() {
     Map<String, Long> expected = new HashMap<>();
     for (int known = 0; known < KNOWN; known++) {
@@ -170,9 +165,9 @@ public final class KeyFlood implements AutoCloseable {
     samples.forEach((key, applied) -> expected.put(key, applied.get()));
     List<String> keys = List.copyOf(expected.keySet());
     for (int from = 0; from < keys.size(); from += KNOWN) {
-      List<String> some = keys.subList(from, Math.min(keys.size(), from + KNOWN));
-      Counts counts = client.count(METRIC, some, WindowSelection.allTime());
-      for (String key : some) {
+      List<String> page = keys.subList(from, Math.min(keys.size(), from + KNOWN));
+      Counts counts = client.count(METRIC, page, WindowSelection.allTime());
+      for (String key : page) {
         assertThat(counts.byKey().get(key)).as(key).isEqualTo(expected.get(key));
       }
     }

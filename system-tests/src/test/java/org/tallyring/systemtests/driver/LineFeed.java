@@ -11,34 +11,34 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.systemtests.dataset.DataSet;
 
 /**
- * Writes a data set to a process line by line, up to a gate that the test moves. So a fault lands
- * in the middle of a replay by construction: lines behind the gate cannot have been counted,
- * however fast the machine is. The calls are thread-safe.
+ * Writes a data set to a process line by line, only as far as the test allows. A fault therefore
+ * hits the middle of an import however fast the machine is: lines that are held back cannot have
+ * been counted. Thread-safe.
  */
 public final class LineFeed {
 
-  private final Semaphore gate = new Semaphore(0);
+  private final Semaphore permits = new Semaphore(0);
   private final Thread writer;
   private volatile @Nullable IOException failure;
 
-  /** Begins to write, as far as the gate allows: not at all. */
+  /** Starts the writer thread, with no lines allowed yet. */
   public LineFeed(DataSet set, OutputStream sink) {
     writer = new Thread(() -> write(set, sink), "line-feed");
     writer.setDaemon(true);
     writer.start();
   }
 
-  /** Lets this many more lines through. */
+  /** Allows this many more lines. */
   public void allow(int lines) {
-    gate.release(lines);
+    permits.release(lines);
   }
 
-  /** Lets all the rest through, and then the end of the file. */
+  /** Allows all remaining lines, after which the sink is closed. */
   public void allowAll() {
-    gate.release(Integer.MAX_VALUE / 2);
+    permits.release(Integer.MAX_VALUE / 2);
   }
 
-  /** Whether the end of the file was written. */
+  /** Whether the whole file was written. */
   public boolean isDone() {
     return !writer.isAlive() && failure == null;
   }
@@ -49,9 +49,9 @@ public final class LineFeed {
         OutputStream out = new BufferedOutputStream(sink, 1 << 14)) {
       String line = lines.readLine();
       while (line != null) {
-        if (!gate.tryAcquire()) {
+        if (!permits.tryAcquire()) {
           out.flush();
-          gate.acquireUninterruptibly();
+          permits.acquireUninterruptibly();
         }
         out.write(line.getBytes(StandardCharsets.UTF_8));
         out.write('\n');

@@ -12,13 +12,13 @@ import org.tallyring.systemtests.process.Ports;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** A PostgreSQL server of the test's own, with the programs that are installed here. */
+/** A private PostgreSQL server, run from the locally installed binaries. */
 public final class PostgresServer {
 
   private static final Path INSTALLED = Path.of("/usr/lib/postgresql");
-  private static final Duration START = Duration.ofSeconds(30);
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
 
-  /** The server refuses to run as root, and then runs as somebody who owns nothing. */
+  /** PostgreSQL does not run as root, so root runs it as the user {@code nobody}. */
   private static final String SCRIPT =
       """
       set -eu
@@ -40,7 +40,7 @@ public final class PostgresServer {
       wait $server
       """;
 
-  /** Whose password it takes. */
+  /** The password of the user {@code tally}. */
   public static final String PASSWORD = "a secret";
 
   private final TallyProcess process;
@@ -51,12 +51,11 @@ public final class PostgresServer {
     this.port = port;
   }
 
-  /** Whether there is one to start. */
   public static boolean isInstalled() {
     return Files.isDirectory(INSTALLED);
   }
 
-  /** Begins to start one in an empty folder, and does not wait. */
+  /** Starts a server in an empty directory without waiting for it. */
   public static PostgresServer begin(Processes processes) throws IOException {
     int port = Ports.base(0);
     Path script = Files.writeString(processes.directory().resolve("postgres.sh"), SCRIPT);
@@ -68,23 +67,22 @@ public final class PostgresServer {
         port);
   }
 
-  /** Waits until it takes connections. */
+  /** Waits until the server accepts connections. */
   public void awaitReady() {
-    process.awaitOutput("database system is ready to accept connections", START);
+    process.awaitOutput("database system is ready to accept connections", START_TIMEOUT);
   }
 
-  /** Its address for {@code tally export}, without the password. */
+  /** The URL for {@code tally export}, without the password. */
   public String address() {
     return "postgresql://tally@127.0.0.1:" + port + "/postgres";
   }
 
-  /** A connection of the test. */
   public Connection connect() throws SQLException {
     return DriverManager.getConnection(
         "jdbc:postgresql://127.0.0.1:" + port + "/postgres", "tally", PASSWORD);
   }
 
-  /** Ends it, and deletes its folder. */
+  /** Stops the server and deletes its directory. */
   public void stop() {
     process.terminate();
   }

@@ -2,14 +2,14 @@ package org.tallyring.systemtests.driver;
 
 import java.util.Locale;
 
-/** How far estimates are from the truth, relative to it. */
+/** Accumulates the relative errors of estimates. */
 public final class RelativeErrors {
 
   private int size;
   private double squares;
   private double worst;
 
-  /** Takes an estimate of something that is not 0. */
+  /** Adds an estimate. The true value must not be 0. */
   public void add(long estimate, long truth) {
     double error = Math.abs(estimate / (double) truth - 1);
     size++;
@@ -17,24 +17,22 @@ public final class RelativeErrors {
     worst = Math.max(worst, error);
   }
 
-  /** How many estimates there were. */
   public int size() {
     return size;
   }
 
-  /** The root of the mean of the squares; 0 of nothing. */
+  /** The root mean square error; 0 without estimates. */
   public double rms() {
     return size == 0 ? 0 : Math.sqrt(squares / size);
   }
 
-  /** The largest. */
   public double worst() {
     return worst;
   }
 
   /**
-   * What {@link #rms} stays below, but for one run in a million, if each error has a standard
-   * error: an rms of n errors itself varies by about {@code 1 / sqrt(2 n)} of itself.
+   * A limit that {@link #rms} exceeds in about one run in a million, given each estimate's standard
+   * error. The RMS of n errors has a relative deviation of about {@code 1 / sqrt(2 n)}.
    */
   public double rmsLimit(double standardError) {
     return standardError * (1 + 5 / Math.sqrt(2.0 * size));

@@ -5,18 +5,17 @@ import java.util.regex.Pattern;
 import org.tallyring.systemtests.driver.Tally.Outcome;
 
 /**
- * The last line of a replay.
+ * The summary line of {@code tally replay}.
  *
- * @param recorded increments that were applied when they were sent
- * @param duplicate increments that an earlier send had applied, whose answer was lost
- * @param rejected events that break a rule
+ * @param recorded increments that were applied
+ * @param duplicate increments that an earlier send had applied
+ * @param rejected invalid events
  */
 public record ReplayTotals(long recorded, long duplicate, long rejected) {
 
   private static final Pattern LINE =
       Pattern.compile("recorded (\\d+), duplicate (\\d+), rejected (\\d+)(, .*)?");
 
-  /** Reads the last line that a replay wrote. */
   public static ReplayTotals of(Outcome replay) {
     Matcher line = LINE.matcher(replay.lastLine());
     if (!line.matches()) {
@@ -29,7 +28,7 @@ public record ReplayTotals(long recorded, long duplicate, long rejected) {
         Long.parseLong(line.group(3)));
   }
 
-  /** Increments that are known to count. */
+  /** The number of increments that are known to count. */
   public long settled() {
     return recorded + duplicate;
   }

@@ -12,39 +12,35 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * What a server showed at {@code /metrics}, as Prometheus reads it.
+ * One scrape of a server's {@code /metrics}.
  *
- * @param samples the lines that are no comments
+ * @param samples the lines, without comments
  */
 public record Scrape(List<String> samples) {
 
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   /**
-   * As Prometheus and curl do. An upgrade to HTTP/2, which is this client's default, once got no
-   * answer until the server closed the connection as idle.
+   * Uses HTTP/1.1, like Prometheus and curl. The client's default, an upgrade to HTTP/2, once got
+   * no response until the server closed the idle connection.
    */
   private static final HttpClient CLIENT =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  /**
-   * Asks a server.
-   *
-   * @param address {@code host:port}
-   */
+  /** Scrapes the server at {@code host:port}. */
   public static Scrape of(String address) {
     return new Scrape(
         get(address, "/metrics").body().lines().filter(line -> !line.startsWith("#")).toList());
   }
 
-  /** The status of a path. */
+  /** The HTTP status of a GET request. */
   public static int status(String address, String path) {
     return get(address, path).statusCode();
   }
 
   private static HttpResponse<String> get(String address, String path) {
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://" + address + path)).timeout(LIMIT).build();
+        HttpRequest.newBuilder(URI.create("http://" + address + path)).timeout(TIMEOUT).build();
     try {
       return CLIENT.send(request, HttpResponse.BodyHandlers.ofString());
     } catch (IOException e) {
@@ -56,9 +52,9 @@ public record Scrape(List<String> samples) {
   }
 
   /**
-   * The sum of the samples of a name that have all these labels; 0 if there is none.
+   * Sums the samples with this name and all these labels; 0 if there are none.
    *
-   * @param labels each {@code name="value"}
+   * @param labels each as {@code name="value"}
    */
   public double sum(String name, String... labels) {
     return samples(name, labels)
@@ -66,7 +62,7 @@ public record Scrape(List<String> samples) {
         .sum();
   }
 
-  /** How many samples there are of a name that have all these labels. */
+  /** Counts the samples with this name and all these labels. */
   public long count(String name, String... labels) {
     return samples(name, labels).count();
   }

@@ -9,38 +9,32 @@ import org.tallyring.systemtests.dataset.DataSet;
 import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
-/** The {@code tally} command of a user, against one cluster. Thread-safe. */
+/** Runs {@code tally} commands as processes against one cluster. Thread-safe. */
 public final class Tally {
 
-  /** Without the compiler that most of a short command's time would go to. */
+  /** Disables C2, which would use most of a short command's CPU time. */
   private static final List<String> QUERY_JVM =
       List.of("-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
-  /** Room enough for a replay, which is as short. */
+  /** The same with enough heap for an import. */
   private static final List<String> REPLAY_JVM =
       List.of("-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
 
-  private static final Duration QUERY_LIMIT = Duration.ofSeconds(60);
+  private static final Duration COMMAND_TIMEOUT = Duration.ofSeconds(60);
 
   private final Processes processes;
   private final String server;
 
-  /**
-   * A command line.
-   *
-   * @param server the aggregator, {@code host:port}
-   */
+  /** Targets the aggregator at {@code server}, given as {@code host:port}. */
   public Tally(Processes processes, String server) {
     this.processes = processes;
     this.server = server;
   }
 
   /**
-   * What a command said.
+   * The result of a command.
    *
-   * @param exitCode 0 done, 1 failed, 2 wrong usage, 3 done but some input was rejected
-   * @param stdout what it wrote for others to read
-   * @param stderr what it wrote for people
+   * @param exitCode 0 success, 1 failure, 2 usage error, 3 success with some input rejected
    */
   public record Outcome(int exitCode, String stdout, String stderr) {
 
@@ -56,17 +50,17 @@ public final class Tally {
     }
   }
 
-  /** Begins a command, and does not wait. */
-  public TallyProcess begin(String verb, String... options) {
-    return start(verb, QUERY_JVM, List.of(options));
+  /** Starts a command without waiting for it. */
+  public TallyProcess begin(String command, String... options) {
+    return start(command, QUERY_JVM, List.of(options));
   }
 
-  /** Runs a command to its end. */
-  public Outcome run(String verb, String... options) {
-    return outcome(start(verb, QUERY_JVM, List.of(options)), QUERY_LIMIT);
+  /** Runs a command and waits for it to exit. */
+  public Outcome run(String command, String... options) {
+    return outcome(start(command, QUERY_JVM, List.of(options)), COMMAND_TIMEOUT);
   }
 
-  /** Makes a namespace for a data set, in which every hour of its years is kept. */
+  /** Creates a namespace for a data set that retains hour and day buckets for 10,000 days. */
   public Outcome createArchive(DataSet set, String namespace) {
     return run(
         "namespace",
@@ -78,32 +72,32 @@ public final class Tally {
         "hour=10000d,day=10000d");
   }
 
-  /** Replays a file to its end into a namespace that is made if it is missing. */
+  /** Imports a data set and waits for the result. Creates the namespace if necessary. */
   public Outcome replay(DataSet set, String namespace, Duration atMost) {
     return outcome(startReplay(set, namespace, set.file().toString(), List.of()), atMost);
   }
 
-  /** Replays a file of the test's own, with options that say how to read it. */
+  /** Imports a file with the given format options. Creates the namespace if necessary. */
   public Outcome replay(Path file, String namespace, String... options) {
     List<String> all = new ArrayList<>(List.of("--namespace", namespace, "--create"));
     all.addAll(List.of(options));
     all.add(file.toString());
-    return outcome(start("replay", REPLAY_JVM, all), QUERY_LIMIT);
+    return outcome(start("replay", REPLAY_JVM, all), COMMAND_TIMEOUT);
   }
 
-  /** Begins to replay a file, and does not wait. */
+  /** Starts importing a data set without waiting. */
   public TallyProcess startReplay(DataSet set, String namespace) {
     return startReplay(set, namespace, set.file().toString(), List.of());
   }
 
-  /** Begins to replay the lines that the test will write to the process, and does not wait. */
+  /** Starts importing the lines that the test writes to the process's stdin. */
   public TallyProcess startReplayOfStdin(DataSet set, String namespace) {
     return startReplay(set, namespace, "-", List.of());
   }
 
-  /** Begins to replay a file over connections that go through an HTTP proxy, and does not wait. */
+  /** Starts importing a data set through an HTTP proxy without waiting. */
   public TallyProcess startReplayThrough(int proxyPort, DataSet set, String namespace) {
-    // An empty list of exceptions: without it Java would connect to the loopback address directly.
+    // Without an empty nonProxyHosts, Java bypasses the proxy for loopback addresses.
     List<String> throughProxy =
         List.of(
             "-Dhttps.proxyHost=127.0.0.1",
@@ -121,16 +115,16 @@ public final class Tally {
         "replay", Stream.concat(REPLAY_JVM.stream(), jvmOptions.stream()).toList(), options);
   }
 
-  /** Waits for the end of a command that was begun. */
+  /** Waits for a started command to exit. */
   public Outcome outcome(TallyProcess process, Duration atMost) {
     int exitCode = process.awaitExit(atMost);
     return new Outcome(exitCode, process.stdout(), process.stderr());
   }
 
-  private TallyProcess start(String verb, List<String> jvmOptions, List<String> options) {
-    List<String> arguments = new ArrayList<>(List.of(verb));
+  private TallyProcess start(String command, List<String> jvmOptions, List<String> options) {
+    List<String> arguments = new ArrayList<>(List.of(command));
     arguments.addAll(options);
     arguments.addAll(List.of("--server", server));
-    return processes.start(verb, jvmOptions, arguments);
+    return processes.start(command, jvmOptions, arguments);
   }
 }

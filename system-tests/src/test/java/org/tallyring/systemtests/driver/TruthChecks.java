@@ -16,11 +16,10 @@ import org.tallyring.systemtests.dataset.NamedWindow;
 import org.tallyring.systemtests.driver.Tally.Outcome;
 
 /**
- * Compares what a cluster answers with the truth, through the command line.
+ * Compares a cluster's results with the expected results of a data set.
  *
- * <p>Rankings must be equal row by row. The data sets would allow any order of equal counts; but
- * their files and our contract break ties alike (count falling, then the key's bytes rising), so
- * there is only one right answer, at the cut as well.
+ * <p>Rankings must match row by row. The truth files and Tallyring break ties in the same way
+ * (descending count, then ascending key bytes), so only one result is correct, even at rank k.
  */
 public final class TruthChecks {
 
@@ -29,9 +28,9 @@ public final class TruthChecks {
   private final Path directory;
 
   /**
-   * Checks against one cluster.
+   * Creates the checks.
    *
-   * @param directory where files of keys may be written
+   * @param directory holds the key files for {@code tally count}
    */
   public TruthChecks(Tally tally, ClusterApi api, Path directory) {
     this.tally = tally;
@@ -40,8 +39,8 @@ public final class TruthChecks {
   }
 
   /**
-   * Every key of every metric was counted {@code times} times as often as it is in the file: the
-   * first metric by command, and the others by calls, which are faster than a process each.
+   * Checks that every key's count is {@code times} its count in the file. Uses the CLI for the
+   * first metric, and gRPC, which is faster, for the others.
    */
   public void assertEveryCount(DataSet set, String namespace, int times) {
     boolean first = true;
@@ -58,7 +57,7 @@ public final class TruthChecks {
 
   private Map<String, Long> countsByCommand(
       String namespace, String metric, Map<String, Long> truth) {
-    Outcome answer =
+    Outcome result =
         tally.run(
             "count",
             "--namespace",
@@ -69,9 +68,9 @@ public final class TruthChecks {
             "tsv",
             "--from",
             keyFile(namespace, metric, truth).toString());
-    assertThat(answer.exitCode()).as("exit code; %s", answer.stderr()).isZero();
+    assertThat(result.exitCode()).as("exit code; %s", result.stderr()).isZero();
     Map<String, Long> counted = new HashMap<>();
-    for (String line : answer.lines()) {
+    for (String line : result.lines()) {
       int tab = line.lastIndexOf('\t');
       counted.put(line.substring(0, tab), Long.valueOf(line.substring(tab + 1)));
     }
@@ -79,7 +78,7 @@ public final class TruthChecks {
   }
 
   private static void assertCounts(
-      String what, Map<String, Long> truth, Map<String, Long> counted, int times) {
+      String label, Map<String, Long> truth, Map<String, Long> counted, int times) {
     List<String> wrong = new ArrayList<>();
     long total = 0;
     long trueTotal = 0;
@@ -92,9 +91,9 @@ public final class TruthChecks {
         wrong.add(entry.getKey() + ": " + count + " (expected: " + expected + ")");
       }
     }
-    // Not one assertion on two maps: of 60,000 keys only the differences are worth reading.
-    assertThat(wrong).as("%s: total %d (expected: %d)", what, total, trueTotal).isEmpty();
-    assertThat(counted).as("%s: keys answered", what).hasSize(truth.size());
+    // Reports only the differences: a failure on two maps would print 60,000 keys.
+    assertThat(wrong).as("%s: total %d (expected: %d)", label, total, trueTotal).isEmpty();
+    assertThat(counted).as("%s: keys answered", label).hasSize(truth.size());
   }
 
   private Path keyFile(String namespace, String metric, Map<String, Long> truth) {
@@ -105,10 +104,10 @@ public final class TruthChecks {
     }
   }
 
-  /** The best 20 of all time, of every metric: the first by command, and all over REST. */
+  /** Checks the all-time top 20 of every metric over REST, and of the first also with the CLI. */
   public void assertTop20(DataSet set, String namespace) {
     Map<String, List<String>> tops = set.truth().top20();
-    // All metrics are collected together.
+    // The aggregator collects all metrics together, so one wait covers them all.
     api.awaitFreshRankings(namespace, tops.keySet().iterator().next());
     tops.entrySet().stream()
         .limit(1)
@@ -128,8 +127,8 @@ public final class TruthChecks {
   }
 
   /**
-   * The best 10 of each day and hour that the truth names, of every metric: the first by command,
-   * and all over REST, which answers in milliseconds where a command is a process.
+   * Checks the top 10 of each expected day and hour over REST. Only the first is also checked with
+   * the CLI, because each command starts a process.
    */
   public void assertNamedWindows(DataSet set, String namespace) {
     Map<NamedWindow, List<String>> windows = set.truth().windows();
@@ -140,16 +139,16 @@ public final class TruthChecks {
   }
 
   private void assertWindowOverRest(String namespace, NamedWindow window, List<String> truth) {
-    String question = "window=%s&at=%s&k=10".formatted(window.level(), window.time());
-    assertRest(truth, namespace, window.metric(), question);
+    String query = "window=%s&at=%s&k=10".formatted(window.level(), window.time());
+    assertRest(truth, namespace, window.metric(), query);
   }
 
-  private void assertRest(List<String> truth, String namespace, String metric, String question) {
-    ClusterApi.RestAnswer answer =
-        api.get("/v1/namespaces/%s/metrics/%s/top-k?%s".formatted(namespace, metric, question));
-    assertThat(answer.status()).as("%s %s: %s", metric, question, answer.body()).isEqualTo(200);
+  private void assertRest(List<String> truth, String namespace, String metric, String query) {
+    ClusterApi.RestAnswer result =
+        api.get("/v1/namespaces/%s/metrics/%s/top-k?%s".formatted(namespace, metric, query));
+    assertThat(result.status()).as("%s %s: %s", metric, query, result.body()).isEqualTo(200);
     List<String> rows = new ArrayList<>();
-    for (JsonNode item : answer.body().get("items")) {
+    for (JsonNode item : result.body().get("items")) {
       rows.add(
           item.get("rank").asText()
               + "\t"
@@ -157,7 +156,7 @@ public final class TruthChecks {
               + "\t"
               + item.get("count").asText());
     }
-    assertThat(rows).as("top of %s %s", metric, question).isEqualTo(truth);
+    assertThat(rows).as("top of %s %s", metric, query).isEqualTo(truth);
   }
 
   private void assertWindow(String namespace, NamedWindow window, List<String> truth) {
@@ -178,8 +177,8 @@ public final class TruthChecks {
   private void assertTop(List<String> truth, String... options) {
     List<String> all = new ArrayList<>(List.of(options));
     all.addAll(List.of("--output", "tsv"));
-    Outcome answer = tally.run("top", all.toArray(String[]::new));
-    assertThat(answer.exitCode()).as("exit code; %s", answer.stderr()).isZero();
-    assertThat(answer.lines()).as("top %s", String.join(" ", options)).isEqualTo(truth);
+    Outcome result = tally.run("top", all.toArray(String[]::new));
+    assertThat(result.exitCode()).as("exit code; %s", result.stderr()).isZero();
+    assertThat(result.lines()).as("top %s", String.join(" ", options)).isEqualTo(truth);
   }
 }

@@ -18,10 +18,9 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Writes every 50 ms to one key in each range of one shard, with the client library as a service
- * would, and remembers when the writes were acknowledged. A key has one write under way at a time,
- * so the longest time between two of its acknowledgements is how long writes to its range stood
- * still (and up to 50 ms more: the measure errs against us).
+ * Measures write stalls by incrementing one key in each range of a shard every 50 ms, through the
+ * client library. Each key has at most one write in flight, so the longest interval between its
+ * acknowledgements is its range's stall, overestimated by up to 50 ms.
  */
 public final class WriteProbes implements AutoCloseable {
 
@@ -33,12 +32,11 @@ public final class WriteProbes implements AutoCloseable {
   private final ScheduledExecutorService ticks = Executors.newSingleThreadScheduledExecutor();
 
   /**
-   * Begins to write.
+   * Starts writing.
    *
-   * @param servers where the client finds the cluster
-   * @param namespace where it writes; has the metric {@code clicks}
-   * @param topology says which ranges the shard owns
-   * @param owner the shard
+   * @param servers the bootstrap servers
+   * @param namespace must have the metric {@code clicks}
+   * @param owner the shard whose ranges in {@code topology} are probed
    */
   public WriteProbes(List<String> servers, String namespace, Topology topology, String owner) {
     client = TallyringClient.builder().servers(servers).namespace(namespace).build();
@@ -71,7 +69,7 @@ public final class WriteProbes implements AutoCloseable {
   /** The writes to one key. */
   private final class Probe {
     private final String key;
-    private boolean underWay;
+    private boolean inFlight;
     private long acknowledged;
     private long lastAt = System.nanoTime();
     private long longestGap;
@@ -82,16 +80,16 @@ public final class WriteProbes implements AutoCloseable {
     }
 
     synchronized void write() {
-      if (!underWay && failure == null) {
-        underWay = true;
+      if (!inFlight && failure == null) {
+        inFlight = true;
         client
             .recordAsync(Increment.of(METRIC, key))
-            .whenComplete((result, failed) -> ended(failed));
+            .whenComplete((result, failed) -> onComplete(failed));
       }
     }
 
-    private synchronized void ended(@Nullable Throwable failed) {
-      underWay = false;
+    private synchronized void onComplete(@Nullable Throwable failed) {
+      inFlight = false;
       if (failed == null) {
         acknowledged++;
         long now = System.nanoTime();
@@ -102,7 +100,7 @@ public final class WriteProbes implements AutoCloseable {
       }
     }
 
-    private synchronized void forgetGaps() {
+    private synchronized void resetGaps() {
       longestGap = 0;
     }
 
@@ -115,27 +113,27 @@ public final class WriteProbes implements AutoCloseable {
     }
   }
 
-  /** How many ranges are written to. */
+  /** The number of probed ranges. */
   public int ranges() {
     return probes.size();
   }
 
-  /** Measures gaps from now on; a gap that has begun counts from its beginning. */
-  public void forgetGaps() {
-    probes.forEach(Probe::forgetGaps);
+  /** Resets the longest gaps. A gap in progress still counts from its start. */
+  public void resetGaps() {
+    probes.forEach(Probe::resetGaps);
   }
 
-  /** The longest gap of each range, the shortest of them first. */
+  /** The longest gap of each range, in ascending order. */
   public List<Long> gapsMillis() {
     return probes.stream().map(Probe::longestGapMillis).sorted().toList();
   }
 
-  /** Whether every range has acknowledged a write since that moment. */
+  /** Whether every range has acknowledged a write after {@code nanoTime}. */
   public boolean allAcknowledgedAfter(long nanoTime) {
     return probes.stream().allMatch(probe -> probe.wasAcknowledgedAfter(nanoTime));
   }
 
-  /** How many writes were acknowledged, over all ranges. */
+  /** The number of acknowledged writes over all ranges. */
   public long acknowledged() {
     long sum = 0;
     for (Probe probe : probes) {
@@ -147,8 +145,8 @@ public final class WriteProbes implements AutoCloseable {
   }
 
   /**
-   * Ends the writing, and says what is wrong with its result: failures, and keys that were not
-   * counted exactly as often as they were acknowledged.
+   * Stops writing, and describes failed writes and keys whose count differs from their number of
+   * acknowledgements.
    */
   public List<String> finish() {
     stopTicks();
@@ -157,7 +155,7 @@ public final class WriteProbes implements AutoCloseable {
     for (Probe probe : probes) {
       synchronized (probe) {
         long counted = client.count(METRIC, probe.key);
-        if (probe.failure != null || probe.underWay || counted != probe.acknowledged) {
+        if (probe.failure != null || probe.inFlight || counted != probe.acknowledged) {
           wrong.add(
               String.format(
                   "%s: counted %d, acknowledged %d, failure %s",

@@ -1,4 +1,4 @@
-/** What users do to a cluster: commands, calls, streams of lines, steady writes. */
+/** Drives a cluster as users do: CLI commands, API calls, imports and steady writes. */
 @NullMarked
 package org.tallyring.systemtests.driver;
 

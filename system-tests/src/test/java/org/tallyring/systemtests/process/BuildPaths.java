@@ -4,33 +4,33 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Where the build put what the tests need. The POM sets the properties. */
+/** Locates build outputs, using system properties that the POM sets. */
 public final class BuildPaths {
 
   private BuildPaths() {}
 
-  /** The program: {@code tally.jar}, beside the {@code lib/} that its manifest names. */
+  /** {@code tally.jar}, next to the {@code lib/} directory that its manifest refers to. */
   public static Path jar() {
     return path("tally.jar");
   }
 
-  /** The program of an earlier release, from the folder of its unpacked archive or its checkout. */
+  /** The jar of an earlier release, in the unpacked archive or checkout at {@code upgrade.from}. */
   public static Path earlierJar() {
-    Path folder = path("upgrade.from");
+    Path directory = path("upgrade.from");
     return Stream.of(
             "tally.jar", "cli/target/tallyring/tally.jar", "deploy/cli/target/tallyring/tally.jar")
-        .map(folder::resolve)
+        .map(directory::resolve)
         .filter(Files::exists)
         .findFirst()
         .orElseThrow(
             () ->
                 new IllegalArgumentException(
                     "upgrade.from: "
-                        + folder
+                        + directory
                         + " (expected: an unpacked archive, or a checkout that was built)"));
   }
 
-  /** The program as it is given to others: one file to unpack. */
+  /** The distribution archive. */
   public static Path archive() {
     return path("tally.archive");
   }
@@ -40,12 +40,12 @@ public final class BuildPaths {
     return jar().resolveSibling("classes.list");
   }
 
-  /** The root of the project: what its scripts and documents are relative to. */
+  /** The project's root directory. */
   public static Path root() {
     return path("tally.root");
   }
 
-  /** Where processes leave their data and logs. */
+  /** The directory for the data and logs of processes. */
   public static Path work() {
     return path("tally.work");
   }

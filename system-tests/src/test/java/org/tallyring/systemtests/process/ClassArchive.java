@@ -14,20 +14,20 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * A class-data archive like the one that {@code bin/tally} makes at its first run, made here if it
- * is not there yet: tests start some two hundred JVMs, and each starts in half the time with it.
- * Whatever goes wrong with it, processes start without.
+ * Creates a class-data archive on demand, as {@code bin/tally} does at its first run. The tests
+ * start about 200 JVMs, and the archive halves their start-up time. If it cannot be created, they
+ * start without it.
  */
 final class ClassArchive {
 
   /** A dump takes about 40 s of CPU time, and longer on a busy machine. */
-  private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final Duration DUMP_TIMEOUT = Duration.ofMinutes(2);
 
   private static final List<String> OPTIONS = options();
 
   private ClassArchive() {}
 
-  /** What tells a JVM to use it; nothing if there is none. */
+  /** The JVM options that enable the archive; empty if there is none. */
   static List<String> jvmOptions() {
     return OPTIONS;
   }
@@ -40,8 +40,7 @@ final class ClassArchive {
       return List.of(
           "-XX:SharedArchiveFile=" + archive,
           "-Xshare:auto",
-          // Where it was made for, and not at a random place, which takes each start a fifth of a
-          // second.
+          // Maps the archive at its default address. Relocation would cost 200 ms per start.
           "-XX:+IgnoreUnrecognizedVMOptions",
           "-XX:+UnlockDiagnosticVMOptions",
           "-XX:ArchiveRelocationMode=0",
@@ -96,7 +95,7 @@ final class ClassArchive {
             "-Xlog:disable",
             "-jar",
             jar.toString());
-    if (!dump.waitFor(LIMIT.toSeconds(), TimeUnit.SECONDS) || dump.exitValue() != 0) {
+    if (!dump.waitFor(DUMP_TIMEOUT.toSeconds(), TimeUnit.SECONDS) || dump.exitValue() != 0) {
       dump.destroyForcibly();
       throw new IOException("the JVM made none; see " + work.resolve("dump.out"));
     }

@@ -6,8 +6,8 @@ import java.nio.file.Path;
 import java.util.stream.Stream;
 
 /**
- * A Maven repository as it is after {@code mvn install}: with the modules of this build beside all
- * that the build itself has downloaded. Nothing is installed where others find it.
+ * A private Maven repository that simulates {@code mvn install}. It holds this build's modules and
+ * links to the downloaded dependencies, without changing the user's repository.
  */
 public final class LocalRepository {
 
@@ -22,11 +22,11 @@ public final class LocalRepository {
   }
 
   /**
-   * Makes one.
+   * Creates the repository.
    *
-   * @param root where; must not exist
+   * @param root must not exist
    * @param downloaded the repository that the build uses
-   * @param version that of all modules
+   * @param version the version of all modules
    */
   public static LocalRepository create(Path root, Path downloaded, String version)
       throws IOException {
@@ -36,7 +36,7 @@ public final class LocalRepository {
     return new LocalRepository(root, version);
   }
 
-  /** Links to whatever is in a folder, except what the other has already. */
+  /** Links each entry of {@code from} into {@code to}, unless it already exists there. */
   private static void link(Path from, Path to) throws IOException {
     try (Stream<Path> entries = Files.list(from)) {
       for (Path entry : entries.toList()) {
@@ -50,25 +50,24 @@ public final class LocalRepository {
 
   /** Installs a module that has no jar. */
   public void install(String artifact, Path pom) throws IOException {
-    Files.copy(pom, folder(artifact).resolve(artifact + "-" + version + ".pom"));
+    Files.copy(pom, artifactDirectory(artifact).resolve(artifact + "-" + version + ".pom"));
   }
 
   /**
-   * Installs a module.
+   * Installs a module with a jar.
    *
-   * @param target where it was built
+   * @param target the module's build directory
    */
   public void install(String artifact, Path pom, Path target) throws IOException {
     install(artifact, pom);
     String jar = artifact + "-" + version + ".jar";
-    Files.createSymbolicLink(folder(artifact).resolve(jar), target.resolve(jar));
+    Files.createSymbolicLink(artifactDirectory(artifact).resolve(jar), target.resolve(jar));
   }
 
-  private Path folder(String artifact) throws IOException {
+  private Path artifactDirectory(String artifact) throws IOException {
     return Files.createDirectories(root.resolve(GROUP).resolve(artifact).resolve(version));
   }
 
-  /** Where it is. */
   public Path root() {
     return root;
   }

@@ -7,20 +7,18 @@ import java.net.ServerSocket;
 import java.util.Arrays;
 import java.util.Random;
 
-/** Finds ports of the loopback address that nobody listens on. */
+/** Finds free loopback ports. */
 public final class Ports {
 
-  /**
-   * Below the ports that Linux gives to outgoing connections, any of which could take one of ours.
-   */
+  /** Below Linux's ephemeral range, where outgoing connections could take a chosen port. */
   private static final int LOWEST = 20_000;
 
   private static final int HIGHEST = 31_000;
 
-  /** Tests run in two processes at a time, each of which has ports of its own. */
+  /** Two test JVMs run concurrently, and each uses its own half of the range. */
   private static final int PORTS = (HIGHEST - LOWEST) / 2;
 
-  /** Their folders are named by their numbers, 1 and 2. */
+  /** Their work directories are named 1 and 2. */
   private static final boolean IS_SECOND = System.getProperty("tally.work", "").endsWith("/2");
 
   private static final Random RANDOM = new Random();
@@ -28,15 +26,15 @@ public final class Ports {
   private Ports() {}
 
   /**
-   * A base port from which a whole cluster can be laid out.
+   * Returns a base port for a cluster.
    *
-   * @param offsets the ports that have to be free, counted from the base
+   * @param offsets the ports that must be free, relative to the base
    */
   public static int base(int... offsets) {
     int lowest = IS_SECOND ? LOWEST + PORTS : LOWEST;
-    int most = PORTS - Arrays.stream(offsets).max().orElse(0);
+    int bound = PORTS - Arrays.stream(offsets).max().orElse(0);
     for (int attempt = 0; attempt < 200; attempt++) {
-      int base = lowest + RANDOM.nextInt(most);
+      int base = lowest + RANDOM.nextInt(bound);
       if (areFree(base, offsets)) {
         return base;
       }

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 
 /**
- * The processes of a test class. Registered as a static extension: it ends everything it started,
- * also when the test's own JVM is told to stop, and prints the ends of the logs when a test fails.
- * Those that several classes share end before a class that does not use them. Thread-safe.
+ * A JUnit extension that owns the processes of a test class; register it in a static field. It
+ * kills them after the class or when the test JVM shuts down, and prints their log tails when a
+ * test fails. Shared processes are killed before a class that does not use them. Thread-safe.
  */
 public final class Processes
     implements BeforeAllCallback,
@@ -35,11 +35,11 @@ public final class Processes
 
   private final List<TallyProcess> started = new CopyOnWriteArrayList<>();
   private final AtomicInteger count = new AtomicInteger();
-  private final Thread onExit = new Thread(this::endAll, "end-processes");
+  private final Thread onExit = new Thread(this::killAll, "end-processes");
   private final boolean besideShared;
   private @Nullable Path directory;
 
-  /** Those of a class that needs the machine for itself. */
+  /** For a class that does not use the shared processes, which are then killed. */
   public Processes() {
     this(false);
   }
@@ -48,12 +48,12 @@ public final class Processes
     this.besideShared = besideShared;
   }
 
-  /** Those of a class that uses the shared ones too. */
+  /** For a class that also uses the shared processes. */
   public static Processes besideShared() {
     return new Processes(true);
   }
 
-  /** Those that the classes that follow share, in place of any that others shared before. */
+  /** Creates a new set of processes for the following classes to share, and kills the previous. */
   public static synchronized Processes shared() {
     endShared();
     Processes processes = new Processes();
@@ -94,7 +94,7 @@ public final class Processes
   }
 
   private void end() {
-    endAll();
+    killAll();
     Runtime.getRuntime().removeShutdownHook(onExit);
   }
 
@@ -112,7 +112,7 @@ public final class Processes
     throw failure;
   }
 
-  /** The test class's own directory, empty at its beginning. */
+  /** The test class's work directory, initially empty. */
   public Path directory() {
     if (directory == null) {
       throw new IllegalStateException("processes: not begun (expected: a registered extension)");
@@ -121,11 +121,10 @@ public final class Processes
   }
 
   /**
-   * Starts a command.
+   * Starts a {@code tally} command.
    *
-   * @param name what to call it; its logs are named after it
-   * @param jvmOptions how its JVM runs, for example its heap
-   * @param arguments what would follow {@code tally} on a command line
+   * @param name the name in messages and log file names
+   * @param arguments the arguments after {@code tally}
    */
   public TallyProcess start(String name, List<String> jvmOptions, List<String> arguments) {
     List<String> options = new ArrayList<>(ClassArchive.jvmOptions());
@@ -133,7 +132,7 @@ public final class Processes
     return start(name, BuildPaths.jar(), options, arguments);
   }
 
-  /** The same with the program of another build. */
+  /** Starts a {@code tally} command from the given jar. */
   public TallyProcess start(
       String name, Path jar, List<String> jvmOptions, List<String> arguments) {
     List<String> command = new ArrayList<>();
@@ -146,15 +145,15 @@ public final class Processes
   }
 
   /**
-   * Starts a program that lies on this JVM's own class path.
+   * Starts a main class from this JVM's class path.
    *
-   * @param name what to call it; its logs are named after it
+   * @param name the name in messages and log file names
    */
   public TallyProcess startMain(String name, Class<?> program, List<String> arguments) {
     return startMain(name, System.getProperty("java.class.path"), program, arguments);
   }
 
-  /** The same with a class path of its own. */
+  /** Starts a main class from the given class path. */
   public TallyProcess startMain(
       String name, String classPath, Class<?> program, List<String> arguments) {
     List<String> command = new ArrayList<>();
@@ -166,16 +165,15 @@ public final class Processes
     return launch(name, command, directory(), Map.of());
   }
 
-  /** What makes the virtual machines of a script's commands start quickly, for TALLY_JAVA_OPTS. */
+  /** Options for {@code TALLY_JAVA_OPTS} that enable the class-data archive in scripts. */
   public static String quickStart() {
     return String.join(" ", ClassArchive.jvmOptions());
   }
 
   /**
-   * Starts a script for {@code bash}.
+   * Starts a {@code bash} script.
    *
-   * @param workingDirectory where it runs
-   * @param environment what it finds in its environment besides this process's own
+   * @param environment variables added to this JVM's environment
    */
   public TallyProcess startScript(
       Path script, Path workingDirectory, Map<String, String> environment) {
@@ -202,8 +200,8 @@ public final class Processes
     }
   }
 
-  private void endAll() {
-    // The last first: clients before servers, servers before what they need.
+  private void killAll() {
+    // Reverse start order: clients before servers, and servers before their dependencies.
     for (int i = started.size() - 1; i >= 0; i--) {
       if (started.get(i).isAlive()) {
         started.get(i).kill9();
@@ -211,14 +209,14 @@ public final class Processes
     }
   }
 
-  private static synchronized List<TallyProcess> startedForAll() {
+  private static synchronized List<TallyProcess> sharedProcesses() {
     return shared == null ? List.of() : shared.started;
   }
 
   private void printTails() {
-    List<TallyProcess> all = new ArrayList<>(startedForAll());
+    List<TallyProcess> all = new ArrayList<>(sharedProcesses());
     all.addAll(started);
-    // The last few, what ended by itself and what still runs; a test may have run a hundred.
+    // Only running, failed and the last 3 processes: a test may have started a hundred.
     for (int i = 0; i < all.size(); i++) {
       if (all.get(i).isAlive() || all.get(i).hasFailed() || i >= all.size() - 3) {
         System.out.println(all.get(i).tail(TAIL_LINES));

@@ -12,12 +12,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** One running {@code tally} command. Thread-safe. */
+/** A child process whose output goes to files. Thread-safe. */
 public final class TallyProcess {
 
-  private static final Duration END = Duration.ofSeconds(20);
+  private static final Duration EXIT_TIMEOUT = Duration.ofSeconds(20);
 
-  /** Exit codes from here on say by which signal. */
+  /** Exit codes from 128 up mean termination by a signal. */
   private static final int SIGNALLED = 128;
 
   private final String name;
@@ -32,42 +32,39 @@ public final class TallyProcess {
     this.stderr = stderr;
   }
 
-  /** What it is called in messages and file names. */
+  /** The name in messages and log file names. */
   public String name() {
     return name;
   }
 
-  /** Its process id. */
   public long pid() {
     return process.pid();
   }
 
-  /** Whether it has not ended. */
   public boolean isAlive() {
     return process.isAlive();
   }
 
-  /** Whether it has ended, and neither well nor by a signal. */
+  /** Whether the process exited with an error, and not because of a signal. */
   boolean hasFailed() {
     return !isAlive() && process.exitValue() != 0 && process.exitValue() < SIGNALLED;
   }
 
-  /** What it reads. */
   public OutputStream stdin() {
     return process.getOutputStream();
   }
 
-  /** What it has written to its standard output so far. */
+  /** The standard output so far. */
   public String stdout() {
     return read(stdout);
   }
 
-  /** What it has written to its standard error so far. */
+  /** The standard error so far. */
   public String stderr() {
     return read(stderr);
   }
 
-  /** Waits until it has written this text; fails at once if it ends without it. */
+  /** Waits until stdout contains the text. Fails immediately if the process exits without it. */
   public void awaitOutput(String text, Duration atMost) {
     await(name + " to write: " + text)
         .pollDelay(Duration.ZERO)
@@ -77,11 +74,7 @@ public final class TallyProcess {
         .until(() -> stdout().contains(text));
   }
 
-  /**
-   * Waits until it ends by itself.
-   *
-   * @return its exit code
-   */
+  /** Waits for the process to exit, and returns its exit code. */
   public int awaitExit(Duration atMost) {
     try {
       if (!process.waitFor(atMost.toMillis(), TimeUnit.MILLISECONDS)) {
@@ -94,37 +87,30 @@ public final class TallyProcess {
     }
   }
 
-  /**
-   * Ends it, and what it started, as a power cut would: SIGKILL, nothing is flushed. Returns when
-   * it is gone.
-   */
+  /** Sends SIGKILL to the process and its descendants, and waits for the process to exit. */
   public void kill9() {
     process.descendants().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
-    awaitExit(END);
+    awaitExit(EXIT_TIMEOUT);
   }
 
-  /**
-   * Asks it to end, with SIGTERM.
-   *
-   * @return its exit code
-   */
+  /** Sends SIGTERM, waits for the process to exit, and returns its exit code. */
   public int terminate() {
-    askToEnd();
-    return awaitExit(END);
+    sendSigterm();
+    return awaitExit(EXIT_TIMEOUT);
   }
 
-  /** Asks it to end, with SIGTERM, and does not wait. */
-  public void askToEnd() {
+  /** Sends SIGTERM without waiting. */
+  public void sendSigterm() {
     process.destroy();
   }
 
-  /** Stops it where it stands, with SIGSTOP: it keeps its connections and answers nothing. */
+  /** Sends SIGSTOP. The process keeps its connections open but does not respond. */
   public void pause() {
     signal("STOP");
   }
 
-  /** Lets it go on where it was paused. */
+  /** Sends SIGCONT. */
   public void resume() {
     signal("CONT");
   }
@@ -143,7 +129,7 @@ public final class TallyProcess {
     }
   }
 
-  /** The last lines that it wrote, for a failed test. */
+  /** The last lines of stdout and stderr, for the report of a failed test. */
   String tail(int lines) {
     return "--- "
         + name

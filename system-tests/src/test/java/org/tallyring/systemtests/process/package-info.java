@@ -1,4 +1,4 @@
-/** The program's processes: started, watched and ended one by one. */
+/** Starts, monitors and stops the processes of a test. */
 @NullMarked
 package org.tallyring.systemtests.process;
 

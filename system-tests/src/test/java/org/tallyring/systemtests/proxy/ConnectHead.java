@@ -7,15 +7,10 @@ import java.io.OutputStream;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
 
-/**
- * What a client of an HTTP proxy says first: {@code CONNECT host:port HTTP/1.1}, and headers.
- *
- * @param host where it wants to go
- * @param port the port there
- */
+/** The target of an HTTP proxy request, {@code CONNECT host:port HTTP/1.1}. */
 record ConnectHead(String host, int port) {
 
-  /** Reads the whole head, and no byte of what follows it. */
+  /** Reads the request line and headers, and no byte beyond them. */
   static ConnectHead read(InputStream in) throws IOException {
     StringBuilder head = new StringBuilder();
     while (head.indexOf("\r\n\r\n") < 0) {
@@ -34,12 +29,11 @@ record ConnectHead(String host, int port) {
         words[1].substring(0, colon), Integer.parseInt(words[1].substring(colon + 1)));
   }
 
-  /** A connection to where the client wants to go. */
   Socket connect() throws IOException {
     return new Socket(host, port);
   }
 
-  /** Tells the client that it is through. */
+  /** Tells the client that the tunnel is established. */
   static void accept(OutputStream out) throws IOException {
     out.write("HTTP/1.1 200 OK\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
   }

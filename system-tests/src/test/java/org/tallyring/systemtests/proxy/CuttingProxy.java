@@ -16,28 +16,27 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * An HTTP proxy for CONNECT that cuts every connection at a random point and then refuses the next
+ * An HTTP CONNECT proxy that resets every connection at a random point and then refuses the next
  * few.
  *
- * <p>A JVM that is told of an HTTP proxy opens all its gRPC connections through it, whichever shard
- * they lead to; so the program needs no address rewritten and does not know that it is being
- * tested.
+ * <p>A JVM with a configured HTTP proxy opens all gRPC connections through it, so no shard address
+ * needs to be rewritten.
  *
- * <p>Each connection may carry a random number of bytes in each direction and is reset when either
- * is used up. A cut on the way up leaves half a message at the server; a cut on the way down
- * swallows the answers to what the server has counted, which is the case that exactly-once is
- * about. Bytes and not time decide, so a fast machine is cut as often as a slow one.
+ * <p>Each connection gets a random byte budget per direction, and is reset when either is used up.
+ * An upstream cut leaves a partial message at the server. A downstream cut drops acknowledgements
+ * of applied batches, which is the case that exactly-once delivery must handle. The budgets are in
+ * bytes, so the number of cuts does not depend on the machine's speed.
  */
 public final class CuttingProxy implements AutoCloseable {
 
-  private static final int FEWEST_BYTES_UP = 20_000;
-  private static final int MOST_BYTES_UP = 400_000;
+  private static final int MIN_BYTES_UP = 20_000;
+  private static final int MAX_BYTES_UP = 400_000;
 
-  /** Answers are much smaller than what they answer. */
-  private static final int FEWEST_BYTES_DOWN = 5_000;
+  /** Responses are much smaller than requests. */
+  private static final int MIN_BYTES_DOWN = 5_000;
 
-  private static final int MOST_BYTES_DOWN = 50_000;
-  private static final int MOST_REFUSED = 3;
+  private static final int MAX_BYTES_DOWN = 50_000;
+  private static final int MAX_REFUSED = 3;
 
   private final ServerSocket listener;
   private final ExecutorService threads =
@@ -53,8 +52,7 @@ public final class CuttingProxy implements AutoCloseable {
   private final AtomicInteger toRefuse = new AtomicInteger();
 
   /**
-   * Listens on a free port. The same seed draws the same numbers, for connections in the same
-   * order.
+   * Listens on a free port. A seed gives the same budgets if connections arrive in the same order.
    */
   public CuttingProxy(long seed) {
     random = new Random(seed);
@@ -66,12 +64,11 @@ public final class CuttingProxy implements AutoCloseable {
     threads.execute(this::accept);
   }
 
-  /** Where it listens. */
   public int port() {
     return listener.getLocalPort();
   }
 
-  /** How many connections it has cut. */
+  /** The number of connections cut so far. */
   public int cuts() {
     return cuts.get();
   }
@@ -96,8 +93,8 @@ public final class CuttingProxy implements AutoCloseable {
     int bytesUp;
     int bytesDown;
     synchronized (random) {
-      bytesUp = between(FEWEST_BYTES_UP, MOST_BYTES_UP);
-      bytesDown = between(FEWEST_BYTES_DOWN, MOST_BYTES_DOWN);
+      bytesUp = between(MIN_BYTES_UP, MAX_BYTES_UP);
+      bytesDown = between(MIN_BYTES_DOWN, MAX_BYTES_DOWN);
     }
     try {
       InputStream fromClient = new BufferedInputStream(client.getInputStream());
@@ -107,12 +104,12 @@ public final class CuttingProxy implements AutoCloseable {
       threads.execute(() -> pump(fromClient, server, bytesUp, client));
       pump(server.getInputStream(), client, bytesDown, server);
     } catch (IOException unusable) {
-      // The client is gone, or the server is down: for the client the same as a cut.
+      // The client is gone or the server is down. To the client this looks like a cut.
       reset(client);
     }
   }
 
-  /** Copies until the end or until the bytes are used up, and then ends both connections. */
+  /** Copies until EOF or until the budget is used up, then resets both connections. */
   private void pump(InputStream in, Socket to, int bytes, Socket from) {
     byte[] buffer = new byte[8192];
     int left = bytes;
@@ -125,14 +122,14 @@ public final class CuttingProxy implements AutoCloseable {
         if (left <= 0) {
           cuts.incrementAndGet();
           synchronized (random) {
-            toRefuse.set(random.nextInt(MOST_REFUSED + 1));
+            toRefuse.set(random.nextInt(MAX_REFUSED + 1));
           }
           break;
         }
         read = in.read(buffer);
       }
     } catch (IOException broken) {
-      // The other direction was cut, or one side went away: both connections end below.
+      // The other direction was cut, or a peer disconnected. Both sockets are reset below.
       left = 0;
     } finally {
       reset(from);
@@ -140,14 +137,14 @@ public final class CuttingProxy implements AutoCloseable {
     }
   }
 
-  private int between(int fewest, int most) {
-    return fewest + random.nextInt(most - fewest);
+  private int between(int origin, int bound) {
+    return origin + random.nextInt(bound - origin);
   }
 
-  /** Ends a connection with a reset, so that nothing in its buffers arrives any more. */
+  /** Closes with a TCP reset, which discards buffered data. */
   private void reset(Socket socket) {
     if (!open.remove(socket)) {
-      // The other direction has ended it.
+      // The other direction has already reset it.
       return;
     }
     try {

@@ -17,12 +17,11 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * The network between two processes: forwards TCP connections, until it is cut.
+ * A TCP proxy between two processes that can simulate a network partition.
  *
- * <p>A cut link swallows nothing and says nothing, as a real partition: connections stay open, what
- * is on its way waits, nobody is told that the other side is gone, and a new connection gets no
- * answer. When it is healed, what waited arrives late; that late bytes of an old owner do no harm
- * is what fencing is about. Thread-safe.
+ * <p>While the link is cut, connections stay open, data and disconnects are held back, and new
+ * connections get no response. When it is healed, the held data arrives late, which tests that
+ * fencing makes an old owner's late writes harmless. Thread-safe.
  */
 public final class Link implements AutoCloseable {
 
@@ -43,7 +42,7 @@ public final class Link implements AutoCloseable {
             thread.setDaemon(true);
             return thread;
           });
-  private final Object gate = new Object();
+  private final Object lock = new Object();
   private boolean isCut;
   private volatile long delayNanos;
 
@@ -58,10 +57,10 @@ public final class Link implements AutoCloseable {
   }
 
   /**
-   * A link to one server.
+   * Creates a link to one server.
    *
-   * @param address where it listens, one of the loopback addresses
-   * @param port where it listens, and where the server does on 127.0.0.1
+   * @param address the loopback address on which the link listens
+   * @param port the port of both the link and the server on 127.0.0.1
    */
   public static Link to(InetAddress address, int port) {
     return new Link(
@@ -69,11 +68,11 @@ public final class Link implements AutoCloseable {
   }
 
   /**
-   * A link to the first of several servers that takes a connection, as a client would look for it.
+   * Creates a link to the first server that accepts a connection.
    *
-   * @param address where it listens, one of the loopback addresses
-   * @param ports where the servers listen on 127.0.0.1, the first being the one to go to; the link
-   *     listens at its port
+   * @param address the loopback address on which the link listens
+   * @param ports the servers' ports on 127.0.0.1, in order of preference; the link listens on the
+   *     first
    */
   public static Link toFirstOf(InetAddress address, List<Integer> ports) {
     return new Link(address, ports.get(0), (client, fromClient) -> openFirst(ports));
@@ -91,7 +90,7 @@ public final class Link implements AutoCloseable {
     throw refused;
   }
 
-  /** A link for clients of an HTTP proxy, to wherever each wants to go; on a port of its own. */
+  /** Creates a link that acts as an HTTP CONNECT proxy on a free port. */
   public static Link ofHttpProxy() {
     return new Link(
         InetAddress.getLoopbackAddress(),
@@ -103,42 +102,41 @@ public final class Link implements AutoCloseable {
         });
   }
 
-  /** Where it listens. */
   public int port() {
     return listener.getLocalPort();
   }
 
-  /** Ends all connections; who wants to can make new ones. */
+  /** Closes all connections. Clients may reconnect. */
   public void reset() {
-    Set.copyOf(open).forEach(this::end);
+    Set.copyOf(open).forEach(this::closeSocket);
   }
 
-  /** Lets nothing through any more, in either direction. */
+  /** Blocks traffic in both directions. */
   public void cut() {
-    synchronized (gate) {
+    synchronized (lock) {
       isCut = true;
     }
   }
 
-  /** Lets through what waits and what comes, at once. */
+  /** Ends a cut or a delay, and delivers the data that was held back. */
   public void heal() {
-    synchronized (gate) {
+    synchronized (lock) {
       isCut = false;
       delayNanos = 0;
-      gate.notifyAll();
+      lock.notifyAll();
     }
   }
 
-  /** Keeps each piece of up to 64 KiB, in each direction, for so long; until it is healed. */
+  /** Delays each chunk of up to 64 KiB in each direction, until {@link #heal}. */
   public void delay(Duration each) {
     delayNanos = each.toNanos();
   }
 
-  private void passGate() throws IOException {
-    synchronized (gate) {
+  private void awaitPassable() throws IOException {
+    synchronized (lock) {
       try {
         while (isCut) {
-          gate.wait();
+          lock.wait();
         }
       } catch (InterruptedException closed) {
         Thread.currentThread().interrupt();
@@ -164,7 +162,7 @@ public final class Link implements AutoCloseable {
 
   private void serve(Socket client) {
     try {
-      passGate();
+      awaitPassable();
       InputStream fromClient = new BufferedInputStream(client.getInputStream(), CHUNK_BYTES);
       Socket server = route.open(client, fromClient);
       open.add(server);
@@ -173,8 +171,8 @@ public final class Link implements AutoCloseable {
       threads.execute(() -> pump(fromClient, server, client));
       pump(server.getInputStream(), client, server);
     } catch (IOException unreachable) {
-      // The server is down: for the client the same as a refused connection.
-      end(client);
+      // The server is down. To the client this resembles a refused connection.
+      closeSocket(client);
     }
   }
 
@@ -184,23 +182,23 @@ public final class Link implements AutoCloseable {
       OutputStream out = to.getOutputStream();
       int read = in.read(buffer);
       while (read >= 0) {
-        passGate();
+        awaitPassable();
         out.write(buffer, 0, read);
         read = in.read(buffer);
       }
     } catch (IOException broken) {
-      // One side went away. The other hears of it below, as soon as the link lets it.
+      // A peer disconnected. The other side is closed below, once the link is not cut.
     }
     try {
-      passGate();
+      awaitPassable();
     } catch (IOException closed) {
-      // Closing ends everything at once.
+      // The link is closing, so the sockets are closed without waiting.
     }
-    end(from);
-    end(to);
+    closeSocket(from);
+    closeSocket(to);
   }
 
-  private void end(Socket socket) {
+  private void closeSocket(Socket socket) {
     open.remove(socket);
     try {
       socket.close();
@@ -217,6 +215,6 @@ public final class Link implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     threads.shutdownNow();
-    Set.copyOf(open).forEach(this::end);
+    Set.copyOf(open).forEach(this::closeSocket);
   }
 }

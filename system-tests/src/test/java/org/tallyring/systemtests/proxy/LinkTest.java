@@ -54,7 +54,7 @@ final class LinkTest {
   }
 
   @Test
-  void whatIsSentOverACutLinkArrivesWhenItIsHealed() throws IOException {
+  void deliversHeldDataWhenHealed() throws IOException {
     try (Socket client = connect();
         Socket accepted = server.accept()) {
       accepted.setSoTimeout(SHORT_MILLIS);
@@ -70,7 +70,7 @@ final class LinkTest {
   }
 
   @Test
-  void aCutLinkTellsNobodyThatTheOtherSideIsGone() throws IOException {
+  void aCutLinkHoldsBackADisconnect() throws IOException {
     try (Socket client = connect()) {
       Socket accepted = server.accept();
       link.cut();
@@ -85,7 +85,7 @@ final class LinkTest {
   }
 
   @Test
-  void aClientOfTheHttpProxyGetsWhereItWants() throws IOException {
+  void theHttpProxyTunnelsToTheRequestedAddress() throws IOException {
     try (Link proxy = Link.ofHttpProxy();
         Socket client = new Socket(InetAddress.getLoopbackAddress(), proxy.port())) {
       String head = "CONNECT 127.0.0.1:" + server.getLocalPort() + " HTTP/1.1\r\n\r\nx";
@@ -93,8 +93,8 @@ final class LinkTest {
       try (Socket accepted = server.accept()) {
         assertThat(accepted.getInputStream().read()).isEqualTo('x');
       }
-      byte[] answer = client.getInputStream().readNBytes("HTTP/1.1 200 OK\r\n\r\n".length());
-      assertThat(new String(answer, StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
+      byte[] response = client.getInputStream().readNBytes("HTTP/1.1 200 OK\r\n\r\n".length());
+      assertThat(new String(response, StandardCharsets.US_ASCII)).startsWith("HTTP/1.1 200");
     }
   }
 }

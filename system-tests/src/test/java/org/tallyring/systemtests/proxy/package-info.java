@@ -1,4 +1,4 @@
-/** Connections that break. */
+/** TCP proxies that inject network faults. */
 @NullMarked
 package org.tallyring.systemtests.proxy;
 

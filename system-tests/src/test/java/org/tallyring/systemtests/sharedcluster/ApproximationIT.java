@@ -65,19 +65,16 @@ import org.tallyring.systemtests.process.Processes;
 @Tag("long")
 final class ApproximationIT {
 
-  private static final Duration REPLAY_LIMIT = Duration.ofSeconds(60);
+  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(60);
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
-  private static final int KEYS_AT_ONCE = 10_000;
-  private static final int BEST = 100;
+  private static final int KEYS_PER_CALL = 10_000;
+  private static final int TOP_K = 100;
 
-  /** Counts below are too small for a relative error to say much. */
+  /** Smaller counts make relative errors meaningless. */
   private static final long LARGE = 100;
 
-  /**
-   * An estimate further from the truth than this many standard errors is wrong, not unlucky: of
-   * normal errors one in 60 million is.
-   */
+  /** The tolerance. A normally distributed error exceeds it with a probability of about 4e-8. */
   private static final double STANDARD_ERRORS = 5.5;
 
   /** Each metric has more keys per range than the heavy-hitters map holds. */
@@ -125,7 +122,7 @@ final class ApproximationIT {
         .isEqualTo("recorded %d, duplicate 0, rejected %d", set.validRows(), set.invalidRows());
   }
 
-  // --- different users ---
+  // --- distinct users ---
 
   static List<Arguments> setsWithUsers() {
     List<Arguments> sets = new ArrayList<>();
@@ -176,30 +173,30 @@ final class ApproximationIT {
     RelativeErrors large = new RelativeErrors();
     double standardError = 0;
     for (Map.Entry<String, Map<String, Long>> type : truth.entrySet()) {
-      GetCountsResponse ever = counts(namespace, "users", List.of(type.getKey()));
-      standardError = ever.getLabel().getStandardError();
+      GetCountsResponse allTime = counts(namespace, "users", List.of(type.getKey()));
+      standardError = allTime.getLabel().getStandardError();
       assertThat(standardError).isCloseTo(0.01625, within(0.00001));
-      Map<String, Long> answered = new HashMap<>();
-      answered.put("", ever.getCounts(0).getCount());
-      answered.putAll(
+      Map<String, Long> estimates = new HashMap<>();
+      estimates.put("", allTime.getCounts(0).getCount());
+      estimates.putAll(
           series(namespace, type.getKey(), type.getValue().keySet(), Window.WINDOW_DAY));
-      answered.putAll(
+      estimates.putAll(
           series(namespace, type.getKey(), type.getValue().keySet(), Window.WINDOW_HOUR));
-      for (Map.Entry<String, Long> answer : answered.entrySet()) {
-        long users = type.getValue().getOrDefault(answer.getKey(), 0L);
-        String what = type.getKey() + " at " + answer.getKey();
-        assertThat((double) answer.getValue())
-            .as(what)
+      for (Map.Entry<String, Long> result : estimates.entrySet()) {
+        long users = type.getValue().getOrDefault(result.getKey(), 0L);
+        String description = type.getKey() + " at " + result.getKey();
+        assertThat((double) result.getValue())
+            .as(description)
             .isCloseTo((double) users, within(STANDARD_ERRORS * standardError * users));
         if (users > 0) {
-          errors.add(answer.getValue(), users);
+          errors.add(result.getValue(), users);
         }
         if (users >= LARGE) {
-          large.add(answer.getValue(), users);
+          large.add(result.getValue(), users);
         }
       }
       // AssertJ's containsAll is quadratic, which takes a minute for the hours of a year.
-      assertThat(Sets.difference(type.getValue().keySet(), answered.keySet())).isEmpty();
+      assertThat(Sets.difference(type.getValue().keySet(), estimates.keySet())).isEmpty();
     }
     Figures.print(
         "distinct users of %s by type, all time and each day and hour: %s; of %d or more: %s;"
@@ -208,7 +205,7 @@ final class ApproximationIT {
     assertThat(large.rms()).isLessThan(large.rmsLimit(standardError));
   }
 
-  /** The answers for whole days or hours that hold those windows, named as the truth names them. */
+  /** Queries a series over the whole days that contain the windows, keyed by window name. */
   private static Map<String, Long> series(
       String namespace, String key, Set<String> windows, Window step) {
     int length = step == Window.WINDOW_DAY ? "2012-07-04".length() : "2012-07-04T07".length();
@@ -218,7 +215,7 @@ final class ApproximationIT {
     }
     LocalDate first = LocalDate.parse(named.get(0).substring(0, 10));
     LocalDate last = LocalDate.parse(named.get(named.size() - 1).substring(0, 10));
-    Map<String, Long> answers = new HashMap<>();
+    Map<String, Long> estimates = new HashMap<>();
     for (SeriesPoint point :
         cluster
             .api()
@@ -234,9 +231,9 @@ final class ApproximationIT {
                     .build())
             .getPointsList()) {
       String start = Instant.ofEpochMilli(ProtoTimes.millis(point.getStartTime())).toString();
-      answers.put(start.substring(0, length), point.getCount());
+      estimates.put(start.substring(0, length), point.getCount());
     }
-    return answers;
+    return estimates;
   }
 
   private static long millis(LocalDate day) {
@@ -257,9 +254,9 @@ final class ApproximationIT {
     RelativeErrors errors = new RelativeErrors();
     users.forEach(
         (metric, byArticle) -> {
-          GetCountsResponse answer = counts(namespace, metric, List.copyOf(byArticle.keySet()));
-          double standardError = answer.getLabel().getStandardError();
-          for (KeyCount count : answer.getCountsList()) {
+          GetCountsResponse result = counts(namespace, metric, List.copyOf(byArticle.keySet()));
+          double standardError = result.getLabel().getStandardError();
+          for (KeyCount count : result.getCountsList()) {
             String article = count.getKey().toStringUtf8();
             long truth = byArticle.getOrDefault(article, Set.of()).size();
             assertThat((double) count.getCount())
@@ -274,7 +271,7 @@ final class ApproximationIT {
         .isGreaterThan(6_000);
   }
 
-  /** By metric and article. Of the file only the user agent, which comes later, holds commas. */
+  /** Users by metric and article. Only the user agent, a later column, can contain commas. */
   private static Map<String, Map<String, Set<String>>> usersByArticle() throws IOException {
     Map<String, Map<String, Set<String>>> users = new HashMap<>();
     try (BufferedReader lines =
@@ -318,10 +315,10 @@ final class ApproximationIT {
     truth.forEach(
         (metric, counts) -> {
           RelativeErrors errors = new RelativeErrors();
-          GetCountsResponse answer = counts(namespace, metric, List.copyOf(counts.keySet()));
-          double standardError = answer.getLabel().getStandardError();
+          GetCountsResponse result = counts(namespace, metric, List.copyOf(counts.keySet()));
+          double standardError = result.getLabel().getStandardError();
           assertThat(standardError).isCloseTo(0.01414, within(0.00001));
-          answer
+          result
               .getCountsList()
               .forEach(
                   count -> {
@@ -339,7 +336,7 @@ final class ApproximationIT {
               errors,
               100 * standardError,
               recall(namespace, metric, counts),
-              BEST);
+              TOP_K);
           assertThat(errors.rms()).isLessThan(errors.rmsLimit(standardError));
           assertThat(errors.worst()).isLessThan(STANDARD_ERRORS * standardError);
         });
@@ -350,7 +347,7 @@ final class ApproximationIT {
   void heavyHittersAreNeverOffByMoreThanTheStatedMaximum(DataSet set) {
     String namespace = set.namespace() + "-hitters";
     Map<String, Map<String, Long>> truth = set.truth().counts();
-    // 384 keys in each of 8 ranges: a small part of them all.
+    // 384 keys in each of 8 ranges: a small fraction of all keys.
     create(
         namespace,
         MetricDefinition.newBuilder()
@@ -361,12 +358,12 @@ final class ApproximationIT {
 
     truth.forEach(
         (metric, counts) -> {
-          GetCountsResponse answer = counts(namespace, metric, List.copyOf(counts.keySet()));
-          long maxError = answer.getLabel().getMaxError();
-          assertThat(answer.getLabel().getExact()).isFalse();
+          GetCountsResponse result = counts(namespace, metric, List.copyOf(counts.keySet()));
+          long maxError = result.getLabel().getMaxError();
+          assertThat(result.getLabel().getExact()).isFalse();
           long worst = 0;
           long held = 0;
-          for (KeyCount count : answer.getCountsList()) {
+          for (KeyCount count : result.getCountsList()) {
             worst = Math.max(worst, Math.abs(count.getCount() - truthOf(counts, count)));
             held += count.getCount() == 0 ? 0 : 1;
           }
@@ -382,14 +379,14 @@ final class ApproximationIT {
               maxError,
               counts.values().stream().mapToLong(Long::longValue).max().orElse(0),
               found,
-              BEST);
+              TOP_K);
           assertThat(worst).isPositive().isLessThanOrEqualTo(maxError);
           assertThat(held).isLessThanOrEqualTo(Standalone.RANGES * 384);
         });
   }
 
   private static void replayAndAwaitRankings(DataSet set, String namespace, Set<String> metrics) {
-    assertReplayed(set, cluster.tally().replay(set, namespace, REPLAY_LIMIT));
+    assertReplayed(set, cluster.tally().replay(set, namespace, REPLAY_TIMEOUT));
     // The aggregator collects all metrics together, so one wait covers them all.
     cluster.api().awaitFreshRankings(namespace, metrics.iterator().next());
   }
@@ -398,7 +395,7 @@ final class ApproximationIT {
     return counts.getOrDefault(count.getKey().toStringUtf8(), 0L);
   }
 
-  /** How many of the first keys by the command line have a count of the true first keys. */
+  /** Counts the keys returned by {@code tally top} whose true count belongs in the true top 100. */
   private static int recall(String namespace, String metric, Map<String, Long> truth) {
     Tally.Outcome top =
         cluster
@@ -412,40 +409,40 @@ final class ApproximationIT {
                 "--window",
                 "all",
                 "-k",
-                Integer.toString(BEST),
+                Integer.toString(TOP_K),
                 "--output",
                 "tsv");
-    assertThat(top.lines()).as(top.stderr()).hasSize(BEST);
-    long least =
+    assertThat(top.lines()).as(top.stderr()).hasSize(TOP_K);
+    long cutoff =
         truth.values().stream()
             .sorted(Comparator.reverseOrder())
-            .skip(BEST - 1)
+            .skip(TOP_K - 1)
             .findFirst()
             .orElseThrow();
     return (int)
         top.lines().stream()
-            .filter(line -> truth.getOrDefault(line.split("\t")[1], 0L) >= least)
+            .filter(line -> truth.getOrDefault(line.split("\t")[1], 0L) >= cutoff)
             .count();
   }
 
   private static GetCountsResponse counts(String namespace, String metric, List<String> keys) {
     GetCountsResponse.Builder all = GetCountsResponse.newBuilder();
-    for (int from = 0; from < keys.size(); from += KEYS_AT_ONCE) {
+    for (int from = 0; from < keys.size(); from += KEYS_PER_CALL) {
       GetCountsRequest.Builder request =
           GetCountsRequest.newBuilder()
               .setNamespace(namespace)
               .setMetric(metric)
               .setWindow(ALL)
               .setRequireComplete(true);
-      keys.subList(from, Math.min(keys.size(), from + KEYS_AT_ONCE))
+      keys.subList(from, Math.min(keys.size(), from + KEYS_PER_CALL))
           .forEach(key -> request.addKeys(ByteString.copyFromUtf8(key)));
-      GetCountsResponse answer = cluster.api().counters().getCounts(request.build());
-      AnswerLabel label = answer.getLabel();
-      // Each answer speaks of its own keys; together they are as good as the worst of them.
+      GetCountsResponse result = cluster.api().counters().getCounts(request.build());
+      AnswerLabel label = result.getLabel();
+      // Each response's error bound covers its own keys, so the largest applies to all.
       if (label.getMaxError() >= all.getLabel().getMaxError()) {
         all.setLabel(label);
       }
-      all.addAllCounts(answer.getCountsList());
+      all.addAllCounts(result.getCountsList());
     }
     return all.build();
   }

@@ -38,8 +38,8 @@ import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Batches that no client library sends. Every one goes to the same shard, which owns the range of
- * some and forwards others: the answer must not depend on it.
+ * Sends batches that no client library would send. All go to one shard, which owns some of their
+ * ranges and forwards the rest. The response must be the same either way.
  */
 final class BadBatchesIT {
 
@@ -102,15 +102,16 @@ final class BadBatchesIT {
         malformed("sequence 0", ErrorReason.ERROR_REASON_BAD_SESSION, batch(KEY, 0)));
   }
 
-  private static Arguments malformed(String what, ErrorReason reason, RecordBatch.Builder batch) {
-    return arguments(what, reason, batch.build());
+  private static Arguments malformed(
+      String description, ErrorReason reason, RecordBatch.Builder batch) {
+    return arguments(description, reason, batch.build());
   }
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("malformedBatches")
-  void aMalformedBatchIsRefusedAndLeavesItsSequenceFree(
-      String what, ErrorReason reason, RecordBatch batch) {
-    assertRefusedThenGoodOneApplied(batch, Code.INVALID_ARGUMENT, reason);
+  void rejectsAMalformedBatchWithoutConsumingItsSequence(
+      String description, ErrorReason reason, RecordBatch batch) {
+    assertRejectedThenValidBatchApplied(batch, Code.INVALID_ARGUMENT, reason);
   }
 
   static Stream<Arguments> batchesWithABadRow() {
@@ -141,17 +142,17 @@ final class BadBatchesIT {
 
   @ParameterizedTest(name = "{0}")
   @MethodSource("batchesWithABadRow")
-  void aBadRowIsNamedAndItsBatchLeavesTheSequenceFree(
-      String what, ErrorReason reason, RecordBatch batch) {
-    RecordStreamResponse refused =
-        assertRefusedThenGoodOneApplied(batch, Code.INVALID_ARGUMENT, reason);
-    assertThat(refused.getInvalidRowsList()).containsExactly(0);
-    assertThat(refused.getInvalidRowReasonsList()).containsExactly(reason);
+  void reportsAnInvalidRowWithoutConsumingTheSequence(
+      String description, ErrorReason reason, RecordBatch batch) {
+    RecordStreamResponse rejected =
+        assertRejectedThenValidBatchApplied(batch, Code.INVALID_ARGUMENT, reason);
+    assertThat(rejected.getInvalidRowsList()).containsExactly(0);
+    assertThat(rejected.getInvalidRowReasonsList()).containsExactly(reason);
   }
 
-  /** Over real connections: a client takes only 8 KiB of an error. */
+  /** Needs real connections, because gRPC limits an error's metadata to 8 KiB. */
   @Test
-  void aLargeCallThatFailsSaysWhatCountsAndTheRestCanBeSentAgain() throws Exception {
+  void aLargeFailedCallReportsItsCountedRowsSoTheRestCanBeRetried() throws Exception {
     ClusterApi api = cluster.api();
     Increment known =
         Increment.newBuilder()
@@ -194,38 +195,38 @@ final class BadBatchesIT {
 
   @Test
   void anUnknownNamespaceMetricOrRangeIsNotFound() {
-    assertRefusedThenGoodOneApplied(
+    assertRejectedThenValidBatchApplied(
         batch(KEY, 1).setNamespace("nowhere").build(),
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
-    assertRefusedThenGoodOneApplied(
+    assertRejectedThenValidBatchApplied(
         batch(KEY, 1).setMetrics(0, "unheard-of").build(),
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
-    assertRefusedThenGoodOneApplied(
+    assertRejectedThenValidBatchApplied(
         batch(KEY, 1).setRangeId(RANGES).build(),
         Code.NOT_FOUND,
         ErrorReason.ERROR_REASON_RANGE_NOT_FOUND);
   }
 
   @Test
-  void aSessionIdOfTheWrongLengthIsRefused() {
+  void rejectsASessionIdOfTheWrongLength() {
     try (BatchStream stream = new BatchStream(shard)) {
-      RecordStreamResponse answer =
+      RecordStreamResponse response =
           stream.send(ByteString.copyFromUtf8("15-bytes-of-id."), batch(KEY, 1).build());
-      assertRefused(answer, Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_SESSION);
+      assertRejected(response, Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_SESSION);
     }
   }
 
   @Test
-  void aGapInTheSequenceIsRefusedAndARepeatCountsOnce() {
+  void rejectsASequenceGapAndDeduplicatesARetry() {
     for (int i = 0; i < 8; i++) {
-      // Keys of several ranges, so that some are held by the shard and some are forwarded.
+      // Uses keys of several ranges, so that some are local and some are forwarded.
       String key = "gap-" + i;
       try (BatchStream stream = new BatchStream(shard)) {
         assertThat(stream.send(batch(key, 1).build()).getOutcome())
             .isEqualTo(Outcome.OUTCOME_APPLIED);
-        assertRefused(
+        assertRejected(
             stream.send(batch(key, 3).build()),
             Code.FAILED_PRECONDITION,
             ErrorReason.ERROR_REASON_SEQUENCE_GAP);
@@ -240,9 +241,9 @@ final class BadBatchesIT {
   }
 
   @Test
-  void anUnknownSessionThatDoesNotBeginAtOneIsRefused() {
+  void rejectsAnUnknownSessionThatDoesNotStartAtOne() {
     try (BatchStream stream = new BatchStream(shard)) {
-      assertRefused(
+      assertRejected(
           stream.send(batch(KEY, 2).build()),
           Code.FAILED_PRECONDITION,
           ErrorReason.ERROR_REASON_SESSION_EXPIRED);
@@ -250,14 +251,14 @@ final class BadBatchesIT {
   }
 
   @Test
-  void aTotalThatWouldOverflowIsRefused() {
+  void rejectsAnIncrementThatWouldOverflow() {
     String key = "nearly-full";
     try (BatchStream stream = new BatchStream(shard)) {
       assertThat(stream.send(batch(key, 1).addDeltas(Long.MAX_VALUE).build()).getOutcome())
           .isEqualTo(Outcome.OUTCOME_APPLIED);
-      RecordStreamResponse refused = stream.send(batch(key, 2).addDeltas(1).build());
-      assertRefused(refused, Code.OUT_OF_RANGE, ErrorReason.ERROR_REASON_COUNT_OVERFLOW);
-      assertThat(refused.getInvalidRowsList()).containsExactly(0);
+      RecordStreamResponse rejected = stream.send(batch(key, 2).addDeltas(1).build());
+      assertRejected(rejected, Code.OUT_OF_RANGE, ErrorReason.ERROR_REASON_COUNT_OVERFLOW);
+      assertThat(rejected.getInvalidRowsList()).containsExactly(0);
       assertThat(stream.send(batch(key, 2).addDeltas(-7).build()).getOutcome())
           .isEqualTo(Outcome.OUTCOME_APPLIED);
     }
@@ -266,7 +267,7 @@ final class BadBatchesIT {
   }
 
   @Test
-  void aMessageOfFiveMegabytesEndsItsStreamAndNothingElse() {
+  void anOversizedMessageFailsOnlyItsOwnStream() {
     RecordBatch.Builder large = batch("k".repeat(5 << 20), 1);
     try (BatchStream other = new BatchStream(shard)) {
       assertThat(other.send(batch(KEY, 1).build()).getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);
@@ -283,28 +284,26 @@ final class BadBatchesIT {
     }
   }
 
-  /**
-   * Sends a bad batch, then a good one with the sequence that the bad one must not have used up.
-   */
-  private static RecordStreamResponse assertRefusedThenGoodOneApplied(
+  /** Sends a bad batch, then a good one with sequence 1, which the bad one must not consume. */
+  private static RecordStreamResponse assertRejectedThenValidBatchApplied(
       RecordBatch bad, Code code, ErrorReason reason) {
     long before = shard.increments();
     try (BatchStream stream = new BatchStream(shard)) {
-      RecordStreamResponse refused = stream.send(bad);
-      assertRefused(refused, code, reason);
+      RecordStreamResponse rejected = stream.send(bad);
+      assertRejected(rejected, code, reason);
       assertThat(shard.increments()).as("increments").isEqualTo(before);
       assertThat(stream.send(batch(KEY, 1).build()).getOutcome())
           .isEqualTo(Outcome.OUTCOME_APPLIED);
       assertThat(shard.increments()).as("increments").isEqualTo(before + 1);
       assertThat(cluster.process().isAlive()).isTrue();
-      return refused;
+      return rejected;
     }
   }
 
-  private static void assertRefused(RecordStreamResponse answer, Code code, ErrorReason reason) {
-    assertThat(answer.getOutcome()).as("%s", answer).isEqualTo(Outcome.OUTCOME_REFUSED);
-    assertThat(Errors.reasonOf(answer.getError())).as("%s", answer).isEqualTo(reason);
-    assertThat(answer.getError().getCode()).as("%s", answer).isEqualTo(code.value());
+  private static void assertRejected(RecordStreamResponse response, Code code, ErrorReason reason) {
+    assertThat(response.getOutcome()).as("%s", response).isEqualTo(Outcome.OUTCOME_REFUSED);
+    assertThat(Errors.reasonOf(response.getError())).as("%s", response).isEqualTo(reason);
+    assertThat(response.getError().getCode()).as("%s", response).isEqualTo(code.value());
   }
 
   private static RecordBatch.Builder batch(String key, long sequence) {

@@ -45,7 +45,7 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
 import org.tallyring.systemtests.process.Processes;
 
-/** Calls that break a rule get a clear error, change nothing, and the servers go on. */
+/** Checks that invalid calls get a clear error, change nothing, and leave the servers running. */
 final class BadCallsIT {
 
   private static final WindowSelector ALL =
@@ -81,7 +81,7 @@ final class BadCallsIT {
   }
 
   @AfterEach
-  void nothingWasCountedAndTheProcessGoesOn() {
+  void assertNothingCountedAndStillServing() {
     assertThat(shard.increments()).as("increments").isEqualTo(incrementsBefore);
     assertThat(cluster.process().isAlive()).isTrue();
     assertThat(record(increment("after").build()).getApplied()).isEqualTo(1);
@@ -118,8 +118,7 @@ final class BadCallsIT {
 
   @ParameterizedTest
   @MethodSource("badIncrements")
-  void aBadIncrementIsRefusedTogetherWithTheGoodOnesOfItsCall(
-      String field, ErrorReason reason, Increment bad) {
+  void oneInvalidIncrementRejectsTheWholeCall(String field, ErrorReason reason, Increment bad) {
     StatusRuntimeException failure =
         failureOf(() -> record(increment("good").build(), bad, increment("good").build()));
 
@@ -161,7 +160,7 @@ final class BadCallsIT {
   }
 
   @Test
-  void anEmptyCallAndABadRequestIdAreRefused() {
+  void rejectsAnEmptyCallAndAnInvalidRequestId() {
     assertFailure(
         failureOf(() -> record()), Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_SIZE);
     RecordRequest request =
@@ -176,7 +175,7 @@ final class BadCallsIT {
   }
 
   @Test
-  void aMessageOfFiveMegabytesIsRefused() {
+  void rejectsAnOversizedMessage() {
     assertFailure(
         failureOf(() -> record(increment("k".repeat(5 << 20)).build())),
         Code.RESOURCE_EXHAUSTED,
@@ -191,7 +190,7 @@ final class BadCallsIT {
 
   @ParameterizedTest
   @CsvSource({"0", "1001", "-1"})
-  void aKOutOfBoundsIsRefused(int k) {
+  void rejectsAKOutOfBounds(int k) {
     assertFailure(
         failureOf(() -> cluster.api().rankings().getTopK(topK().setK(k).build())),
         Code.INVALID_ARGUMENT,
@@ -199,7 +198,7 @@ final class BadCallsIT {
   }
 
   @Test
-  void aRankingWithoutAWindowIsRefused() {
+  void rejectsARankingWithoutAWindow() {
     assertFailure(
         failureOf(() -> cluster.api().rankings().getTopK(topK().clearWindow().build())),
         Code.INVALID_ARGUMENT,
@@ -222,14 +221,14 @@ final class BadCallsIT {
     "/top-k?window=all&metric=unheard-of, 404, NOT_FOUND, METRIC_NOT_FOUND",
     "/no-such-path, 404, NOT_FOUND, PATH_NOT_FOUND"
   })
-  void aBadRestCallIsAnsweredWithStatusCodeAndReason(
+  void anInvalidRestCallReturnsStatusCodeAndReason(
       String path, int status, String code, String reason) {
-    RestAnswer answer = cluster.api().get(path);
+    RestAnswer response = cluster.api().get(path);
 
-    assertThat(answer.status()).as("%s", answer.body()).isEqualTo(status);
-    assertThat(answer.body().path("code").asText()).isEqualTo(code);
-    assertThat(answer.body().path("reason").asText()).isEqualTo(reason);
-    assertThat(answer.body().path("message").asText()).isNotEmpty();
+    assertThat(response.status()).as("%s", response.body()).isEqualTo(status);
+    assertThat(response.body().path("code").asText()).isEqualTo(code);
+    assertThat(response.body().path("reason").asText()).isEqualTo(reason);
+    assertThat(response.body().path("message").asText()).isNotEmpty();
   }
 
   static Stream<MetricDefinition> badMetrics() {
@@ -247,7 +246,7 @@ final class BadCallsIT {
 
   @ParameterizedTest
   @MethodSource("badMetrics")
-  void aStrategyOutOfBoundsIsRefused(MetricDefinition metric) {
+  void rejectsStrategyParametersOutOfBounds(MetricDefinition metric) {
     CreateMetricRequest request = CreateMetricRequest.newBuilder().setMetric(metric).build();
     StatusRuntimeException failure = failureOf(() -> shard.admin().createMetric(request));
 
@@ -272,7 +271,7 @@ final class BadCallsIT {
 
   @ParameterizedTest
   @MethodSource("badRules")
-  void aRuleThatMakesNoSenseIsRefused(ThresholdRule rule) {
+  void rejectsAnInvalidRule(ThresholdRule rule) {
     SetThresholdRequest request = SetThresholdRequest.newBuilder().setRule(rule).build();
     StatusRuntimeException failure = failureOf(() -> shard.admin().setThreshold(request));
 

@@ -16,7 +16,7 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
-/** A file with lines that cannot be counted is counted without them, and says so. */
+/** Checks that an import skips and reports invalid lines, and counts the others. */
 final class BadLinesIT {
 
   private static final String TIME = "2015-05-17T10:05:03Z";
@@ -39,7 +39,7 @@ final class BadLinesIT {
   }
 
   @Test
-  void badLinesOfACsvFileAreLeftOutAndCounted() throws IOException {
+  void skipsAndReportsInvalidCsvLines() throws IOException {
     Path file = processes.directory().resolve("bad.csv");
     try (ByteArrayOutputStream lines = new ByteArrayOutputStream()) {
       lines.writeBytes(line("key,time,metric,delta"));
@@ -95,7 +95,7 @@ final class BadLinesIT {
   }
 
   @Test
-  void badLinesOfAJsonFileAreLeftOutAndCounted() throws IOException {
+  void skipsAndReportsInvalidJsonLines() throws IOException {
     Path file = processes.directory().resolve("bad.jsonl");
     Files.write(
         file,
@@ -136,7 +136,7 @@ final class BadLinesIT {
   }
 
   @Test
-  void aFileWhoseColumnsAreMissingIsWrongUsageAndCountsNothing() throws IOException {
+  void aMissingColumnIsAUsageError() throws IOException {
     Path file = processes.directory().resolve("columns.csv");
     Files.write(file, List.of("key,time", "good," + TIME));
 

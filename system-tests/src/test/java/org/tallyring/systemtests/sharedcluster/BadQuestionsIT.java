@@ -54,9 +54,8 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * Nonsense in the fields of strategies, spans, criteria, pages, rules and event ids is refused with
- * a code and a reason, over gRPC, REST and on the command line; definitions and counts stay as they
- * were.
+ * Checks that invalid strategies, spans, criteria, page tokens, rules and event ids are rejected
+ * with a code and a reason over gRPC, REST and the CLI, and change no definition or count.
  */
 final class BadQuestionsIT {
 
@@ -111,28 +110,28 @@ final class BadQuestionsIT {
   }
 
   @BeforeEach
-  void look() {
+  void captureState() {
     definitionsBefore = definitions();
     incrementsBefore = api.increments();
   }
 
   @AfterEach
-  void nothingHasChanged() {
+  void assertNothingChanged() {
     assertThat(definitions()).isEqualTo(definitionsBefore);
     assertThat(api.increments()).isEqualTo(incrementsBefore);
     assertThat(cluster.process().isAlive()).isTrue();
   }
 
-  /** A call and what it must be refused with. */
-  private record Bad(String what, Code code, ErrorReason reason, Runnable call) {
+  /** An invalid call and its expected error. */
+  private record InvalidCall(String description, Code code, ErrorReason reason, Runnable call) {
     @Override
     public String toString() {
-      return what;
+      return description;
     }
   }
 
-  static Stream<Bad> badStrategies() {
-    List<Bad> bad = new ArrayList<>();
+  static Stream<InvalidCall> badStrategies() {
+    List<InvalidCall> bad = new ArrayList<>();
     for (double base : new double[] {1, 0, -2, 1.0001, 17, Double.NaN, Double.POSITIVE_INFINITY}) {
       bad.add(
           badStrategy(
@@ -166,9 +165,9 @@ final class BadQuestionsIT {
     return bad.stream();
   }
 
-  private static Bad badStrategy(String what, MetricDefinition.Builder metric) {
-    return new Bad(
-        "swap: " + what,
+  private static InvalidCall badStrategy(String description, MetricDefinition.Builder metric) {
+    return new InvalidCall(
+        "swap: " + description,
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_STRATEGY,
         () ->
@@ -177,9 +176,9 @@ final class BadQuestionsIT {
                     SwapMetricRequest.newBuilder().setNamespace("shop").setMetric(metric).build()));
   }
 
-  static Stream<Bad> badMetricsAndRules() {
+  static Stream<InvalidCall> badMetricsAndRules() {
     return Stream.of(
-        new Bad(
+        new InvalidCall(
             "creating a metric with a base of 1",
             Code.INVALID_ARGUMENT,
             ErrorReason.ERROR_REASON_BAD_STRATEGY,
@@ -197,7 +196,7 @@ final class BadQuestionsIT {
             "a minute", rule().setWindow(Window.WINDOW_MINUTE), ErrorReason.ERROR_REASON_BAD_RULE),
         badRule(
             "a mark above the limit", rule().setRearmBelow(11), ErrorReason.ERROR_REASON_BAD_RULE),
-        new Bad(
+        new InvalidCall(
             "a damaged resume token",
             Code.INVALID_ARGUMENT,
             ErrorReason.ERROR_REASON_BAD_RESUME_TOKEN,
@@ -215,9 +214,10 @@ final class BadQuestionsIT {
         .setLimit(10);
   }
 
-  private static Bad badRule(String what, ThresholdRule.Builder rule, ErrorReason reason) {
-    return new Bad(
-        "rule: " + what,
+  private static InvalidCall badRule(
+      String description, ThresholdRule.Builder rule, ErrorReason reason) {
+    return new InvalidCall(
+        "rule: " + description,
         Code.INVALID_ARGUMENT,
         reason,
         () ->
@@ -226,8 +226,8 @@ final class BadQuestionsIT {
                     SetThresholdRequest.newBuilder().setNamespace("shop").setRule(rule).build()));
   }
 
-  static Stream<Bad> badTimes() {
-    List<Bad> bad = new ArrayList<>();
+  static Stream<InvalidCall> badTimes() {
+    List<InvalidCall> bad = new ArrayList<>();
     for (long seconds : new long[] {0, -60, 59, 400L * 86_400 + 1, 3650L * 86_400}) {
       bad.addAll(
           badTime(
@@ -254,18 +254,18 @@ final class BadQuestionsIT {
     return bad.stream();
   }
 
-  private static List<Bad> badTime(String what, WindowSelector.Builder window) {
+  private static List<InvalidCall> badTime(String description, WindowSelector.Builder window) {
     Code code = Code.INVALID_ARGUMENT;
     ErrorReason reason = ErrorReason.ERROR_REASON_BAD_WINDOW;
     ByteString key = ByteString.copyFromUtf8("sku-1");
     return List.of(
-        new Bad(
-            "top: " + what,
+        new InvalidCall(
+            "top: " + description,
             code,
             reason,
             () -> api.rankings().getTopK(topK().setWindow(window).build())),
-        new Bad(
-            "counts: " + what,
+        new InvalidCall(
+            "counts: " + description,
             code,
             reason,
             () ->
@@ -277,8 +277,8 @@ final class BadQuestionsIT {
                             .setWindow(window)
                             .addKeys(key)
                             .build())),
-        new Bad(
-            "rank: " + what,
+        new InvalidCall(
+            "rank: " + description,
             code,
             reason,
             () ->
@@ -292,35 +292,35 @@ final class BadQuestionsIT {
                             .build())));
   }
 
-  static Stream<Bad> badCriteria() {
+  static Stream<InvalidCall> badCriteria() {
     return Stream.of(
-        new Bad(
+        new InvalidCall(
             "a condition on an unknown metric",
             Code.NOT_FOUND,
             ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
             () -> api.rankings().getTopK(topK().addWhere(where("sold")).build())),
-        new Bad(
+        new InvalidCall(
             "a condition without a comparison",
             Code.INVALID_ARGUMENT,
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
             () ->
                 api.rankings().getTopK(topK().addWhere(where("views").clearComparison()).build())),
-        new Bad(
+        new InvalidCall(
             "a score of an unknown metric",
             Code.NOT_FOUND,
             ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
             () -> api.rankings().getTopK(topK().addScore(term("sold", 1)).build())),
-        new Bad(
+        new InvalidCall(
             "a weight of 0",
             Code.INVALID_ARGUMENT,
             ErrorReason.ERROR_REASON_BAD_PARAMETER,
             () -> api.rankings().getTopK(topK().addScore(term("views", 0)).build())),
-        new Bad(
+        new InvalidCall(
             "a score over 64 bits",
             Code.OUT_OF_RANGE,
             ErrorReason.ERROR_REASON_COUNT_OVERFLOW,
             () -> api.rankings().getTopK(topK().addScore(term("clicks", 1_000_000)).build())),
-        new Bad(
+        new InvalidCall(
             "an unknown metric beside",
             Code.NOT_FOUND,
             ErrorReason.ERROR_REASON_METRIC_NOT_FOUND,
@@ -340,28 +340,28 @@ final class BadQuestionsIT {
 
   @ParameterizedTest
   @MethodSource({"badStrategies", "badMetricsAndRules", "badTimes", "badCriteria"})
-  void overGrpcItIsRefusedWithCodeAndReason(Bad bad) {
-    assertRefused(bad.call, bad.code, bad.reason);
+  void grpcRejectsWithCodeAndReason(InvalidCall bad) {
+    assertRejected(bad.call, bad.code, bad.reason);
   }
 
   @Test
-  void aCursorOfAnotherRankingOrOneThatIsDamagedIsRefused() {
+  void rejectsADamagedPageTokenOrOneOfAnotherRanking() {
     String token = api.rankings().listRanking(page("shop").build()).getNextPageToken();
     assertThat(token).isNotEmpty();
     Code invalid = Code.INVALID_ARGUMENT;
     ErrorReason badCursor = ErrorReason.ERROR_REASON_BAD_CURSOR;
 
-    assertRefused(page("other").setPageToken(token), invalid, badCursor);
-    assertRefused(page("shop").setMetric("views").setPageToken(token), invalid, badCursor);
-    assertRefused(
+    assertRejected(page("other").setPageToken(token), invalid, badCursor);
+    assertRejected(page("shop").setMetric("views").setPageToken(token), invalid, badCursor);
+    assertRejected(
         page("shop")
             .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_DAY).setCurrent(true))
             .setPageToken(token),
         invalid,
         badCursor);
-    assertRefused(
+    assertRejected(
         page("shop").setPageToken(token.substring(0, token.length() / 2)), invalid, badCursor);
-    assertRefused(page("shop").setPageSize(0), invalid, ErrorReason.ERROR_REASON_BAD_SIZE);
+    assertRejected(page("shop").setPageSize(0), invalid, ErrorReason.ERROR_REASON_BAD_SIZE);
 
     RestAnswer rest =
         api.get("/v1/namespaces/other/metrics/clicks/ranking?page_size=2&page_token=" + token);
@@ -397,28 +397,28 @@ final class BadQuestionsIT {
         .setPageSize(2);
   }
 
-  private static void assertRefused(
+  private static void assertRejected(
       ListRankingRequest.Builder request, Code code, ErrorReason reason) {
-    assertRefused(() -> api.rankings().listRanking(request.build()), code, reason);
+    assertRejected(() -> api.rankings().listRanking(request.build()), code, reason);
   }
 
   @ParameterizedTest
   @ValueSource(ints = {17, 100_000})
-  void anEventIdThatIsTooLongIsRefusedTogetherWithItsCall(int bytes) {
+  void anOversizedEventIdRejectsTheWholeCall(int bytes) {
     RecordRequest request =
         RecordRequest.newBuilder()
             .setNamespace("shop")
             .addIncrements(increment("good"))
             .addIncrements(increment("bad").setEventId(ByteString.copyFrom(new byte[bytes])))
             .build();
-    assertRefused(
+    assertRejected(
         () -> api.counters().record(request),
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_EVENT_ID);
   }
 
   @Test
-  void anEventIdWithAnotherDeltaIsRefusedOverGrpcAndRest() {
+  void grpcAndRestRejectAnEventIdReusedWithAnotherDelta() {
     ByteString id = ByteString.copyFromUtf8("order-1");
     RecordRequest.Builder first =
         RecordRequest.newBuilder()
@@ -427,16 +427,16 @@ final class BadQuestionsIT {
     api.counters().record(first.build());
     incrementsBefore++;
     first.getIncrementsBuilder(0).setDelta(2);
-    assertRefused(
+    assertRejected(
         () -> api.counters().record(first.build()),
         Code.ALREADY_EXISTS,
         ErrorReason.ERROR_REASON_EVENT_ID_CONFLICT);
-    RestAnswer answer =
+    RestAnswer response =
         api.post(
             "/v1/namespaces/shop/events",
             "{\"key\":\"conflict\",\"metric\":\"clicks\",\"delta\":3,\"event_id\":\"order-1\"}");
-    assertThat(answer.status()).isEqualTo(409);
-    assertThat(answer.body().path("reason").textValue()).isEqualTo("EVENT_ID_CONFLICT");
+    assertThat(response.status()).isEqualTo(409);
+    assertThat(response.body().path("reason").textValue()).isEqualTo("EVENT_ID_CONFLICT");
   }
 
   @ParameterizedTest
@@ -458,30 +458,30 @@ final class BadQuestionsIT {
     "window=all&score=0*clicks, 400, BAD_PARAMETER",
     "window=all&include=sold, 404, METRIC_NOT_FOUND"
   })
-  void overRestItIsRefusedWithStatusAndReason(String query, int status, String reason) {
-    RestAnswer answer = api.get("/v1/namespaces/shop/metrics/clicks/top-k?" + query);
+  void restRejectsWithStatusAndReason(String query, int status, String reason) {
+    RestAnswer response = api.get("/v1/namespaces/shop/metrics/clicks/top-k?" + query);
 
-    assertThat(answer.body().path("reason").textValue()).as("%s", answer).isEqualTo(reason);
-    assertThat(answer.status()).as("%s", answer).isEqualTo(status);
-    assertThat(answer.body().path("message").textValue()).isNotEmpty();
-    assertThat(answer.body().path("code").textValue()).isNotEmpty();
+    assertThat(response.body().path("reason").textValue()).as("%s", response).isEqualTo(reason);
+    assertThat(response.status()).as("%s", response).isEqualTo(status);
+    assertThat(response.body().path("message").textValue()).isNotEmpty();
+    assertThat(response.body().path("code").textValue()).isNotEmpty();
   }
 
   @ParameterizedTest
   @CsvSource({"0x010, BAD_EVENT_ID", "0x01020304050607080g, BAD_EVENT_ID"})
-  void anEventIdOfBrokenDigitsIsRefusedOverRest(String id, String reason) {
-    RestAnswer answer =
+  void restRejectsAMalformedHexEventId(String id, String reason) {
+    RestAnswer response =
         api.post(
             "/v1/namespaces/shop/events",
             "[{\"key\":\"good\",\"metric\":\"clicks\"},"
                 + "{\"key\":\"bad\",\"metric\":\"clicks\",\"event_id\":\""
                 + id
                 + "\"}]");
-    assertThat(answer.status()).isEqualTo(400);
-    assertThat(answer.body().path("reason").textValue()).isEqualTo(reason);
+    assertThat(response.status()).isEqualTo(400);
+    assertThat(response.body().path("reason").textValue()).isEqualTo(reason);
   }
 
-  /** What the cluster must say; what the command itself refuses is the command's own test. */
+  /** Covers errors that the cluster reports. The CLI's own validation has unit tests. */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',
@@ -496,7 +496,7 @@ final class BadQuestionsIT {
         "2 | threshold set r --namespace shop --metric clicks --window hour --limit 0 | limit",
         "2 | record k --namespace shop --metric clicks --event-id 0x010 | event",
       })
-  void theCommandSaysWhatIsWrong(int exitCode, String commandLine, String part) {
+  void theCliPrintsAOneLineError(int exitCode, String commandLine, String part) {
     List<String> words = List.of(commandLine.split(" "));
 
     Tally.Outcome outcome =
@@ -508,7 +508,7 @@ final class BadQuestionsIT {
     assertThat(outcome.stderr()).contains(part);
   }
 
-  private static void assertRefused(Runnable call, Code code, ErrorReason reason) {
+  private static void assertRejected(Runnable call, Code code, ErrorReason reason) {
     StatusRuntimeException failure = catchThrowableOfType(StatusRuntimeException.class, call::run);
     assertThat(failure).as("the call must fail").isNotNull();
     assertThat(failure.getStatus().getCode()).as("%s", failure).isEqualTo(code);

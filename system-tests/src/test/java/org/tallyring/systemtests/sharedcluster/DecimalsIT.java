@@ -46,7 +46,7 @@ final class DecimalsIT {
   private static final String NAMESPACE = "decimals";
   private static final String PATH = "/v1/namespaces/" + NAMESPACE;
   private static final String REVENUE = PATH + "/metrics/revenue/";
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @RegisterExtension static final Processes processes = Processes.besideShared();
 
@@ -54,7 +54,7 @@ final class DecimalsIT {
   private static Standalone cluster;
 
   @BeforeAll
-  static void sell() {
+  static void recordSales() {
     cluster = Standalone.shared(processes);
     // Its day is final, so it can be exported.
     Instant time = Instant.now().minus(Duration.ofDays(2));
@@ -127,10 +127,11 @@ final class DecimalsIT {
       orders/top-k?window=all                            | /scale                    | ''
       """)
   void restShowsDecimals(String query, String field, String json) {
-    ClusterApi.RestAnswer answer = cluster.api().get(PATH + "/metrics/" + query + "&numbers=text");
+    ClusterApi.RestAnswer response =
+        cluster.api().get(PATH + "/metrics/" + query + "&numbers=text");
 
-    assertThat(answer.status()).as("%s", answer.body()).isEqualTo(200);
-    assertThat(answer.body().at(field)).hasToString(json);
+    assertThat(response.status()).as("%s", response.body()).isEqualTo(200);
+    assertThat(response.body().at(field)).hasToString(json);
   }
 
   @ParameterizedTest
@@ -217,7 +218,7 @@ final class DecimalsIT {
             .begin(
                 "events", "--namespace", NAMESPACE, "--kinds", "threshold_exceeded", "--kept", "1");
     try {
-      events.awaitOutput("limit=30.50 count=39.98", LIMIT);
+      events.awaitOutput("limit=30.50 count=39.98", TIMEOUT);
     } finally {
       events.kill9();
     }

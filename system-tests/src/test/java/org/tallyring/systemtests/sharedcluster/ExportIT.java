@@ -45,12 +45,12 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 
 /**
- * What is exported is what was counted, although each export is killed in the middle and final
- * hours are corrected before it goes on and after. Other programs read it.
+ * Checks that exports match the counts, although exports are killed midway and final hours are
+ * corrected before and after they resume. DuckDB and PostgreSQL read the results.
  */
 final class ExportIT {
 
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String NAMESPACE = "export";
   private static final long HOUR = 3_600;
   private static final int HOURS = 60;
@@ -60,7 +60,7 @@ final class ExportIT {
 
   @RegisterExtension static final Processes processes = Processes.besideShared();
 
-  /** How a format is read. */
+  /** The export formats, each with the SQL table expression that reads it. */
   private enum Format {
     CSV("read_csv('%s/clicks/hour/*.csv', types = {'key': 'VARCHAR'})"),
     JSONL("read_json('%s/clicks/hour/*.jsonl')"),
@@ -73,13 +73,12 @@ final class ExportIT {
       this.table = table;
     }
 
-    /** Where it is written to. */
-    Path folder() {
+    /** The output directory. */
+    Path directory() {
       return processes.directory().resolve(name());
     }
   }
 
-  /** A row of a table. */
   private record Row(long hour, long rank, String key, long count, long revision) {}
 
   private static final Map<Long, Map<String, Long>> truth = new TreeMap<>();
@@ -91,7 +90,7 @@ final class ExportIT {
 
   private static @Nullable PostgresServer postgres;
 
-  /** When the first hour starts: days ago, so that all are final. */
+  /** The first hour's start in epoch seconds: days ago, so that all hours are final. */
   private static long begin;
 
   @BeforeAll
@@ -104,27 +103,27 @@ final class ExportIT {
       postgres.awaitReady();
     }
 
-    // One of each kind: a folder and a database.
+    // Kills one export of each kind of destination: a directory and a database.
     begin(EnumSet.of(Format.CSV, Format.POSTGRES))
         .forEach(
             (format, export) -> {
               await(format + " to begin")
                   .pollInterval(Duration.ofMillis(10))
-                  .atMost(LIMIT)
+                  .atMost(TIMEOUT)
                   .until(() -> hasBegun(format));
               export.kill9();
             });
     correct(begin + 3 * HOUR);
 
     Map<Format, TallyProcess> exports = begin(EnumSet.allOf(Format.class), "--follow");
-    exports.values().forEach(export -> export.awaitOutput("WRITTEN", LIMIT));
+    exports.values().forEach(export -> export.awaitOutput("WRITTEN", TIMEOUT));
     dropIdleConnections();
     correct(begin + 7 * HOUR);
     String corrected = "hour " + Instant.ofEpochSecond(begin + 7 * HOUR) + ", revision";
-    exports.values().forEach(export -> export.awaitOutput(corrected, LIMIT));
-    exports.values().forEach(TallyProcess::askToEnd);
+    exports.values().forEach(export -> export.awaitOutput(corrected, TIMEOUT));
+    exports.values().forEach(TallyProcess::sendSigterm);
     expected = expected();
-    exports.values().forEach(export -> assertThat(export.awaitExit(LIMIT)).isZero());
+    exports.values().forEach(export -> assertThat(export.awaitExit(TIMEOUT)).isZero());
   }
 
   @AfterAll
@@ -144,7 +143,7 @@ final class ExportIT {
       List<String> all = new ArrayList<>(List.of(options));
       all.addAll(List.of("--namespace", NAMESPACE, "--format", format.name(), "--to"));
       if (format != Format.POSTGRES) {
-        all.add(format.folder().toString());
+        all.add(format.directory().toString());
       } else if (postgres != null) {
         all.addAll(List.of(postgres.address(), "--password-file", password.toString()));
       } else {
@@ -157,7 +156,7 @@ final class ExportIT {
 
   private static boolean hasBegun(Format format) {
     if (format != Format.POSTGRES || postgres == null) {
-      return Files.isDirectory(format.folder().resolve("clicks/hour"));
+      return Files.isDirectory(format.directory().resolve("clicks/hour"));
     }
     try (Connection connection = postgres.connect();
         Statement statement = connection.createStatement();
@@ -203,7 +202,7 @@ final class ExportIT {
     count(counts);
   }
 
-  /** One key more, one that is gone, and one with another count. */
+  /** Adds a key, removes another, and changes the count of a third. */
   private static void correct(long hour) {
     long gone = -truth.getOrDefault(hour, Map.of()).getOrDefault("=1+1", 0L);
     count(Map.of(hour, Map.of("late", 100L, "=1+1", gone, "z", 2L)));
@@ -230,7 +229,7 @@ final class ExportIT {
 
   @ParameterizedTest
   @EnumSource
-  void everyHourIsThereOnceAsItWasCounted(Format format) throws SQLException {
+  void exportsEveryHourOnceWithItsCorrectedCounts(Format format) throws SQLException {
     assumeThat(format != Format.POSTGRES || postgres != null)
         .as("no PostgreSQL server is installed in /usr/lib/postgresql")
         .isTrue();
@@ -249,7 +248,7 @@ final class ExportIT {
                 : DriverManager.getConnection("jdbc:duckdb:");
         Statement statement = connection.createStatement();
         ResultSet found =
-            statement.executeQuery(query.formatted(format.table.formatted(format.folder())))) {
+            statement.executeQuery(query.formatted(format.table.formatted(format.directory())))) {
       while (found.next()) {
         rows.add(
             new Row(
@@ -268,18 +267,18 @@ final class ExportIT {
     truth.forEach(
         (hour, counts) -> {
           long revision = revision(hour);
-          List<Map.Entry<String, Long>> best = new ArrayList<>(counts.entrySet());
-          // Higher counts first, equal ones by the keys' bytes.
-          best.sort(
+          List<Map.Entry<String, Long>> ranked = new ArrayList<>(counts.entrySet());
+          // Descending count, then ascending key bytes.
+          ranked.sort(
               Map.Entry.<String, Long>comparingByValue()
                   .reversed()
                   .thenComparing(
                       entry -> ByteString.copyFromUtf8(entry.getKey()),
                       ByteString.unsignedLexicographicalComparator()));
-          for (Map.Entry<String, Long> entry : best) {
+          for (Map.Entry<String, Long> entry : ranked) {
             rows.add(
                 new Row(
-                    hour, best.indexOf(entry) + 1L, entry.getKey(), entry.getValue(), revision));
+                    hour, ranked.indexOf(entry) + 1L, entry.getKey(), entry.getValue(), revision));
           }
         });
     return rows;

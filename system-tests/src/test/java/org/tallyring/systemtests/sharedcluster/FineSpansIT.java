@@ -35,11 +35,11 @@ import org.tallyring.systemtests.driver.ClusterApi.RestAnswer;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
-/** Spans shorter than a minute, and rules about them, as users meet them. */
+/** Tests sub-minute spans and threshold rules on them, through REST, gRPC and the CLI. */
 @Tag("long")
 final class FineSpansIT {
 
-  /** Of its own, because events of today in "default" would end what is kept of 2012. */
+  /** Not "default", where current events would expire the data of 2012. */
   private static final String NAMESPACE = "fine-spans";
 
   private static final Instant NINE = Instant.parse("2012-07-04T09:00:00Z");
@@ -62,21 +62,21 @@ final class FineSpansIT {
     }
   }
 
-  private static Tally.Outcome tally(String verb, String... arguments) {
-    Tally.Outcome outcome = cluster.tally().run(verb, arguments);
+  private static Tally.Outcome tally(String command, String... arguments) {
+    Tally.Outcome outcome = cluster.tally().run(command, arguments);
     assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
     return outcome;
   }
 
-  /** The same in {@link #NAMESPACE}. */
-  private static Tally.Outcome here(String verb, String... arguments) {
+  /** Runs a command in {@link #NAMESPACE}. */
+  private static Tally.Outcome tallyInNamespace(String command, String... arguments) {
     return tally(
-        verb,
+        command,
         Stream.concat(Stream.of(arguments), Stream.of("--namespace", NAMESPACE))
             .toArray(String[]::new));
   }
 
-  /** Counts one of a key at each of the milliseconds after nine. */
+  /** Increments a key once at each offset from {@link #NINE}. */
   private static void record(String namespace, String metric, String key, long... millis) {
     RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(namespace);
     for (long each : millis) {
@@ -92,22 +92,23 @@ final class FineSpansIT {
   }
 
   private static JsonNode top(String metric, String last, Instant at) {
-    return answer("metric=" + metric + "&last=" + last + "&at=" + at);
+    return response("metric=" + metric + "&last=" + last + "&at=" + at);
   }
 
   private static JsonNode topAround(String metric, String last, Instant at) {
-    return answer("metric=" + metric + "&last=" + last + "&at=" + at + "&align=around");
+    return response("metric=" + metric + "&last=" + last + "&at=" + at + "&align=around");
   }
 
-  private static JsonNode answer(String query) {
-    RestAnswer answer = cluster.api().get("/top-k?namespace=" + NAMESPACE + "&" + query);
-    assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
-    return answer.body();
+  private static JsonNode response(String query) {
+    RestAnswer response = cluster.api().get("/top-k?namespace=" + NAMESPACE + "&" + query);
+    assertThat(response.status()).as(response.body().toString()).isEqualTo(200);
+    return response.body();
   }
 
   @Test
-  void aSpanOfASlidingWindowIsExactToTheMillisecondEverywhere() {
-    here("metric", "create", "hits", "--strategy", "sliding_window", "--horizon", "30m");
+  void slidingWindowSpansAreMillisecondExactInEveryApi() {
+    tallyInNamespace(
+        "metric", "create", "hits", "--strategy", "sliding_window", "--horizon", "30m");
     record(NAMESPACE, "hits", "a", 500, 501, 1_999, 2_000);
     Instant end = NINE.plusMillis(2_000);
 
@@ -120,7 +121,7 @@ final class FineSpansIT {
         .isEqualTo(3);
 
     assertThat(
-            here(
+            tallyInNamespace(
                     "count",
                     "a",
                     "--metric",
@@ -155,9 +156,9 @@ final class FineSpansIT {
   }
 
   @Test
-  void bucketsOfTenSecondsAreFoldedIntoMinutesAndBeginAfreshTheOtherWay() {
-    here("metric", "create", "pings", "--strategy", "fixed_window", "--bucket", "10s");
-    assertThat(here("metric", "list", "--output", "tsv").stdout())
+  void aSwapFoldsTenSecondBucketsIntoMinutesButDoesNotSplitThem() {
+    tallyInNamespace("metric", "create", "pings", "--strategy", "fixed_window", "--bucket", "10s");
+    assertThat(tallyInNamespace("metric", "list", "--output", "tsv").stdout())
         .contains("pings\tfixed_window 10s\t");
     record(NAMESPACE, "pings", "a", 9_000, 10_000, 39_999, 40_000);
     Instant end = NINE.plusMillis(40_000);
@@ -166,7 +167,7 @@ final class FineSpansIT {
     assertThat(fine.path("bucket").textValue()).isEqualTo("10s");
     assertThat(fine.path("items").path(0).path("count").longValue()).isEqualTo(2);
     assertThat(
-            here(
+            tallyInNamespace(
                     "series",
                     "a",
                     "--metric",
@@ -184,17 +185,17 @@ final class FineSpansIT {
                 .map(line -> line.split("\t")[1]))
         .containsExactly("1", "1", "0", "1", "1");
 
-    here("metric", "swap", "pings", "--strategy", "fixed_window", "--bucket", "1m");
+    tallyInNamespace("metric", "swap", "pings", "--strategy", "fixed_window", "--bucket", "1m");
     record(NAMESPACE, "pings", "a", 41_000);
-    // The range takes a definition with the first batch that its shard admits under it, or without
-    // one, soon; until then it has only coarser buckets.
+    // A range adopts a new definition with the first batch admitted under it, or shortly afterwards
+    // if there is none. Until then it has only coarser buckets.
     await()
         .atMost(Duration.ofSeconds(30))
         .until(() -> topAround("pings", "1m", end).path("bucket").textValue().equals("minute"));
     assertThat(top("pings", "1m", end).path("items").path(0).path("count").longValue())
         .isEqualTo(5);
 
-    here("metric", "swap", "pings", "--strategy", "fixed_window", "--bucket", "10s");
+    tallyInNamespace("metric", "swap", "pings", "--strategy", "fixed_window", "--bucket", "10s");
     AtomicLong millis = new AtomicLong(50_000);
     await()
         .atMost(Duration.ofSeconds(30))
@@ -205,9 +206,9 @@ final class FineSpansIT {
             });
     assertThat(lastTenSeconds(millis.get()).path("items").path(0).path("count").longValue())
         .isEqualTo(1);
-    RestAnswer gone =
+    RestAnswer expired =
         cluster.api().get("/top-k?namespace=" + NAMESPACE + "&metric=pings&last=30s&at=" + end);
-    assertThat(gone.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
+    assertThat(expired.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
     JsonNode before = topAround("pings", "30s", end);
     assertThat(before.path("wider").booleanValue()).isTrue();
     assertThat(before.path("bucket").textValue()).isEqualTo("hour");
@@ -220,7 +221,7 @@ final class FineSpansIT {
   }
 
   @Test
-  void aRuleAboutASpanIsToldOncePerCrossing() {
+  void aSpanRuleFiresOncePerCrossing() {
     tally("namespace", "create", "burst");
     tally(
         "metric",
@@ -263,8 +264,8 @@ final class FineSpansIT {
     assertThat(tally("threshold", "list", "--namespace", "burst").stdout()).contains("last 1500ms");
     assertThat(watch.next().getKind()).isEqualTo(EventKind.EVENT_KIND_METRICS_UPDATED);
 
-    // Three in the last 1.5 s at 2.500; at 2.501 two before the third; none at 5.000; three at
-    // 6.000.
+    // The last 1.5 s hold 3 hits at 2.500; 2 before the hit at 2.501; 0 before the hit at 5.000;
+    // and 3 at 6.000.
     record("burst", "hits", "a", 1_001, 2_000, 2_500, 2_501, 5_000, 5_500, 6_000);
 
     ThresholdExceeded first = watch.next().getThresholdExceeded();
@@ -275,7 +276,7 @@ final class FineSpansIT {
     assertThat(second.getEventTimeMillis() - NINE.toEpochMilli()).isEqualTo(6_000);
   }
 
-  /** Events one by one; the watch has begun once it is made. */
+  /** Reads events one by one. The constructor waits until the watch is established. */
   private static final class Watch {
 
     private final Iterator<WatchEventsResponse> responses;

@@ -23,10 +23,10 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.driver.TruthChecks;
 import org.tallyring.systemtests.process.Processes;
 
-/** Every data set, replayed into one standalone cluster, is counted exactly as it is. */
+/** Imports each data set into a standalone cluster and checks the exact counts. */
 final class ReplayIT {
 
-  private static final Duration REPLAY_LIMIT = Duration.ofSeconds(60);
+  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(60);
 
   @RegisterExtension static final Processes processes = Processes.besideShared();
 
@@ -107,11 +107,11 @@ final class ReplayIT {
     String namespace = set.namespace();
     Tally.Outcome created = tally.createArchive(set, namespace);
     assertThat(created.exitCode()).as(created.stderr()).isZero();
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
 
-    Tally.Outcome replay = tally.replay(set, namespace, REPLAY_LIMIT);
+    Tally.Outcome replay = tally.replay(set, namespace, REPLAY_TIMEOUT);
 
-    double seconds = (System.nanoTime() - begun) / 1e9;
+    double seconds = (System.nanoTime() - startNanos) / 1e9;
     Figures.print(
         "replay of %s: %.2f s from the start of the JVM, %.0f increments/s",
         namespace, seconds, set.validRows() / seconds);

@@ -37,15 +37,15 @@ import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * Spans and series are what one counts in the file itself. One namespace keeps every minute of it,
- * another so few that spans must do with hours and days. The third counts in buckets of 10 s.
+ * Compares spans and series with counts computed from the input file. One namespace retains every
+ * minute, another so few that spans fall back to hours and days, and a third has 10 s buckets.
  */
 @Tag("long")
 final class SpansIT {
 
   private static final DataSet SET =
       DataSelection.choose(Generators.activity(20_000), PublicDataSet.HIGGS);
-  private static final Duration REPLAY_LIMIT = Duration.ofSeconds(120);
+  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(120);
   private static final String METRIC = "rt";
   private static final String ARCHIVE = "archive";
   private static final String BRIEF = "brief";
@@ -59,7 +59,7 @@ final class SpansIT {
   @SuppressWarnings("NullAway.Init")
   private static Standalone cluster;
 
-  /** The lines of the file that count for the metric, in its order, which is that of time. */
+  /** The file's events for {@link #METRIC}, in time order. */
   private static final List<Event> EVENTS = new ArrayList<>();
 
   private record Event(long timeMillis, String key) {}
@@ -98,13 +98,13 @@ final class SpansIT {
     succeed("namespace", "create", namespace, "--metrics", "rt,mt,re", "--retention", retention);
   }
 
-  private static void succeed(String verb, String... arguments) {
-    Tally.Outcome outcome = cluster.tally().run(verb, arguments);
+  private static void succeed(String command, String... arguments) {
+    Tally.Outcome outcome = cluster.tally().run(command, arguments);
     assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
   }
 
   private static void replayInto(String namespace) {
-    Tally.Outcome replay = cluster.tally().replay(SET, namespace, REPLAY_LIMIT);
+    Tally.Outcome replay = cluster.tally().replay(SET, namespace, REPLAY_TIMEOUT);
     assertThat(replay.exitCode()).as(replay.stderr()).isZero();
   }
 
@@ -117,7 +117,7 @@ final class SpansIT {
 
   @ParameterizedTest
   @CsvSource({
-    // length, hours of it, end, the whole minute at which it ends
+    // length, length in hours, requested end, end rounded up to a minute
     "1h,  1, 2012-07-04T08:00:00Z, 2012-07-04T08:00:00Z",
     "1h,  1, 2012-07-04T09:13:27.250Z, 2012-07-04T09:14:00Z",
     "6h,  6, 2012-07-04T09:13:27.250Z, 2012-07-04T09:14:00Z",
@@ -125,8 +125,7 @@ final class SpansIT {
     "3d, 72, 2012-07-04T09:13:27.250Z, 2012-07-04T09:14:00Z",
     "3d, 72, 2012-07-07T12:00:00Z, 2012-07-07T12:00:00Z",
   })
-  void aSpanIsWhatTheFileHoldsBetweenItsWholeMinutes(
-      String last, int hours, String at, Instant end) {
+  void aSpanMatchesTheFileAtMinuteBoundaries(String last, int hours, String at, Instant end) {
     long start = end.toEpochMilli() - hours * HOUR;
     Map<String, Long> truth = counts(start, end.toEpochMilli());
 
@@ -137,21 +136,21 @@ final class SpansIT {
     assertThat(ranking.path("start").textValue()).isEqualTo(Instant.ofEpochMilli(start).toString());
     assertThat(ranking.path("end").textValue()).isEqualTo(end.toString());
     assertThat(ranking.path("final").booleanValue()).isTrue();
-    assertThat(rows(ranking)).isNotEmpty().isEqualTo(best10(truth));
-    // The best, one that is not there, and whichever come first by name.
-    List<String> keys = new ArrayList<>(List.of(best10(truth).get(0).split("\t")[0], "nobody"));
+    assertThat(rows(ranking)).isNotEmpty().isEqualTo(top10(truth));
+    // The top key, an absent key, and the first 100 keys by name.
+    List<String> keys = new ArrayList<>(List.of(top10(truth).get(0).split("\t")[0], "nobody"));
     truth.keySet().stream().sorted().limit(100).forEach(keys::add);
     assertThat(countsOf(cluster.api(), ARCHIVE, last, at, keys)).isEqualTo(rows(keys, truth));
   }
 
   @ParameterizedTest
   @CsvSource({
-    // length, the end asked for, the interval in buckets of 10 s
+    // length, requested end, start and end aligned to 10 s buckets
     "30s, 2012-07-04T09:13:27.250Z, 2012-07-04T09:13:00Z, 2012-07-04T09:13:30Z",
     "95s, 2012-07-04T09:13:20Z, 2012-07-04T09:11:40Z, 2012-07-04T09:13:20Z",
     "6h, 2012-07-04T09:13:27.250Z, 2012-07-04T03:13:30Z, 2012-07-04T09:13:30Z",
   })
-  void aSpanOfAMetricWithBucketsOfTenSecondsIsWhatTheFileHoldsBetweenThem(
+  void aSpanMatchesTheFileAtTenSecondBoundaries(
       String last, String at, Instant start, Instant end) {
     Map<String, Long> truth = counts(start.toEpochMilli(), end.toEpochMilli());
 
@@ -160,16 +159,16 @@ final class SpansIT {
     assertThat(ranking.path("bucket").textValue()).isEqualTo("10s");
     assertThat(ranking.path("start").textValue()).isEqualTo(start.toString());
     assertThat(ranking.path("end").textValue()).isEqualTo(end.toString());
-    assertThat(rows(ranking)).isNotEmpty().isEqualTo(best10(truth));
+    assertThat(rows(ranking)).isNotEmpty().isEqualTo(top10(truth));
     List<String> keys = truth.keySet().stream().sorted().limit(100).toList();
     assertThat(countsOf(cluster.api(), FINE, last, at, keys)).isEqualTo(rows(keys, truth));
   }
 
   @Test
-  void aSpanShorterThanTheMetricsBucketIsRefused() {
-    RestAnswer refused = cluster.api().get("/top-k?namespace=archive&metric=rt&last=30s");
-    assertThat(refused.status()).isEqualTo(400);
-    assertThat(refused.body().path("reason").textValue()).isEqualTo("BAD_WINDOW");
+  void rejectsASpanShorterThanTheBaseResolution() {
+    RestAnswer rejected = cluster.api().get("/top-k?namespace=archive&metric=rt&last=30s");
+    assertThat(rejected.status()).isEqualTo(400);
+    assertThat(rejected.body().path("reason").textValue()).isEqualTo("BAD_WINDOW");
     Tally.Outcome top =
         cluster.tally().run("top", "--namespace", FINE, "--metric", METRIC, "--last", "9s");
     assertThat(top.exitCode()).isEqualTo(2);
@@ -177,31 +176,31 @@ final class SpansIT {
   }
 
   @Test
-  void theCommandLineShowsTheSame() {
+  void cliSpansMatchTheFile() {
     Instant end = Instant.parse("2012-07-04T09:14:00Z");
     Map<String, Long> truth = counts(end.toEpochMilli() - 6 * HOUR, end.toEpochMilli());
-    List<String> best = best10(truth);
+    List<String> topRows = top10(truth);
     String[] options = {
       "--namespace", ARCHIVE, "--metric", METRIC, "--last", "6h", "--output", "tsv"
     };
 
     assertThat(run("top", options, "--at", "2012-07-04T09:13:27.250Z"))
-        .isEqualTo(IntStream.range(0, 10).mapToObj(i -> i + 1 + "\t" + best.get(i)).toList());
-    assertThat(run("count", options, "--at", "2012-07-04T09:14", best.get(3).split("\t")[0]))
-        .containsExactly(best.get(3));
+        .isEqualTo(IntStream.range(0, 10).mapToObj(i -> i + 1 + "\t" + topRows.get(i)).toList());
+    assertThat(run("count", options, "--at", "2012-07-04T09:14", topRows.get(3).split("\t")[0]))
+        .containsExactly(topRows.get(3));
   }
 
-  private static List<String> run(String verb, String[] options, String... more) {
+  private static List<String> run(String command, String[] options, String... more) {
     List<String> all = new ArrayList<>(List.of(options));
     all.addAll(List.of(more));
-    Tally.Outcome outcome = cluster.tally().run(verb, all.toArray(String[]::new));
+    Tally.Outcome outcome = cluster.tally().run(command, all.toArray(String[]::new));
     assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
     return outcome.lines();
   }
 
   @Test
-  void aSeriesByHourIsWhatTheFileHoldsInEachHour() {
-    String key = best10(counts(0, Long.MAX_VALUE)).get(0).split("\t")[0];
+  void anHourlySeriesMatchesTheFile() {
+    String key = top10(counts(0, Long.MAX_VALUE)).get(0).split("\t")[0];
     long start = Instant.parse("2012-07-01T00:00:00Z").toEpochMilli();
     List<String> expected = new ArrayList<>();
     for (long hour = start; hour < start + 7 * DAY; hour += HOUR) {
@@ -229,7 +228,7 @@ final class SpansIT {
                 "tsv");
 
     assertThat(series.lines()).as(series.stderr()).isEqualTo(expected);
-    // Any shard answers for any key.
+    // Any shard serves any key.
     List<String> keys = counts(start, start + DAY).keySet().stream().sorted().limit(100).toList();
     for (int shard = 1; shard <= 3; shard++) {
       try (ClusterApi api = new ClusterApi(cluster.shardAddress(shard))) {
@@ -241,7 +240,7 @@ final class SpansIT {
 
   @ParameterizedTest
   @CsvSource({"20h, minute, 60000", "30h, hour, 3600000", "3d, day, 86400000"})
-  void whereMinutesAreNotKeptASpanRestsOnTheNextCoarserBuckets(
+  void aSpanUsesCoarserBucketsWhenMinutesHaveExpired(
       String last, String bucket, long bucketMillis) {
     Instant lastEvent = Instant.ofEpochMilli(EVENTS.get(EVENTS.size() - 1).timeMillis());
     long end = (lastEvent.toEpochMilli() + bucketMillis - 1) / bucketMillis * bucketMillis;
@@ -254,26 +253,25 @@ final class SpansIT {
     assertThat(ranking.path("start").textValue()).isEqualTo(Instant.ofEpochMilli(start).toString());
     assertThat(ranking.path("end").textValue()).isEqualTo(Instant.ofEpochMilli(end).toString());
     assertThat(ranking.path("ranges_included")).isEqualTo(ranking.path("ranges_total"));
-    assertThat(rows(ranking)).isEqualTo(best10(counts(start, end)));
-    // Counts of keys of many ranges, each with a watermark of its own, rest on one interval too.
-    List<String> keys = best10(counts(start, end)).stream().map(row -> row.split("\t")[0]).toList();
-    assertThat(countsOf(cluster.api(), BRIEF, last, at, keys))
-        .isEqualTo(best10(counts(start, end)));
+    assertThat(rows(ranking)).isEqualTo(top10(counts(start, end)));
+    // Keys in different ranges, each with its own watermark, are counted over the same interval.
+    List<String> keys = top10(counts(start, end)).stream().map(row -> row.split("\t")[0]).toList();
+    assertThat(countsOf(cluster.api(), BRIEF, last, at, keys)).isEqualTo(top10(counts(start, end)));
   }
 
-  /** A day in Los Angeles, of which only the hours or days of the UTC calendar are left. */
+  /** A day in Los Angeles, for which only UTC-aligned buckets are retained. */
   @Test
-  void aSpanWithOtherEdgesThanWhatIsLeftIsRefusedOrAnsweredByWhatLiesAroundIt() {
+  void aSpanNotAlignedWithRetainedBucketsIsRejectedOrWidened() {
     String query = "/top-k?namespace=brief&metric=rt&k=10&last=24h&at=2012-07-03T00:00:00-07:00";
 
-    RestAnswer refused = cluster.api().get(query);
-    assertThat(refused.status()).isEqualTo(404);
-    assertThat(refused.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
-    assertThat(refused.body().path("message").textValue())
+    RestAnswer rejected = cluster.api().get(query);
+    assertThat(rejected.status()).isEqualTo(404);
+    assertThat(rejected.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
+    assertThat(rejected.body().path("message").textValue())
         .contains("nearest: last=1d at=2012-07-03T00:00:00Z, last=1d at=2012-07-04T00:00:00Z");
     assertThat(rows(top(BRIEF, "1d", "2012-07-03T00:00:00Z")))
         .isEqualTo(
-            best10(
+            top10(
                 counts(
                     Instant.parse("2012-07-02T00:00:00Z").toEpochMilli(),
                     Instant.parse("2012-07-03T00:00:00Z").toEpochMilli())));
@@ -284,19 +282,19 @@ final class SpansIT {
     assertThat(around.path("end").textValue()).isEqualTo("2012-07-04T00:00:00Z");
     assertThat(rows(around))
         .isEqualTo(
-            best10(
+            top10(
                 counts(
                     Instant.parse("2012-07-02T00:00:00Z").toEpochMilli(),
                     Instant.parse("2012-07-04T00:00:00Z").toEpochMilli())));
   }
 
   @Test
-  void whatIsNotKeptAnyMoreIsToldAndASeriesBeginsLater() {
-    RestAnswer gone =
+  void anExpiredWindowIsReportedAndASeriesStartsLater() {
+    RestAnswer expired =
         cluster.api().get("/top-k?namespace=brief&metric=rt&window=hour&at=2012-07-02T10:00:00Z");
-    assertThat(gone.status()).isEqualTo(404);
-    assertThat(gone.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
-    assertThat(gone.body().path("message").textValue())
+    assertThat(expired.status()).isEqualTo(404);
+    assertThat(expired.body().path("reason").textValue()).isEqualTo("WINDOW_NOT_RETAINED");
+    assertThat(expired.body().path("message").textValue())
         .startsWith("window: hour of 2012-07-02T10:00:00Z (expected: 2012-07-");
     Tally.Outcome count =
         cluster
@@ -305,7 +303,7 @@ final class SpansIT {
     assertThat(count.exitCode()).isEqualTo(1);
     assertThat(count.stderr()).contains("hours have expired");
 
-    String key = best10(counts(0, Long.MAX_VALUE)).get(0).split("\t")[0];
+    String key = top10(counts(0, Long.MAX_VALUE)).get(0).split("\t")[0];
     JsonNode series =
         cluster
             .api()
@@ -354,7 +352,7 @@ final class SpansIT {
   }
 
   private static JsonNode top(String namespace, String last, String at) {
-    RestAnswer answer =
+    RestAnswer response =
         cluster
             .api()
             .get(
@@ -366,8 +364,8 @@ final class SpansIT {
                     + last
                     + "&at="
                     + at);
-    assertThat(answer.status()).as(answer.body().toString()).isEqualTo(200);
-    return answer.body();
+    assertThat(response.status()).as(response.body().toString()).isEqualTo(200);
+    return response.body();
   }
 
   private static List<String> rows(JsonNode ranking) {
@@ -389,7 +387,7 @@ final class SpansIT {
     return counts;
   }
 
-  private static List<String> best10(Map<String, Long> counts) {
+  private static List<String> top10(Map<String, Long> counts) {
     return counts.entrySet().stream()
         .sorted(
             Map.Entry.<String, Long>comparingByValue(Comparator.reverseOrder())

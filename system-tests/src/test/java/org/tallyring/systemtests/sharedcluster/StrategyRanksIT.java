@@ -48,8 +48,8 @@ import org.tallyring.systemtests.driver.ClusterApi;
 import org.tallyring.systemtests.process.Processes;
 
 /**
- * Whole rankings and ranks of metrics of every strategy are those of a sort of all their counts,
- * and labelled as these are, before and after a swap and a restart.
+ * Checks that full rankings and ranks match the sorted counts for every strategy, with the right
+ * error bounds, before and after a swap and a restart.
  */
 @Tag("long")
 final class StrategyRanksIT {
@@ -57,7 +57,7 @@ final class StrategyRanksIT {
   private static final String NAMESPACE = "strategies";
   private static final int KEYS = 150;
   private static final long SEED = 20_240_229;
-  private static final Duration LIMIT = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final WindowSelector ALL =
       WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL).build();
   private static final WindowSelector HALF_AN_HOUR =
@@ -71,7 +71,7 @@ final class StrategyRanksIT {
   private static Standalone cluster;
 
   @BeforeAll
-  static void recordSome() {
+  static void recordIncrements() {
     cluster = Standalone.shared(processes);
     cluster
         .api()
@@ -115,15 +115,15 @@ final class StrategyRanksIT {
   }
 
   @Test
-  void ranksAreThoseOfASortOfAllCountsBeforeAndAfterASwapAndARestart() {
+  void ranksMatchTheSortedCountsAcrossASwapAndARestart() {
     assertRanked("clicks", ALL, true);
     assertRanked("recent", ALL, true);
     assertRanked("recent", HALF_AN_HOUR, true);
     assertRanked("views", ALL, false);
     assertRanked("visitors", ALL, false);
     assertRanked("visitors", HALF_AN_HOUR, false);
-    assertMixedByTheWorst();
-    assertHeavyHittersStandBesideOnly();
+    assertMixedQueryReportsTheWorstAccuracy();
+    assertHeavyHittersCanBeIncludedButNotScored();
 
     cluster
         .api()
@@ -150,10 +150,10 @@ final class StrategyRanksIT {
     assertRanked("recent", HALF_AN_HOUR, true);
   }
 
-  /** Views lag by a second at most. */
+  /** Retries, because ranked views lag by up to a second. */
   private static void assertRanked(String metric, WindowSelector window, boolean exact) {
     await(metric)
-        .atMost(LIMIT)
+        .atMost(TIMEOUT)
         .ignoreExceptions()
         .untilAsserted(() -> assertRankedNow(metric, window, exact));
   }
@@ -199,12 +199,12 @@ final class StrategyRanksIT {
     ListRankingResponse page;
     do {
       page = api.rankings().listRanking(request.build());
-      assertQuality(page.getLabel(), exact);
+      assertAccuracy(page.getLabel(), exact);
       rows.addAll(page.getRowsList());
       request.setPageToken(page.getNextPageToken());
     } while (!page.getNextPageToken().isEmpty());
     assertThat(rows).isEqualTo(expected);
-    RankedRow some = expected.get(expected.size() / 3);
+    RankedRow sample = expected.get(expected.size() / 3);
     GetRankResponse rank =
         api.rankings()
             .getRank(
@@ -212,26 +212,26 @@ final class StrategyRanksIT {
                     .setNamespace(NAMESPACE)
                     .setMetric(metric)
                     .setWindow(window)
-                    .setKey(some.getKey())
+                    .setKey(sample.getKey())
                     .setNeighbors(2)
                     .setRequireComplete(true)
                     .build());
-    assertThat(rank.getRank()).isEqualTo(some.getRank());
+    assertThat(rank.getRank()).isEqualTo(sample.getRank());
     assertThat(rank.getTotal()).isEqualTo(expected.size());
-    assertThat(rank.getCount()).isEqualTo(some.getCount());
-    int place = (int) some.getRank() - 1;
-    assertThat(rank.getAboveList()).isEqualTo(expected.subList(place - 2, place));
-    assertThat(rank.getBelowList()).isEqualTo(expected.subList(place + 1, place + 3));
-    assertQuality(rank.getLabel(), exact);
+    assertThat(rank.getCount()).isEqualTo(sample.getCount());
+    int index = (int) sample.getRank() - 1;
+    assertThat(rank.getAboveList()).isEqualTo(expected.subList(index - 2, index));
+    assertThat(rank.getBelowList()).isEqualTo(expected.subList(index + 1, index + 3));
+    assertAccuracy(rank.getLabel(), exact);
   }
 
-  private static void assertQuality(AnswerLabel label, boolean exact) {
+  private static void assertAccuracy(AnswerLabel label, boolean exact) {
     assertThat(label.getExact()).isEqualTo(exact);
     assertThat(label.getStandardError() > 0).isEqualTo(!exact);
     assertThat(label.hasSinceTime()).isFalse();
   }
 
-  private static void assertMixedByTheWorst() {
+  private static void assertMixedQueryReportsTheWorstAccuracy() {
     GetTopKResponse scored =
         top(
             request ->
@@ -241,27 +241,27 @@ final class StrategyRanksIT {
                     .addScore(term("visitors", 500_000)));
     assertThat(scored.getItemsList()).hasSize(10);
     assertThat(scored.getItems(0).getCount()).isEqualTo(scored.getItems(0).getIncluded(0));
-    assertQuality(scored.getLabel(), false);
-    assertQuality(top(request -> request.addInclude("recent")).getLabel(), true);
+    assertAccuracy(scored.getLabel(), false);
+    assertAccuracy(top(request -> request.addInclude("recent")).getLabel(), true);
   }
 
-  private static void assertHeavyHittersStandBesideOnly() {
-    GetTopKResponse beside = top(request -> request.addInclude("hot"));
-    assertThat(beside.getLabel().getMaxError()).isPositive();
-    assertThat(beside.getLabel().getExact()).isFalse();
+  private static void assertHeavyHittersCanBeIncludedButNotScored() {
+    GetTopKResponse included = top(request -> request.addInclude("hot"));
+    assertThat(included.getLabel().getMaxError()).isPositive();
+    assertThat(included.getLabel().getExact()).isFalse();
     assertThatThrownBy(() -> top(request -> request.addScore(term("hot", 1_000_000))))
         .satisfies(
-            refused ->
-                assertThat(Errors.reasonOf(refused))
+            failure ->
+                assertThat(Errors.reasonOf(failure))
                     .isEqualTo(ErrorReason.ERROR_REASON_BAD_STRATEGY));
   }
 
-  private static GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> question) {
+  private static GetTopKResponse top(UnaryOperator<GetTopKRequest.Builder> customizer) {
     return cluster
         .api()
         .rankings()
         .getTopK(
-            question
+            customizer
                 .apply(
                     GetTopKRequest.newBuilder()
                         .setNamespace(NAMESPACE)

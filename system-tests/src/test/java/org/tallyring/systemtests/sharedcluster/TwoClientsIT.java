@@ -21,14 +21,14 @@ import org.tallyring.systemtests.process.Processes;
 import org.tallyring.systemtests.process.TallyProcess;
 import org.tallyring.systemtests.proxy.CuttingProxy;
 
-/** Two clients are two; a client whose connections break is one. */
+/** Checks that deduplication applies to one client's retries, but not across two clients. */
 final class TwoClientsIT {
 
   /** Large enough for about twice the required number of cuts, which depends on the bytes sent. */
   private static final DataSet SET =
       DataSelection.choose(Generators.activity(150_000), PublicDataSet.HIGGS);
 
-  private static final Duration REPLAY_LIMIT = Duration.ofSeconds(90);
+  private static final Duration REPLAY_TIMEOUT = Duration.ofSeconds(90);
 
   @RegisterExtension static final Processes processes = Processes.besideShared();
 
@@ -53,7 +53,7 @@ final class TwoClientsIT {
     List<TallyProcess> replays =
         List.of(tally.startReplay(SET, "twice"), tally.startReplay(SET, "twice"));
     for (TallyProcess replay : replays) {
-      Tally.Outcome outcome = tally.outcome(replay, REPLAY_LIMIT);
+      Tally.Outcome outcome = tally.outcome(replay, REPLAY_TIMEOUT);
       assertThat(outcome.exitCode()).as(outcome.stderr()).isZero();
       assertThat(outcome.lastLine())
           .isEqualTo("recorded %d, duplicate 0, rejected 0", SET.validRows());
@@ -67,7 +67,7 @@ final class TwoClientsIT {
     Tally tally = cluster.tally();
     try (CuttingProxy proxy = new CuttingProxy(seed)) {
       TallyProcess replay = tally.startReplayThrough(proxy.port(), SET, "once");
-      Tally.Outcome outcome = tally.outcome(replay, REPLAY_LIMIT);
+      Tally.Outcome outcome = tally.outcome(replay, REPLAY_TIMEOUT);
 
       Figures.print(
           "connections cut %d times (seed %d): %s", proxy.cuts(), seed, outcome.lastLine());

@@ -25,7 +25,7 @@ import org.tallyring.systemtests.cluster.Standalone;
 import org.tallyring.systemtests.driver.Tally;
 import org.tallyring.systemtests.process.Processes;
 
-/** An import is taken back exactly once, or not at all. */
+/** Checks that an import is undone exactly once, or not at all. */
 final class UndoIT {
 
   private static final Instant TIME = Instant.parse("2026-03-01T10:00:00Z");

@@ -53,7 +53,7 @@ final class Tab implements BeforeAllCallback, BeforeEachCallback, AfterEachCallb
   @Override
   public void beforeEach(ExtensionContext context) {
     problems.clear();
-    // A zone that no namespace has, so that the browser's clock would show.
+    // A zone that no namespace uses, to expose any use of the browser's time zone.
     Browser.NewContextOptions options =
         new Browser.NewContextOptions()
             .setIgnoreHTTPSErrors(true)

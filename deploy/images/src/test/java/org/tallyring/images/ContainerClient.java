@@ -16,43 +16,45 @@ import java.security.cert.CertificateFactory;
 import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManagerFactory;
 
-/** Asks containers from outside, with a token and the authority of their certificates. */
-final class Asking {
+/** HTTPS client for the containers. It trusts the cluster's CA and sends a bearer token. */
+final class ContainerClient {
 
   static {
-    // Certificates are for the names of containers, which this process does not know.
+    // The certificates name container hosts, which this JVM cannot resolve.
     System.setProperty("jdk.internal.httpclient.disableHostnameVerification", "true");
   }
 
   private final HttpClient http;
   private final String token;
 
-  private Asking(HttpClient http, String token) {
+  private ContainerClient(HttpClient http, String token) {
     this.http = http;
     this.token = token;
   }
 
-  /** By what is in a folder of these names. */
-  static Asking with(Path folder, String authority, String token)
+  /**
+   * Reads the CA certificate and the token from the files with these names in {@code directory}.
+   */
+  static ContainerClient with(Path directory, String caFile, String token)
       throws IOException, GeneralSecurityException {
     KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
     trusted.load(null, null);
-    try (InputStream certificate = Files.newInputStream(folder.resolve(authority))) {
+    try (InputStream certificate = Files.newInputStream(directory.resolve(caFile))) {
       trusted.setCertificateEntry(
-          authority, CertificateFactory.getInstance("X.509").generateCertificate(certificate));
+          caFile, CertificateFactory.getInstance("X.509").generateCertificate(certificate));
     }
     TrustManagerFactory trust =
         TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
     trust.init(trusted);
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(null, trust.getTrustManagers(), null);
-    return new Asking(
+    return new ContainerClient(
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(context).build(),
-        Files.readString(folder.resolve(token)).strip());
+        Files.readString(directory.resolve(token)).strip());
   }
 
-  /** The status of an answer to who shows no token. */
-  int statusForAnybody(URI address) throws IOException, InterruptedException {
+  /** Returns the HTTP status of a request without a token. */
+  int statusWithoutToken(URI address) throws IOException, InterruptedException {
     return http.send(HttpRequest.newBuilder(address).build(), BodyHandlers.discarding())
         .statusCode();
   }
