@@ -19,21 +19,24 @@ import org.tallyring.proto.v1.WindowCorrected;
 import org.tallyring.proto.window.Windows;
 
 /**
- * The final windows of a namespace that change, as its ranges tell it. They only say where to look:
- * what is written follows from the windows themselves, so an event too many does no harm.
+ * Watches a namespace's events for corrections of final windows. An event only identifies a window
+ * to check. The exported rows come from a query, so a spurious event is harmless.
  */
 final class Corrections implements AutoCloseable {
 
-  /** How long it takes until every view of a ranking has what an event tells of. */
-  private static final Duration VIEWS = Duration.ofMillis(1_100);
+  /** The delay until every ranking view reflects an event. */
+  private static final Duration VIEW_REFRESH_DELAY = Duration.ofMillis(1_100);
 
-  /** A window that is corrected again and again is looked at once for each of these. */
+  /** Debounces events: a repeatedly corrected window is checked once per tick. */
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
-  /** Ranges without an owner tell where they are when they have one. */
-  private static final Duration FIRST_TOKEN = Duration.ofSeconds(10);
+  /**
+   * The wait for the first resume token. A range without an owner reports its position only once it
+   * has one.
+   */
+  private static final Duration FIRST_TOKEN_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final Duration POLL = Duration.ofSeconds(1);
+  private static final Duration POLL_TIMEOUT = Duration.ofSeconds(1);
 
   private final ServerConnection connection;
   private final String namespace;
@@ -41,15 +44,15 @@ final class Corrections implements AutoCloseable {
   private final Set<Correction> queued = ConcurrentHashMap.newKeySet();
   private final CountDownLatch watching = new CountDownLatch(1);
   private String token = "";
-  private volatile long knownDefinition;
-  private volatile boolean everythingNew;
+  private volatile long knownRevision;
+  private volatile boolean rescanNeeded;
   private volatile @Nullable CliException failure;
 
   private record Correction(MetricWindow window, long tick) implements Delayed {
 
     @Override
     public long getDelay(TimeUnit unit) {
-      long due = (tick + 1) * TICK_NANOS + VIEWS.toNanos();
+      long due = (tick + 1) * TICK_NANOS + VIEW_REFRESH_DELAY.toNanos();
       return unit.convert(due - System.nanoTime(), TimeUnit.NANOSECONDS);
     }
 
@@ -60,9 +63,9 @@ final class Corrections implements AutoCloseable {
   }
 
   /**
-   * Begins to watch.
+   * Starts the watcher thread.
    *
-   * @param connection its own, closed with it
+   * @param connection a dedicated connection, closed by {@link #close}
    */
   Corrections(ServerConnection connection, String namespace) {
     this.connection = connection;
@@ -84,7 +87,7 @@ final class Corrections implements AutoCloseable {
           () ->
               AdminServiceGrpc.newBlockingStub(connection.channel())
                   .watchEvents(request.setResumeToken(token).build()),
-          this::take,
+          this::handle,
           waiting -> {});
     } catch (CliException e) {
       failure = e;
@@ -92,19 +95,19 @@ final class Corrections implements AutoCloseable {
     }
   }
 
-  private void take(WatchEventsResponse response) {
-    // Before there is a token nobody knows what was missed.
+  private void handle(WatchEventsResponse response) {
+    // Events before the first resume token may have been missed.
     if (response.getGapsCount() > 0 || (token.isEmpty() && !response.getResumeToken().isEmpty())) {
-      everythingNew = true;
+      rescanNeeded = true;
     }
-    response.getEventsList().forEach(this::take);
+    response.getEventsList().forEach(this::handle);
     if (!response.getResumeToken().isEmpty()) {
       token = response.getResumeToken();
       watching.countDown();
     }
   }
 
-  private void take(Event event) {
+  private void handle(Event event) {
     if (event.hasWindowCorrected()) {
       WindowCorrected corrected = event.getWindowCorrected();
       Windows.level(corrected.getWindow())
@@ -112,47 +115,47 @@ final class Corrections implements AutoCloseable {
           .map(window -> new Correction(window, System.nanoTime() / TICK_NANOS))
           .filter(queued::add)
           .ifPresent(queue::add);
-    } else if (event.getMetricsUpdated().getRevision() > knownDefinition
+    } else if (event.getMetricsUpdated().getRevision() > knownRevision
         || event.hasSnapshotRestored()) {
-      everythingNew = true;
+      rescanNeeded = true;
     }
   }
 
   /**
-   * Everything is about to be looked at: what was told until now is of no interest any more. Waits
-   * until later changes will be told of.
+   * Clears the rescan flag before a full scan. First waits until the watch is established, so that
+   * later changes are reported. If that times out, the flag is unchanged.
    *
-   * @param definition the revision of the namespace's definition that is known
+   * @param definitionRevision the revision of the namespace definition that the scan uses
    */
-  void forget(long definition) {
+  void beginScan(long definitionRevision) {
     try {
-      if (!watching.await(FIRST_TOKEN.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!watching.await(FIRST_TOKEN_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)) {
         return;
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    knownDefinition = definition;
-    everythingNew = false;
+    knownRevision = definitionRevision;
+    rescanNeeded = false;
   }
 
-  /** Whether more has changed than single windows, or may have. */
-  boolean isEverythingNew() {
-    return everythingNew;
+  /** Whether events may have been missed, the metrics changed or a snapshot was restored. */
+  boolean isRescanNeeded() {
+    return rescanNeeded;
   }
 
   /**
-   * The next window to look at; null if there is none within a second.
+   * Returns the next window to check, or null if none is due within a second.
    *
-   * @throws CliException if nothing will be told of any more
+   * @throws CliException if the watch has failed permanently
    */
   @Nullable MetricWindow next() {
-    @Nullable CliException ended = failure;
-    if (ended != null) {
-      throw ended;
+    @Nullable CliException watchFailure = failure;
+    if (watchFailure != null) {
+      throw watchFailure;
     }
     try {
-      @Nullable Correction next = queue.poll(POLL.toMillis(), TimeUnit.MILLISECONDS);
+      @Nullable Correction next = queue.poll(POLL_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS);
       if (next == null) {
         return null;
       }

@@ -10,12 +10,12 @@ record CountType(int integerDigits, int scale) {
 
   private static final int DIGITS_OF_LONG = 19;
 
-  /** The narrowest type for every count of a metric with a scale. */
+  /** The narrowest type that holds every count of a metric with this scale. */
   static CountType of(int scale) {
     return new CountType(DIGITS_OF_LONG - scale, scale);
   }
 
-  /** The narrowest type for every value of both. */
+  /** The narrowest type that holds every value of both types. */
   CountType union(CountType other) {
     return new CountType(
         Math.max(integerDigits, other.integerDigits), Math.max(scale, other.scale));

@@ -16,11 +16,10 @@ import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.name.SpreadsheetText;
 
 /**
- * Comma-separated values with a line of headings.
+ * Writes CSV with a header line.
  *
- * @param forSpreadsheets whether a spreadsheet is to read it: such programs take text for a formula
- *     that begins like one, and for the encoding of their country what does not say that it is
- *     UTF-8
+ * @param forSpreadsheets whether to escape keys that a spreadsheet would evaluate as formulas, and
+ *     to write a byte order mark, without which it assumes the locale's encoding
  */
 public record CsvFormat(boolean forSpreadsheets) implements FileFormat {
 

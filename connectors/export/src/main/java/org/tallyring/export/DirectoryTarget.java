@@ -15,10 +15,9 @@ import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 
 /**
- * A directory with a file for each window in which anything was counted, for example {@code
- * clicks/hour/2026-11-24T05.csv}. A file is written beside and renamed, so whoever reads it finds
- * all of a revision. What is written and not in the manifest yet when the process is killed is
- * written again, and replaces itself.
+ * Exports one file per non-empty window, for example {@code clicks/hour/2026-11-24T05.csv}. Each
+ * file is written under a temporary name and renamed atomically, so readers see only complete
+ * revisions. After a crash, files that are not yet in the manifest are rewritten.
  */
 public final class DirectoryTarget implements Target {
 
@@ -41,10 +40,10 @@ public final class DirectoryTarget implements Target {
   }
 
   /**
-   * A directory, which is made if it is missing.
+   * Returns an opener that creates the directory if it is missing.
    *
-   * @param rows which rows are written and how, as the options say it: files that were written with
-   *     other ones are written anew
+   * @param rows describes the options that select and format rows; files written with other options
+   *     are rewritten
    */
   public static Opener at(Path directory, FileFormat format, String namespace, String rows) {
     return (namespaceUid, calendar) ->
@@ -59,7 +58,7 @@ public final class DirectoryTarget implements Target {
           FileChannel.open(
               directory.resolve(LOCK), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
       try {
-        if (!isLocked(lock)) {
+        if (!tryLock(lock)) {
           throw CliException.failed(
               "--to: "
                   + directory
@@ -80,19 +79,19 @@ public final class DirectoryTarget implements Target {
 
   /** Returns the manifest's path, and moves a manifest with the unprefixed name there. */
   private static Path manifestIn(Path directory, FileFormat format) throws IOException {
-    Path plain = directory.resolve("manifest-" + format.extension() + ".json");
+    Path unprefixed = directory.resolve("manifest-" + format.extension() + ".json");
     if (!(format instanceof ParquetFormat)) {
-      return plain;
+      return unprefixed;
     }
     // Arrow and Spark read every file of a dataset as Parquet, unless it starts with _ or a dot.
-    Path hidden = directory.resolve("_" + plain.getFileName());
-    if (Files.exists(plain)) {
-      Files.move(plain, hidden, StandardCopyOption.ATOMIC_MOVE);
+    Path hidden = directory.resolve("_" + unprefixed.getFileName());
+    if (Files.exists(unprefixed)) {
+      Files.move(unprefixed, hidden, StandardCopyOption.ATOMIC_MOVE);
     }
     return hidden;
   }
 
-  private static boolean isLocked(FileChannel lock) throws IOException {
+  private static boolean tryLock(FileChannel lock) throws IOException {
     try {
       return lock.tryLock() != null;
     } catch (OverlappingFileLockException byThisProcess) {
@@ -179,7 +178,7 @@ public final class DirectoryTarget implements Target {
           Files.deleteIfExists(file);
           Files.delete(part);
         } else {
-          // The manifest must not know of a file that a loss of power leaves empty.
+          // Fsync first: the manifest must not list a file that a power failure could leave empty.
           try (FileChannel written = FileChannel.open(part, StandardOpenOption.WRITE)) {
             written.force(true);
           }

@@ -22,23 +22,23 @@ import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Writes each final window that its target does not have in the present revision. */
+/** Writes each final window whose current revision the target lacks. */
 final class Export {
 
   /**
-   * How long after a window became final an increment can still be on its way that was accepted
-   * before, and so counts in it without raising its revision. Aggregators reckon with as much.
+   * How long an accepted increment can still be in flight after its window became final. It counts
+   * in the window without raising the revision. Aggregators assume the same bound.
    */
   private static final long SETTLING_MILLIS = 5_000;
 
-  /** Rankings are read from views that may be up to a second old. */
-  private static final long VIEW_PAUSE_MILLIS = 200;
+  /** The delay between polls of a ranking view, which may be up to a second stale. */
+  private static final long VIEW_POLL_MILLIS = 200;
 
-  /** More than that: a revision that does not come is of before a restore. */
-  private static final int VIEW_PAUSES = 25;
+  /** A revision that does not appear within this many polls predates a restore. */
+  private static final int MAX_VIEW_POLLS = 25;
 
-  /** How often a window is begun again because its pages were not read in time. */
-  private static final int ATTEMPTS = 5;
+  /** The attempts to write a window whose page cursor expires. */
+  private static final int MAX_ATTEMPTS = 5;
 
   private final Rankings rankings;
   private final Target target;
@@ -46,14 +46,13 @@ final class Export {
   private final NamespaceDefinition definition;
   private final ExportListener listener;
   private final BooleanSupplier stopped;
-  private final BucketWidth borders;
-  private final List<Series> all = new ArrayList<>();
+  private final BucketWidth boundaries;
+  private final List<Series> allSeries = new ArrayList<>();
 
   /**
-   * Nothing looked at yet.
+   * Creates an export of one namespace.
    *
-   * @param definition that of the namespace
-   * @param stopped asked between two windows whether to stop
+   * @param stopped polled between windows
    */
   Export(
       Rankings rankings,
@@ -68,49 +67,50 @@ final class Export {
     this.definition = definition;
     this.listener = listener;
     this.stopped = stopped;
-    this.borders = BucketWidth.MINUTE.in(Namespaces.calendar(definition));
+    this.boundaries = BucketWidth.MINUTE.in(Namespaces.calendar(definition));
   }
 
-  /** Writes what is missing of the windows that are final now. */
+  /** Writes the missing and outdated windows among those that are final now. */
   List<Series> writeAll() {
     for (MetricDefinition metric : definition.getMetricsList()) {
       if (scope.hasMetric(metric.getName()) && metric.hasSlidingWindow()) {
         listener.withoutWindows(metric.getName());
       } else if (scope.hasMetric(metric.getName())) {
         for (WindowLevel level : scope.levels()) {
-          look(metric.getName(), level);
+          scanSeries(metric.getName(), level);
         }
       }
     }
-    long total = all.stream().mapToLong(series -> series.missing().size()).sum();
+    long total = allSeries.stream().mapToLong(series -> series.missing().size()).sum();
     long done = 0;
-    for (Series series : all) {
-      for (Series.Found found : series.missing()) {
+    for (Series series : allSeries) {
+      for (Series.MissingWindow missingWindow : series.missing()) {
         if (stopped.getAsBoolean()) {
-          return all;
+          return allSeries;
         }
-        write(series, found);
+        write(series, missingWindow);
         listener.progress(++done, total);
       }
       series.missing().clear();
     }
-    return all;
+    return allSeries;
   }
 
   /**
-   * Writes windows as they become final and as they are corrected, until it is stopped or the
-   * namespace has changed.
+   * Writes windows as they become final or are corrected. Returns when stopped, or when a full
+   * rescan is needed.
    */
   void follow(Corrections corrections) {
     while (!stopped.getAsBoolean()) {
-      @Nullable MetricWindow told = corrections.next();
-      @Nullable MetricWindow corrected = told == null ? null : told.in(borders.calendar());
-      if (corrections.isEverythingNew()) {
+      @Nullable MetricWindow reported = corrections.next();
+      @Nullable MetricWindow corrected =
+          reported == null ? null : reported.withCalendar(boundaries.calendar());
+      if (corrections.isRescanNeeded()) {
         return;
       }
-      for (Series series : all) {
+      for (Series series : allSeries) {
         if (corrected != null && series.has(corrected) && scope.contains(corrected)) {
-          write(series, new Series.Found(corrected, 0));
+          write(series, new Series.MissingWindow(corrected, 0));
         }
         if (isNextDue(series.last())) {
           extend(series);
@@ -119,47 +119,48 @@ final class Export {
     }
   }
 
-  /** Writes what became final since. */
+  /** Writes the windows that became final after the last one of the series. */
   private void extend(Series series) {
     MetricWindow before = series.last();
-    GetTopKResponse latest = settled(before.metric(), before.level());
+    GetTopKResponse latest = awaitSettled(before.metric(), before.level());
     MetricWindow last = window(before, latest);
     if (last.startMillis() > before.startMillis() && !stopped.getAsBoolean()) {
       series.extendTo(last);
-      find(series, latest, before.endMillis());
-      series.missing().forEach(found -> write(series, found));
+      findMissing(series, latest, before.endMillis());
+      series.missing().forEach(missingWindow -> write(series, missingWindow));
       series.missing().clear();
     }
   }
 
-  /** By the clock here; whether it is final the cluster says. */
+  /** Estimates by the local clock. Only the cluster decides whether a window is final. */
   private boolean isNextDue(MetricWindow last) {
     return last.endMillis() < scope.endMillis()
-        && borders.end(last.level(), last.endMillis())
+        && boundaries.end(last.level(), last.endMillis())
                 + Namespaces.latenessMillis(definition)
                 + SETTLING_MILLIS
             <= System.currentTimeMillis();
   }
 
-  private void look(String metric, WindowLevel level) {
-    @Nullable GetTopKResponse latest = settled(metric, level);
-    MetricWindow last = window(new MetricWindow(metric, level, 0, borders.calendar()), latest);
+  private void scanSeries(String metric, WindowLevel level) {
+    @Nullable GetTopKResponse latest = awaitSettled(metric, level);
+    MetricWindow last = window(new MetricWindow(metric, level, 0, boundaries.calendar()), latest);
     if (last.startMillis() >= scope.endMillis()) {
-      last = last.at(borders.start(level, scope.endMillis() - 1));
-      latest = rankings.look(last);
+      last = last.at(boundaries.start(level, scope.endMillis() - 1));
+      latest = rankings.probe(last);
     }
-    tellOfRetired(
-        last.at(Math.max(WindowLevel.MIN_TIME_MILLIS, borders.start(level, scope.startMillis()))),
+    reportExpired(
+        last.at(
+            Math.max(WindowLevel.MIN_TIME_MILLIS, boundaries.start(level, scope.startMillis()))),
         last);
     if (latest != null) {
       Series series = new Series(last);
-      find(series, latest, scope.startMillis());
-      all.add(series);
+      findMissing(series, latest, scope.startMillis());
+      allSeries.add(series);
     }
   }
 
-  /** The latest final window, as soon as it changes by corrections only. */
-  private GetTopKResponse settled(String metric, WindowLevel level) {
+  /** Returns the latest final window, after waiting until only corrections can change it. */
+  private GetTopKResponse awaitSettled(String metric, WindowLevel level) {
     while (true) {
       GetTopKResponse latest = rankings.latestFinal(metric, level);
       AnswerLabel label = latest.getLabel();
@@ -171,81 +172,84 @@ final class Export {
       if (missing <= 0 || stopped.getAsBoolean()) {
         return latest;
       }
-      pause(Math.max(missing, VIEW_PAUSE_MILLIS));
+      pause(Math.max(missing, VIEW_POLL_MILLIS));
     }
   }
 
-  private static MetricWindow window(MetricWindow ofSeries, GetTopKResponse answer) {
-    return ofSeries.at(ProtoTimes.millis(answer.getLabel().getStartTime()));
+  private static MetricWindow window(MetricWindow seriesWindow, GetTopKResponse response) {
+    return seriesWindow.at(ProtoTimes.millis(response.getLabel().getStartTime()));
   }
 
-  private void tellOfRetired(MetricWindow wanted, MetricWindow last) {
-    MetricWindow kept = wanted.at(rankings.keptFrom(wanted));
-    if (kept.startMillis() > wanted.startMillis()) {
+  private void reportExpired(MetricWindow wanted, MetricWindow last) {
+    MetricWindow firstRetained = wanted.at(rankings.firstRetainedStart(wanted));
+    if (firstRetained.startMillis() > wanted.startMillis()) {
       @Nullable MetricWindow done = target.revisions().floorKey(last);
       listener.retired(
-          kept,
+          firstRetained,
           done != null
               && done.metric().equals(last.metric())
               && done.level() == last.level()
-              && done.endMillis() < kept.startMillis());
+              && done.endMillis() < firstRetained.startMillis());
     }
   }
 
-  /** Finds what is missing, from the latest window back to the one that contains {@code from}. */
-  private void find(Series series, GetTopKResponse latest, long from) {
-    Set<MetricWindow> counted = new HashSet<>();
+  /** Collects the windows to write, from the latest back to the one that contains {@code from}. */
+  private void findMissing(Series series, GetTopKResponse latest, long from) {
+    Set<MetricWindow> visited = new HashSet<>();
     MetricWindow window = series.last();
-    @Nullable GetTopKResponse answer = latest;
-    long firstStart = borders.start(window.level(), from);
-    while (answer != null && window.startMillis() >= firstStart) {
-      boolean isEmpty = answer.getItemsCount() == 0;
+    @Nullable GetTopKResponse response = latest;
+    long firstStart = boundaries.start(window.level(), from);
+    while (response != null && window.startMillis() >= firstStart) {
+      boolean isEmpty = response.getItemsCount() == 0;
       if (!isEmpty) {
-        series.countFound(window);
+        series.countNonEmpty(window);
       }
-      long revision = answer.getLabel().getRevision();
-      @Nullable Long known = target.revisions().get(window);
-      // An empty one is remembered if it is the latest: it says up to when everything is there.
+      long revision = response.getLabel().getRevision();
+      @Nullable Long storedRevision = target.revisions().get(window);
+      // The latest window is recorded even if it is empty: it marks how far the export is complete.
       boolean isMissing =
-          known == null ? !isEmpty || window.equals(series.last()) : known != revision;
+          storedRevision == null
+              ? !isEmpty || window.equals(series.last())
+              : storedRevision != revision;
       if (isMissing) {
-        series.missing().add(new Series.Found(window, revision));
+        series.missing().add(new Series.MissingWindow(window, revision));
       }
-      counted.add(window);
-      if (!answer.hasPreviousStartTime()) {
+      visited.add(window);
+      if (!response.hasPreviousStartTime()) {
         break;
       }
-      window = window.at(ProtoTimes.millis(answer.getPreviousStartTime()));
+      window = window.at(ProtoTimes.millis(response.getPreviousStartTime()));
       if (window.startMillis() >= firstStart) {
-        answer = rankings.look(window);
+        response = rankings.probe(window);
       }
     }
-    // What is left is of another namespace of the same name, or of before a restore.
+    // The remaining outdated windows belong to a deleted namespace of the same name, or predate a
+    // restore.
     target
         .revisions()
         .subMap(
             window.at(Math.min(firstStart, series.last().startMillis())), true, series.last(), true)
         .forEach(
-            (there, revision) -> {
-              if (revision == Target.OUTDATED && !counted.contains(there)) {
-                series.missing().add(new Series.Found(there, 0));
+            (stored, revision) -> {
+              if (revision == Target.OUTDATED && !visited.contains(stored)) {
+                series.missing().add(new Series.MissingWindow(stored, 0));
               }
             });
     Collections.sort(series.missing());
   }
 
-  /** Writes a window, from the beginning again if its pages were forgotten before all were read. */
-  private void write(Series series, Series.Found found) {
+  /** Writes a window, restarting from the first page if the cursor expires. */
+  private void write(Series series, Series.MissingWindow missingWindow) {
     for (int attempt = 1; ; attempt++) {
       try {
-        writeOnce(series, found);
+        writeOnce(series, missingWindow);
         return;
       } catch (CliException failure) {
-        if (Rankings.isGone(failure)) {
-          // It was kept a moment ago. What is there of it stays.
+        if (Rankings.isWindowExpired(failure)) {
+          // The window has just expired. The target keeps its existing rows.
           return;
         }
-        if (attempt == ATTEMPTS
+        if (attempt == MAX_ATTEMPTS
             || Errors.reasonOf(failure) != ErrorReason.ERROR_REASON_CURSOR_EXPIRED) {
           throw failure;
         }
@@ -253,16 +257,18 @@ final class Export {
     }
   }
 
-  private void writeOnce(Series series, Series.Found found) {
-    MetricWindow window = found.window();
-    Rankings.Page page = first(window);
-    for (int i = 0; i < VIEW_PAUSES && page.label().getRevision() < found.revision(); i++) {
-      pause(VIEW_PAUSE_MILLIS);
-      page = first(window);
+  private void writeOnce(Series series, Series.MissingWindow missingWindow) {
+    MetricWindow window = missingWindow.window();
+    Rankings.Page page = firstPage(window);
+    for (int i = 0;
+        i < MAX_VIEW_POLLS && page.label().getRevision() < missingWindow.revision();
+        i++) {
+      pause(VIEW_POLL_MILLIS);
+      page = firstPage(window);
     }
     long revision = page.label().getRevision();
-    @Nullable Long known = target.revisions().get(window);
-    if (known != null && known == revision) {
+    @Nullable Long storedRevision = target.revisions().get(window);
+    if (storedRevision != null && storedRevision == revision) {
       return;
     }
     try (Target.Writing writing = target.begin(window, revision, page.label().getScale())) {
@@ -271,31 +277,31 @@ final class Export {
       }
       long rows = 0;
       while (true) {
-        List<RankedRow> some = page.rows();
-        if (some.size() > scope.top() - rows) {
-          some = some.subList(0, (int) (scope.top() - rows));
+        List<RankedRow> pageRows = page.rows();
+        if (pageRows.size() > scope.top() - rows) {
+          pageRows = pageRows.subList(0, (int) (scope.top() - rows));
         }
-        writing.write(some);
-        rows += some.size();
+        writing.write(pageRows);
+        rows += pageRows.size();
         if (page.next().isEmpty() || rows == scope.top()) {
           break;
         }
         page = rankings.page(window, page.next());
       }
       writing.finish();
-      if (rows > 0 || known != null) {
+      if (rows > 0 || storedRevision != null) {
         series.countWritten(rows);
         listener.written(window, revision, rows);
       }
     }
   }
 
-  private Rankings.Page first(MetricWindow window) {
-    boolean holdsAll =
+  private Rankings.Page firstPage(MetricWindow window) {
+    boolean storesAllKeys =
         definition.getMetricsList().stream()
             .noneMatch(
                 metric -> metric.getName().equals(window.metric()) && metric.hasHeavyHitters());
-    return holdsAll ? rankings.page(window, "") : rankings.best(window);
+    return storesAllKeys ? rankings.page(window, "") : rankings.topKeys(window);
   }
 
   private static void pause(long millis) {

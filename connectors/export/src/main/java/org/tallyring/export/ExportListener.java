@@ -3,29 +3,28 @@ package org.tallyring.export;
 import java.util.List;
 import org.tallyring.console.failure.CliException;
 
-/** Is told how an export goes on. */
+/** Receives the progress of an export. */
 public interface ExportListener {
 
-  /** So many windows of so many are done. */
+  /** Reports that {@code done} of {@code total} windows are processed. */
   void progress(long done, long total);
 
-  /** A window was written. */
   void written(MetricWindow window, long revision, long keys);
 
   /**
-   * Windows that were asked for are not kept any more.
+   * Reports that requested windows have expired in the cluster.
    *
-   * @param kept the first that is kept
-   * @param missed whether some were exported, and not all up to that one
+   * @param firstRetained the first window that is still retained
+   * @param missed whether there is a gap between the last exported window and {@code firstRetained}
    */
-  void retired(MetricWindow kept, boolean missed);
+  void retired(MetricWindow firstRetained, boolean missed);
 
-  /** A metric has no windows to export, because it counts in a sliding one. */
+  /** Reports a sliding-window metric, which has no windows to export. */
   void withoutWindows(String metric);
 
-  /** The server does not answer at the moment. */
-  void waiting(CliException why);
+  /** Reports that the server is unavailable and the request is being retried. */
+  void waiting(CliException cause);
 
-  /** All that was final at the beginning is written. */
+  /** Reports that all windows that were final at the start are written. */
   void caughtUp(List<Series> all);
 }

@@ -12,15 +12,15 @@ import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
 /**
- * Exports a namespace, once or for as long as it runs. It can be killed at any time: what it was
- * writing then is written again.
+ * Exports a namespace, once or continuously. The process can be killed at any time: the next run
+ * rewrites the interrupted window.
  */
 public final class ExportRun {
 
   private static final Duration RETRY_TIMEOUT = Duration.ofMinutes(2);
 
-  /** Who follows waits for a cluster as long as it takes. */
-  private static final Duration FOR_EVER = Duration.ofDays(10_000);
+  /** In follow mode, requests are retried indefinitely. */
+  private static final Duration FOLLOW_RETRY_TIMEOUT = Duration.ofDays(10_000);
 
   private final Supplier<ServerConnection> connections;
   private final Scope scope;
@@ -28,7 +28,6 @@ public final class ExportRun {
   private final ExportListener listener;
   private volatile boolean stopped;
 
-  /** Has not begun. */
   public ExportRun(
       Supplier<ServerConnection> connections,
       Scope scope,
@@ -41,9 +40,9 @@ public final class ExportRun {
   }
 
   /**
-   * Writes what is missing.
+   * Writes the missing and outdated windows.
    *
-   * @return what there is now
+   * @return the exported series, one per metric and window level
    */
   public List<Series> once() {
     try (ServerConnection connection = connections.get()) {
@@ -51,18 +50,18 @@ public final class ExportRun {
     }
   }
 
-  /** Writes what is missing, and what comes, until it is stopped. */
+  /** Writes the missing and outdated windows, then new and corrected ones until {@link #stop}. */
   public void follow() {
     try (ServerConnection connection = connections.get();
         Corrections corrections = new Corrections(connections.get(), scope.namespace())) {
-      Rankings rankings = rankings(connection, FOR_EVER);
+      Rankings rankings = rankings(connection, FOLLOW_RETRY_TIMEOUT);
       while (!stopped) {
         run(rankings, corrections);
       }
     }
   }
 
-  /** Asks it to end after the window that it is writing. */
+  /** Stops the export after the current window. */
   public void stop() {
     stopped = true;
   }
@@ -77,7 +76,7 @@ public final class ExportRun {
     checkMetrics(definition);
     checkLabels(definition);
     if (corrections != null) {
-      corrections.forget(definition.getRevision());
+      corrections.beginScan(definition.getRevision());
     }
     try (Target target = opener.open(definition.getUid(), Namespaces.calendar(definition))) {
       Export export = new Export(rankings, target, scope, definition, listener, () -> stopped);

@@ -38,7 +38,7 @@ final class ExportedParquet {
 
   private ExportedParquet() {}
 
-  /** The files of windows. Other files in the directory are ignored. */
+  /** Lists the exported window files. Other files in the directory are ignored. */
   static List<Path> files(Path directory) throws IOException {
     List<Path> found = List.of(directory);
     for (String glob : LAYOUT) {

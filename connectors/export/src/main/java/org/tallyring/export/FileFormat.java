@@ -4,31 +4,29 @@ import java.io.IOException;
 import java.io.OutputStream;
 import org.tallyring.proto.v1.RankedRow;
 
-/** How the rows of a window are written to a file. */
+/** Serializes the rows of a window to a file. */
 public interface FileFormat {
 
-  /** What the names of its files end in. */
+  /** The file name extension, without the dot. */
   String extension();
 
-  /** Called when the directory is locked, before any file is begun. */
+  /** Called after the directory is locked and before any file is written. */
   default void open() throws IOException {}
 
   /**
-   * Begins a file.
+   * Starts a file.
    *
-   * @param out the file, closed with the rows
+   * @param out closed by {@link Rows#close}
    * @param scale the metric's digits after the decimal point
    */
   Rows begin(OutputStream out, String namespace, MetricWindow window, long revision, int scale)
       throws IOException;
 
-  /** The rows of a file. */
+  /** Writes the rows of one file. */
   interface Rows extends AutoCloseable {
 
-    /** Adds a row. */
     void write(RankedRow row) throws IOException;
 
-    /** Ends the file. */
     @Override
     void close() throws IOException;
   }

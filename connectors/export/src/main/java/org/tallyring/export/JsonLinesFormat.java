@@ -7,7 +7,7 @@ import java.io.OutputStream;
 import org.tallyring.proto.namespace.Decimals;
 import org.tallyring.proto.v1.RankedRow;
 
-/** A JSON object a line. */
+/** Writes one JSON object per line. */
 public final class JsonLinesFormat implements FileFormat {
 
   private static final JsonFactory JSON = new JsonFactory().setRootValueSeparator("");

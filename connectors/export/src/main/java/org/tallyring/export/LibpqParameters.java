@@ -132,7 +132,7 @@ final class LibpqParameters {
     if (name.equals("requiressl") && value.equals("1")) {
       into.putIfAbsent(SSL_MODE, "require");
     } else if (!DRIVER_PROPERTIES.contains(property)) {
-      // Without the value, which may be a password.
+      // The message omits the value, which may be a password.
       throw CliException.usage(
           source + " is not supported for PostgreSQL exports; correct or remove it");
     } else if (name.equals("target_session_attrs") && value.equals("read-write")) {

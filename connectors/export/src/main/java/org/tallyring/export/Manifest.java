@@ -17,13 +17,16 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.topology.window.Calendar;
 
 /**
- * Which revision of each window a directory has, in a file that is replaced as a whole. It may lag
- * behind the directory, since to write a window again does no harm, and is never ahead of it.
+ * Records the exported revision of each window in a file that is replaced atomically. The manifest
+ * may lag behind the directory, because rewriting a window is idempotent, but is never ahead of it.
  */
 final class Manifest {
 
-  /** Seldom enough that the time goes to the windows, however many there are. */
-  private static final long SAVE_NANOS = Duration.ofSeconds(1).toNanos();
+  /**
+   * Limits how often the file is rewritten, so that saving does not dominate an export of many
+   * windows.
+   */
+  private static final long SAVE_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
 
   private static final ObjectMapper JSON = new ObjectMapper();
 
@@ -31,13 +34,12 @@ final class Manifest {
   private final Subject subject;
   private final NavigableMap<MetricWindow, Long> revisions = new TreeMap<>();
   private long savedAt = System.nanoTime();
-  private boolean isChanged;
+  private boolean dirty;
 
   /**
-   * What the file says.
+   * The JSON document.
    *
-   * @param subject what the windows are of
-   * @param revisions that of each window, by its name
+   * @param revisions the revision of each window, by window name
    */
   private record Content(Subject subject, SortedMap<String, Long> revisions) {}
 
@@ -47,36 +49,37 @@ final class Manifest {
   }
 
   /**
-   * Reads a manifest.
+   * Reads a manifest, or returns an empty one if the file is missing.
    *
-   * @param subject what it is to be about; windows that were written for another one are outdated
-   * @param calendar where the windows begin
-   * @throws CliException if it is of another namespace or other filters, or damaged
+   * @param subject identifies the current export; windows written for another subject are marked
+   *     outdated
+   * @param calendar defines the window boundaries
+   * @throws CliException if the manifest is corrupt, or has another namespace or other filters
    */
   static Manifest read(Path file, Subject subject, Calendar calendar) throws IOException {
     Manifest manifest = new Manifest(file, subject);
     if (!Files.exists(file)) {
       return manifest;
     }
-    Content found;
+    Content stored;
     try {
-      found = JSON.readValue(file.toFile(), Content.class);
+      stored = JSON.readValue(file.toFile(), Content.class);
     } catch (JacksonException e) {
       throw CliException.failed(
           file + " is damaged; delete it, and the next export rewrites all windows", e);
     }
-    if (!found.subject().namespace().equals(subject.namespace())) {
+    if (!stored.subject().namespace().equals(subject.namespace())) {
       throw CliException.failed(
           "--to: "
               + file.getParent()
               + " holds an export of namespace "
-              + found.subject().namespace()
+              + stored.subject().namespace()
               + "; use a separate directory for each namespace");
     }
     subject.checkSameFilters(
-        found.subject().rows(), String.valueOf(file.getParent()), "another directory");
-    boolean same = found.subject().equals(subject);
-    found
+        stored.subject().rows(), String.valueOf(file.getParent()), "another directory");
+    boolean same = stored.subject().equals(subject);
+    stored
         .revisions()
         .forEach(
             (name, revision) ->
@@ -91,14 +94,14 @@ final class Manifest {
 
   void put(MetricWindow window, long revision) throws IOException {
     revisions.put(window, revision);
-    isChanged = true;
-    if (System.nanoTime() - savedAt >= SAVE_NANOS) {
+    dirty = true;
+    if (System.nanoTime() - savedAt >= SAVE_INTERVAL_NANOS) {
       save();
     }
   }
 
   void save() throws IOException {
-    if (!isChanged) {
+    if (!dirty) {
       return;
     }
     SortedMap<String, Long> named = new TreeMap<>();
@@ -114,7 +117,7 @@ final class Manifest {
       out.force(true);
     }
     Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
-    isChanged = false;
+    dirty = false;
     savedAt = System.nanoTime();
   }
 }

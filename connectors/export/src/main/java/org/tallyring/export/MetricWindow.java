@@ -14,10 +14,7 @@ import org.tallyring.topology.window.WindowLevel;
 /**
  * An hour, day or month of a metric.
  *
- * @param metric the metric
- * @param level which of the three
- * @param startMillis when it starts
- * @param calendar of the namespace
+ * @param calendar the namespace's calendar
  */
 public record MetricWindow(String metric, WindowLevel level, long startMillis, Calendar calendar)
     implements Comparable<MetricWindow> {
@@ -27,8 +24,8 @@ public record MetricWindow(String metric, WindowLevel level, long startMillis, C
           .thenComparing(MetricWindow::level)
           .thenComparing(MetricWindow::startMillis);
 
-  /** With the offset, since an hour comes twice when a clock is put back. */
-  private static final DateTimeFormatter SHOWN_HOUR =
+  /** Includes the UTC offset, because an hour repeats when daylight saving time ends. */
+  private static final DateTimeFormatter HOUR_WITH_OFFSET =
       DateTimeFormatter.ofPattern("uuuu-MM-dd'T'HHmmxx", Locale.ROOT);
 
   private static final DateTimeFormatter HOUR = format("uuuu-MM-dd'T'HH");
@@ -39,50 +36,48 @@ public record MetricWindow(String metric, WindowLevel level, long startMillis, C
     return DateTimeFormatter.ofPattern(pattern, Locale.ROOT);
   }
 
-  /** One of a namespace without a time zone. */
+  /** Creates a window of a namespace without a time zone. */
   public MetricWindow(String metric, WindowLevel level, long startMillis) {
     this(metric, level, startMillis, Calendar.UTC);
   }
 
-  /** The window of a {@linkplain #name() name}. */
+  /** Parses a {@linkplain #name() name}. */
   static MetricWindow named(String name, Calendar calendar) {
     String[] parts = name.split("/", 3);
     WindowLevel level = WindowLevel.valueOf(parts[1].toUpperCase(Locale.ROOT));
-    boolean isShownHour = level == WindowLevel.HOUR && !calendar.zone().isEmpty();
+    boolean hasOffset = level == WindowLevel.HOUR && !calendar.zone().isEmpty();
     long start =
-        isShownHour
-            ? OffsetDateTime.parse(parts[2], SHOWN_HOUR).toInstant().toEpochMilli()
+        hasOffset
+            ? OffsetDateTime.parse(parts[2], HOUR_WITH_OFFSET).toInstant().toEpochMilli()
             : calendar.firstAt(TimeText.parse(parts[2]).toEpochMilli());
     return new MetricWindow(parts[0], level, start, calendar);
   }
 
-  /** The same in the calendar of its namespace. */
-  MetricWindow in(Calendar other) {
+  MetricWindow withCalendar(Calendar other) {
     return new MetricWindow(metric, level, startMillis, other);
   }
 
-  /** Those of one kind and metric come together, in the order of time. */
+  /** Orders by metric, level and start time. */
   @Override
   public int compareTo(MetricWindow other) {
     return ORDER.compare(this, other);
   }
 
-  /** Another one of its kind and metric. */
+  /** The window of the same metric and level with another start. */
   MetricWindow at(long otherStartMillis) {
     return new MetricWindow(metric, level, otherStartMillis, calendar);
   }
 
-  /** Its kind as all answers name it, for example {@code hour}. */
+  /** The level as responses name it, for example {@code hour}. */
   public String kind() {
     return level.name().toLowerCase(Locale.ROOT);
   }
 
-  /** When it starts. */
   public Instant start() {
     return Instant.ofEpochMilli(startMillis);
   }
 
-  /** When it ends, exclusive. */
+  /** The exclusive end. */
   public Instant end() {
     return Instant.ofEpochMilli(endMillis());
   }
@@ -91,10 +86,10 @@ public record MetricWindow(String metric, WindowLevel level, long startMillis, C
     return BucketWidth.MINUTE.in(calendar).end(level, startMillis);
   }
 
-  /** Its name in a directory, for example {@code clicks/hour/2026-11-24T05}. */
+  /** The relative path without an extension, for example {@code clicks/hour/2026-11-24T05}. */
   String name() {
-    // The clock shows a date from the first moment of its day on.
-    OffsetDateTime shown =
+    // A window is named by the local time at its start.
+    OffsetDateTime localStart =
         start()
             .atOffset(
                 ZoneOffset.ofTotalSeconds((int) (calendar.offsetMillis(startMillis) / 1_000)));
@@ -102,8 +97,8 @@ public record MetricWindow(String metric, WindowLevel level, long startMillis, C
         switch (level) {
           case MONTH -> MONTH;
           case DAY -> DAY;
-          case HOUR, MINUTE, ALL -> calendar.zone().isEmpty() ? HOUR : SHOWN_HOUR;
+          case HOUR, MINUTE, ALL -> calendar.zone().isEmpty() ? HOUR : HOUR_WITH_OFFSET;
         };
-    return metric + "/" + kind() + "/" + format.format(shown);
+    return metric + "/" + kind() + "/" + format.format(localStart);
   }
 }

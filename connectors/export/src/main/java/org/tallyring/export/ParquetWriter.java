@@ -15,10 +15,10 @@ import org.apache.parquet.hadoop.metadata.CompressionCodecName;
 /** Writes the rows of one Parquet file. */
 final class ParquetWriter<T> implements Closeable {
 
-  /** So much is in memory at a time. */
+  /** Bounds the rows buffered in memory. */
   private static final long ROW_GROUP_BYTES = 16L << 20;
 
-  /** A row; the names of its components are those of the columns. */
+  /** A row with an integer count. The component names are the column names. */
   record Columns(
       @NotNull String namespace,
       @NotNull String metric,
@@ -30,7 +30,7 @@ final class ParquetWriter<T> implements Closeable {
       long count,
       long revision) {}
 
-  /** The same with a decimal count. */
+  /** A row with a decimal count. The component names are the column names. */
   record DecimalColumns(
       @NotNull String namespace,
       @NotNull String metric,
@@ -49,11 +49,11 @@ final class ParquetWriter<T> implements Closeable {
   }
 
   private final CarpetWriter<T> writer;
-  private final Function<DecimalColumns, T> stored;
+  private final Function<DecimalColumns, T> toStoredRow;
 
-  private ParquetWriter(CarpetWriter.Builder<T> builder, Function<DecimalColumns, T> stored)
+  private ParquetWriter(CarpetWriter.Builder<T> builder, Function<DecimalColumns, T> toStoredRow)
       throws IOException {
-    this.stored = stored;
+    this.toStoredRow = toStoredRow;
     writer =
         builder
             .withConf(new PlainParquetConfiguration())
@@ -75,7 +75,7 @@ final class ParquetWriter<T> implements Closeable {
   }
 
   void write(DecimalColumns row) throws IOException {
-    writer.write(stored.apply(row));
+    writer.write(toStoredRow.apply(row));
   }
 
   @Override

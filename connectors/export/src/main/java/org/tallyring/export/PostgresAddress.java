@@ -17,25 +17,26 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Where a database is and as whom to open it. It never shows a password.
+ * The JDBC URL and connection properties of a database. {@link #toString} never includes a
+ * password.
  *
- * @param url for the driver, without user, password and parameters
- * @param properties all these, as far as they are known here
+ * @param url the JDBC URL, without user, password and parameters
+ * @param properties the user, password and parameters, where given
  */
 record PostgresAddress(String url, Properties properties) {
 
-  private static final String RULE = "postgresql://USER@HOST:PORT/DATABASE";
+  private static final String URL_SYNTAX = "postgresql://USER@HOST:PORT/DATABASE";
   private static final String JDBC = "jdbc:";
   private static final String USER = "user";
   private static final String PASSWORD = "password";
 
   /**
-   * Reads an address as PostgreSQL's own programs take it, or as Java programs do.
+   * Parses a libpq or JDBC URL.
    *
-   * @param passwordFile has the password in its first line; null if it is elsewhere: in the
-   *     address, in {@code environment} or where the driver finds it
-   * @param environment the variables of the process, such as PGPASSWORD and PGSSLMODE
-   * @throws CliException if it is none
+   * @param passwordFile holds the password in its first line; if null, the password comes from the
+   *     URL, {@code environment} or the driver's own lookup
+   * @param environment the environment variables, such as PGPASSWORD and PGSSLMODE
+   * @throws CliException if the URL is invalid
    */
   static PostgresAddress of(
       String text, @Nullable Path passwordFile, Map<String, String> environment) {
@@ -44,17 +45,17 @@ record PostgresAddress(String url, Properties properties) {
     try {
       uri = new URI(text.startsWith(JDBC) ? text.substring(JDBC.length()) : text);
     } catch (URISyntaxException e) {
-      // Not the cause: it has the text, which may have a password.
-      throw CliException.usage("--to: malformed URL (expected: " + RULE + ")");
+      // Omit the cause: its message quotes the URL, which may contain a password.
+      throw CliException.usage("--to: malformed URL (expected: " + URL_SYNTAX + ")");
     }
-    boolean known = "postgresql".equals(uri.getScheme()) || "postgres".equals(uri.getScheme());
-    @Nullable String place = uri.getRawAuthority();
-    if (!known || place == null) {
-      throw CliException.usage("--to: not a PostgreSQL URL (expected: " + RULE + ")");
+    boolean isPostgres = "postgresql".equals(uri.getScheme()) || "postgres".equals(uri.getScheme());
+    @Nullable String authority = uri.getRawAuthority();
+    if (!isPostgres || authority == null) {
+      throw CliException.usage("--to: not a PostgreSQL URL (expected: " + URL_SYNTAX + ")");
     }
-    int at = place.lastIndexOf('@');
+    int at = authority.lastIndexOf('@');
     if (at >= 0) {
-      String[] user = place.substring(0, at).split(":", 2);
+      String[] user = authority.substring(0, at).split(":", 2);
       parameters.put(USER, decoded(user[0]));
       if (user.length == 2) {
         parameters.put(PASSWORD, decoded(user[1]));
@@ -72,12 +73,12 @@ record PostgresAddress(String url, Properties properties) {
       parameters.put(PASSWORD, firstLine(passwordFile));
     }
     return new PostgresAddress(
-        "jdbc:postgresql://" + place.substring(at + 1) + uri.getRawPath(),
+        "jdbc:postgresql://" + authority.substring(at + 1) + uri.getRawPath(),
         LibpqParameters.translate(parameters, environment));
   }
 
   private static String decoded(String text) {
-    // In this part of an address a plus is a plus.
+    // Unlike in form encoding, a plus sign does not mean a space here.
     return URLDecoder.decode(text.replace("+", "%2B"), StandardCharsets.UTF_8);
   }
 
@@ -99,7 +100,6 @@ record PostgresAddress(String url, Properties properties) {
     return DriverManager.getConnection(url, properties);
   }
 
-  /** For messages. */
   @Override
   public String toString() {
     return url.substring(JDBC.length());

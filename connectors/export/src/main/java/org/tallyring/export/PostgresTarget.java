@@ -21,17 +21,17 @@ import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Two tables of a PostgreSQL database: the counts, and which revision of each window they are. Both
- * change in one transaction for each window, so there is no moment at which they disagree.
+ * Exports to two PostgreSQL tables: the counts, and the revision of each window. One transaction
+ * per window updates both, so they are always consistent.
  */
 public final class PostgresTarget implements Target {
 
-  /** The states of users who bring a wrong password, one that may not do it, or none. */
-  private static final Set<String> REFUSED = Set.of("28P01", "28000", "08004");
+  /** The SQLSTATE codes for a wrong password, an unauthorized user and a missing password. */
+  private static final Set<String> AUTH_FAILURE_STATES = Set.of("28P01", "28000", "08004");
 
   private static final int VALIDATION_TIMEOUT_SECONDS = 10;
 
-  private static final String TABLES =
+  private static final String CREATE_TABLES =
       """
       create table if not exists tally_counts (
         namespace text not null,
@@ -56,8 +56,11 @@ public final class PostgresTarget implements Target {
         primary key (namespace, metric, "window", start));
       """;
 
-  /** Creating needs a right that whoever writes need not have, even if there is nothing to do. */
-  private static final String ARE_THERE =
+  /**
+   * Checked first, because {@code create table if not exists} needs the CREATE privilege even if
+   * the table exists, and a writer may lack it.
+   */
+  private static final String TABLES_EXIST =
       "select to_regclass('tally_counts') is not null and to_regclass('tally_windows') is not null";
 
   private static final String HAS_INTEGER_COUNTS =
@@ -66,15 +69,18 @@ public final class PostgresTarget implements Target {
   private static final String ALLOW_DECIMALS =
       "alter table tally_counts alter column count type numeric";
 
-  private static final String WRITTEN =
+  private static final String SELECT_REVISIONS =
       """
       select metric, "window", start, revision, namespace_uid = ? and rows = ?, rows
       from tally_windows
       where namespace = ?
       """;
 
-  /** Changes nothing where another export was faster; waits for it while it is writing. */
-  private static final String BEGIN =
+  /**
+   * Claims a window. Blocks while another export writes it, and updates no row if that export has
+   * stored this revision or a later one.
+   */
+  private static final String CLAIM_WINDOW =
       """
       insert into tally_windows as known
         (namespace, metric, "window", start, revision, namespace_uid, rows)
@@ -88,7 +94,7 @@ public final class PostgresTarget implements Target {
          or known.rows <> excluded.rows
       """;
 
-  private static final String WRITE =
+  private static final String UPSERT_COUNTS =
       """
       insert into tally_counts
         (namespace, metric, "window", start, "end", revision, exported_at, rank, key, count)
@@ -102,8 +108,11 @@ public final class PostgresTarget implements Target {
           count = excluded.count
       """;
 
-  /** In a transaction now() is always the same. */
-  private static final String DELETE_OTHERS =
+  /**
+   * Deletes the rows that this transaction did not write. {@code now()} is constant within a
+   * transaction.
+   */
+  private static final String DELETE_STALE_COUNTS =
       """
       delete from tally_counts
       where namespace = ? and metric = ? and "window" = ? and start = ? and exported_at <> now()
@@ -120,17 +129,18 @@ public final class PostgresTarget implements Target {
     this.address = address;
     this.connection = connection;
     this.subject = subject;
-    makeTables();
+    createTables();
     readRevisions(calendar);
     connection.setAutoCommit(false);
   }
 
   /**
-   * Opens a database, and makes the tables that are missing.
+   * Returns an opener that connects and creates any missing tables.
    *
-   * @param to its address
-   * @param passwordFile has the password in its first line; null if it is elsewhere
-   * @param rows which rows are written; windows that were written with others are written anew
+   * @param to the database URL
+   * @param passwordFile holds the password in its first line; may be null
+   * @param rows describes the options that select rows; windows written with other options are
+   *     rewritten
    */
   public static Opener at(String to, @Nullable Path passwordFile, String namespace, String rows) {
     PostgresAddress address = PostgresAddress.of(to, passwordFile, System.getenv());
@@ -151,33 +161,33 @@ public final class PostgresTarget implements Target {
   }
 
   private static CliException failure(PostgresAddress address, SQLException e) {
-    boolean refused = REFUSED.contains(String.valueOf(e.getSQLState()));
+    boolean authFailed = AUTH_FAILURE_STATES.contains(String.valueOf(e.getSQLState()));
     return CliException.failed(
         "--to: "
             + address
             + ": "
             + e.getMessage()
-            + (refused
+            + (authFailed
                 ? " (expected: the user's password, from --password-file, PGPASSWORD or ~/.pgpass,"
                     + " and a server that meets sslmode and channel_binding)"
                 : " (expected: a writable database); run the export again to resume"),
         e);
   }
 
-  private void makeTables() throws SQLException {
+  private void createTables() throws SQLException {
     try (Statement statement = connection.createStatement()) {
-      boolean areThere;
-      try (ResultSet answer = statement.executeQuery(ARE_THERE)) {
-        areThere = answer.next() && answer.getBoolean(1);
+      boolean tablesExist;
+      try (ResultSet result = statement.executeQuery(TABLES_EXIST)) {
+        tablesExist = result.next() && result.getBoolean(1);
       }
-      if (!areThere) {
-        statement.execute(TABLES);
+      if (!tablesExist) {
+        statement.execute(CREATE_TABLES);
       }
     }
   }
 
   private void readRevisions(Calendar calendar) throws SQLException {
-    try (PreparedStatement statement = connection.prepareStatement(WRITTEN)) {
+    try (PreparedStatement statement = connection.prepareStatement(SELECT_REVISIONS)) {
       statement.setLong(1, subject.namespaceUid());
       statement.setString(2, subject.rows());
       statement.setString(3, subject.namespace());
@@ -205,7 +215,7 @@ public final class PostgresTarget implements Target {
     if (scale > 0) {
       allowDecimals();
     }
-    try (PreparedStatement statement = connection.prepareStatement(BEGIN)) {
+    try (PreparedStatement statement = connection.prepareStatement(CLAIM_WINDOW)) {
       setWindow(statement, window);
       statement.setLong(5, revision);
       statement.setLong(6, subject.namespaceUid());
@@ -234,13 +244,14 @@ public final class PostgresTarget implements Target {
   }
 
   /**
-   * A bigint column would round decimals. It stays one until the first decimal metric is exported.
+   * Converts {@code count} to numeric when the first decimal metric is exported, because bigint
+   * would round.
    */
   private void allowDecimals() {
     try (Statement statement = connection.createStatement()) {
       boolean integers;
-      try (ResultSet answer = statement.executeQuery(HAS_INTEGER_COUNTS)) {
-        integers = answer.next() && answer.getBoolean(1);
+      try (ResultSet result = statement.executeQuery(HAS_INTEGER_COUNTS)) {
+        integers = result.next() && result.getBoolean(1);
       }
       if (integers) {
         statement.execute(ALLOW_DECIMALS);
@@ -286,7 +297,7 @@ public final class PostgresTarget implements Target {
       this.scale = scale;
       this.window = window;
       this.revision = revision;
-      this.insert = connection.prepareStatement(WRITE);
+      this.insert = connection.prepareStatement(UPSERT_COUNTS);
       setWindow(insert, window);
       insert.setObject(5, window.end().atOffset(ZoneOffset.UTC));
       insert.setLong(6, revision);
@@ -314,7 +325,7 @@ public final class PostgresTarget implements Target {
 
     @Override
     public void finish() {
-      try (PreparedStatement delete = connection.prepareStatement(DELETE_OTHERS)) {
+      try (PreparedStatement delete = connection.prepareStatement(DELETE_STALE_COUNTS)) {
         setWindow(delete, window);
         delete.executeUpdate();
         connection.commit();

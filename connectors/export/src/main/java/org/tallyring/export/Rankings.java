@@ -32,7 +32,10 @@ import org.tallyring.proto.window.Windows;
 import org.tallyring.topology.window.BucketWidth;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What the cluster says of the windows of a namespace, always of all ranges. */
+/**
+ * Queries the rankings of a namespace's windows. Every query requires a complete result from all
+ * ranges.
+ */
 final class Rankings {
 
   private final ServerConnection connection;
@@ -41,14 +44,14 @@ final class Rankings {
   private final TopKServiceBlockingStub stub;
   private final Duration retryTimeout;
   private final Consumer<CliException> onWaiting;
-  private boolean isKnown;
+  private boolean hasResponded;
 
   /**
-   * Asks a server.
+   * Creates a client for one namespace.
    *
-   * @param where applies to rows only: windows are found, and have their revision, without it
-   * @param retryTimeout for how long to ask again while a server that has answered does not
-   * @param onWaiting told when it has to be asked again, why
+   * @param where filters rows only: windows and their revisions are looked up without it
+   * @param retryTimeout how long to retry when a server that has responded before is unavailable
+   * @param onWaiting receives the failure that causes a retry
    */
   Rankings(
       ServerConnection connection,
@@ -65,30 +68,32 @@ final class Rankings {
   }
 
   /**
-   * Some rows of a ranking.
+   * One page of a ranking.
    *
-   * @param label of the whole ranking
-   * @param rows best first
-   * @param next what to ask for the next ones with; empty if there are none
+   * @param label the response metadata of the whole ranking
+   * @param rows in rank order
+   * @param next the next page token; empty on the last page
    */
   record Page(AnswerLabel label, List<RankedRow> rows, String next) {}
 
-  /** What the namespace is now. Asked for the first time it fails at once if nobody answers. */
+  /** Fetches the namespace definition. The first call fails fast if the server is unreachable. */
   NamespaceDefinition definition() {
     GetNamespaceRequest request = GetNamespaceRequest.newBuilder().setName(namespace).build();
-    GetNamespaceResponse answer =
-        isKnown
+    GetNamespaceResponse response =
+        hasResponded
             ? connection.callWithin(
                 retryTimeout,
                 AdminServiceGrpc.newBlockingStub(connection.channel()),
                 admin -> admin.getNamespace(request),
                 onWaiting)
             : connection.admin(admin -> admin.getNamespace(request));
-    isKnown = true;
-    return answer.getNamespace();
+    hasResponded = true;
+    return response.getNamespace();
   }
 
-  /** The latest final window of a kind: its label, and which one is before it. */
+  /**
+   * Fetches the response metadata of the latest final window, and the start of the previous one.
+   */
   GetTopKResponse latestFinal(String metric, WindowLevel level) {
     return top(
         metric,
@@ -97,50 +102,49 @@ final class Rankings {
   }
 
   /**
-   * A window's label, whether it has keys, and which window is before it; null if it is not kept
-   * any more.
+   * Fetches a window's response metadata, its top key if any, and the start of the previous window.
+   * Returns null if the window has expired.
    */
-  @Nullable GetTopKResponse look(MetricWindow window) {
+  @Nullable GetTopKResponse probe(MetricWindow window) {
     try {
       return top(window.metric(), selector(window), 1);
     } catch (CliException failure) {
-      if (isGone(failure)) {
+      if (isWindowExpired(failure)) {
         return null;
       }
       throw failure;
     }
   }
 
-  /** The start of the first window that is kept, from the given one on. */
-  long keptFrom(MetricWindow window) {
+  /** The start of the first retained window at or after the given one. */
+  long firstRetainedStart(MetricWindow window) {
     try {
       top(window.metric(), selector(window), 1);
       return window.startMillis();
-    } catch (CliException refused) {
-      if (!isGone(refused)) {
-        throw refused;
+    } catch (CliException failure) {
+      if (!isWindowExpired(failure)) {
+        throw failure;
       }
-      String keptFrom = Errors.metadataOf(refused).getOrDefault("keptFromMillis", "0");
+      String cutoffMillis = Errors.metadataOf(failure).getOrDefault("keptFromMillis", "0");
       return BucketWidth.MINUTE
           .in(window.calendar())
-          .endAtOrAfter(window.level(), Long.parseLong(keptFrom));
+          .endAtOrAfter(window.level(), Long.parseLong(cutoffMillis));
     }
   }
 
-  /** Whether it failed because the window is not kept any more. */
-  static boolean isGone(CliException failure) {
+  static boolean isWindowExpired(CliException failure) {
     return Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED;
   }
 
-  /** The best keys and no others, for metrics that do not hold them all. */
-  Page best(MetricWindow window) {
+  /** Fetches only the top keys, for metrics that do not store every key. */
+  Page topKeys(MetricWindow window) {
     if (!where.isEmpty()) {
       return filtered(window, QueryRequest.newBuilder().setK(Limits.RANKED_KEYS));
     }
-    GetTopKResponse best = top(window.metric(), selector(window), Limits.RANKED_KEYS);
+    GetTopKResponse topKeys = top(window.metric(), selector(window), Limits.RANKED_KEYS);
     return new Page(
-        best.getLabel(),
-        best.getItemsList().stream()
+        topKeys.getLabel(),
+        topKeys.getItemsList().stream()
             .map(
                 item ->
                     RankedRow.newBuilder()
@@ -153,9 +157,9 @@ final class Rankings {
   }
 
   /**
-   * A page of a whole ranking.
+   * Fetches a page of the full ranking.
    *
-   * @param token empty for the first
+   * @param token empty for the first page
    */
   Page page(MetricWindow window, String token) {
     if (!where.isEmpty()) {

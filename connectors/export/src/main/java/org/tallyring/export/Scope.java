@@ -5,15 +5,13 @@ import org.tallyring.proto.v1.Filter;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What is exported.
+ * Selects the data to export.
  *
- * @param namespace the namespace
- * @param metrics the metrics; all if none is named
- * @param levels the kinds of window
- * @param startMillis windows that end at this time or before it are left out
- * @param endMillis windows that start at this time or after it are left out
- * @param top how many keys of each window, best first
- * @param where the label filters, which must all hold
+ * @param metrics the metric names; empty for all
+ * @param startMillis windows that end at or before this time are skipped
+ * @param endMillis windows that start at or after this time are skipped
+ * @param top the maximum number of keys per window, in rank order
+ * @param where the label filters, which must all match
  */
 public record Scope(
     String namespace,
@@ -24,7 +22,7 @@ public record Scope(
     long top,
     List<Filter> where) {
 
-  /** Every key. */
+  /** The value of {@code top} that exports every key. */
   public static final long ALL = Long.MAX_VALUE;
 
   public Scope {

@@ -3,10 +3,10 @@ package org.tallyring.export;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The final windows of one kind of a metric in which anything was counted. */
+/** Tracks the export of the non-empty final windows of one metric and level. */
 public final class Series {
 
-  private final List<Found> missing = new ArrayList<>();
+  private final List<MissingWindow> missing = new ArrayList<>();
   private MetricWindow first;
   private MetricWindow last;
   private long windows;
@@ -14,15 +14,14 @@ public final class Series {
   private long keys;
 
   /**
-   * A window that the target does not have in its present revision.
+   * A window whose current revision the target lacks.
    *
-   * @param window the window
-   * @param revision the one that it had when it was looked at; it may have risen since
+   * @param revision the revision when the window was probed; it may have risen since
    */
-  record Found(MetricWindow window, long revision) implements Comparable<Found> {
+  record MissingWindow(MetricWindow window, long revision) implements Comparable<MissingWindow> {
 
     @Override
-    public int compareTo(Found other) {
+    public int compareTo(MissingWindow other) {
       return window.compareTo(other.window);
     }
   }
@@ -32,37 +31,37 @@ public final class Series {
     this.last = latestFinal;
   }
 
-  /** The first in which anything was counted; the latest final one if there is none. */
+  /** The first non-empty window, or the initial latest final one if there is no earlier one. */
   public MetricWindow first() {
     return first;
   }
 
-  /** The latest final one. */
+  /** The latest final window. */
   public MetricWindow last() {
     return last;
   }
 
-  /** In how many anything was counted. */
+  /** The number of non-empty windows. */
   public long windows() {
     return windows;
   }
 
-  /** How many were written, because they were new or corrected. */
+  /** The number of new or corrected windows that were written. */
   public long written() {
     return written;
   }
 
-  /** How many rows those have. */
+  /** The total number of rows written. */
   public long keys() {
     return keys;
   }
 
-  /** Those to write. */
-  List<Found> missing() {
+  /** The windows still to write. */
+  List<MissingWindow> missing() {
     return missing;
   }
 
-  /** Whether a window is one of these, whether anything was counted in it or not. */
+  /** Whether a window, empty or not, has this metric and level and is not after {@link #last}. */
   boolean has(MetricWindow window) {
     return window.equals(last.at(window.startMillis()))
         && window.startMillis() <= last.startMillis();
@@ -72,7 +71,7 @@ public final class Series {
     last = latestFinal;
   }
 
-  void countFound(MetricWindow window) {
+  void countNonEmpty(MetricWindow window) {
     windows++;
     if (window.startMillis() < first.startMillis()) {
       first = window;

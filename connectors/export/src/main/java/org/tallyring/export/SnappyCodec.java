@@ -8,8 +8,8 @@ import org.apache.parquet.hadoop.metadata.CompressionCodecName;
 import org.xerial.snappy.Snappy;
 
 /**
- * Compresses the pages of Parquet files. The library's own way there leads through the
- * configuration of Hadoop, which needs half a dozen more libraries and half a second.
+ * Compresses Parquet pages with Snappy. The library's codec factory loads Hadoop's configuration,
+ * which needs half a dozen more libraries and takes 0.5 s.
  */
 final class SnappyCodec implements CompressionCodecFactory {
 

@@ -8,11 +8,10 @@ import org.tallyring.proto.criterion.FilterText;
 import org.tallyring.proto.v1.Filter;
 
 /**
- * What the windows at a target are of. Where any of it is another one, they are written anew.
+ * Identifies the data in a target. Windows that were written for a different subject are rewritten.
  *
- * @param namespace the namespace's name
- * @param namespaceUid which namespace of that name: a deleted one leaves its name to others
- * @param rows which rows were written and how, as the options said it
+ * @param namespaceUid distinguishes the namespace from a deleted one of the same name
+ * @param rows describes the options that selected and formatted the rows
  */
 record Subject(String namespace, long namespaceUid, String rows) {
   private static final String WHERE = ", where ";

@@ -6,50 +6,48 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 
-/** Where windows are written to. It remembers which revision of each it has. Used by one thread. */
+/** The destination of an export. It stores the revision of each written window. Not thread-safe. */
 public interface Target extends AutoCloseable {
 
-  /** In place of a revision: the window is there, and has to be written anew in any case. */
+  /** A sentinel revision for a stored window that must be rewritten. */
   long OUTDATED = -1;
 
-  /** Which revision of each window is there. */
+  /** The stored revision of each window. */
   NavigableMap<MetricWindow, Long> revisions();
 
   /**
-   * Begins to write a window anew. Whoever reads there sees what was written before until this is
-   * finished, and then all of it.
+   * Starts to replace a window atomically. Readers see the old rows until {@link Writing#finish}.
    *
    * @param scale the metric's digits after the decimal point
-   * @return null if another export has written this revision in the meantime, or a later one
+   * @return null if a concurrent export has written this revision or a later one
    */
   @Nullable Writing begin(MetricWindow window, long revision, int scale);
 
-  /** Remembers what was written, and lets go. */
+  /** Persists the revisions and releases the target. */
   @Override
   void close();
 
-  /** A window that is being written. Closed before it is finished, nothing has changed. */
+  /** A window write in progress. Closing it before {@link #finish} aborts it. */
   interface Writing extends AutoCloseable {
 
-    /** Adds the next rows, best first. */
+    /** Appends rows, in rank order. */
     void write(List<RankedRow> rows);
 
-    /** Puts all of it in the place of what was there. */
+    /** Commits the rows, which atomically replace the old ones. */
     void finish();
 
     @Override
     void close();
   }
 
-  /** Opens it for the windows of a namespace. */
   interface Opener {
 
     /**
-     * Opens it.
+     * Opens the target for a namespace.
      *
-     * @param namespaceUid tells a namespace from another one that had its name: what is there of
-     *     that one is outdated
-     * @param calendar where its windows begin
+     * @param namespaceUid distinguishes the namespace from a deleted one of the same name, whose
+     *     windows are outdated
+     * @param calendar defines the window boundaries
      */
     Target open(long namespaceUid, Calendar calendar);
   }

@@ -14,7 +14,7 @@ import org.tallyring.topology.window.WindowLevel;
 final class CsvFormatTest {
 
   @Test
-  void aKeyIsWrittenAsItIs() throws IOException {
+  void writesKeysVerbatim() throws IOException {
     assertThat(written(new CsvFormat(false), "=1+1", "a, \"b\"", "-5"))
         .isEqualTo(
             """
@@ -26,7 +26,7 @@ final class CsvFormatTest {
   }
 
   @Test
-  void aSpreadsheetFindsNoFormula() throws IOException {
+  void escapesFormulasForSpreadsheets() throws IOException {
     assertThat(written(new CsvFormat(true), "=1+1", "+1", "-5", "@a", "a=1").lines())
         .first()
         .asString()
@@ -37,7 +37,7 @@ final class CsvFormatTest {
   }
 
   @Test
-  void aSpreadsheetThatSplitsAtSemicolonsOrTabsFindsNoFormula() throws IOException {
+  void escapesFormulasAfterSemicolonsAndTabs() throws IOException {
     assertThat(written(new CsvFormat(true), "a;=1+1", "a\t@b", " =1", "a;b", "a\n=1"))
         .contains(",\"a;'=1+1\",", ",\"a\t'@b\",", ",' =1,", ",\"a;b\",", ",\"a\n'=1\",");
   }

@@ -25,17 +25,17 @@ import org.tallyring.proto.v1.RankedRow;
 import org.tallyring.topology.window.Calendar;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What is written to a folder, and when, whatever happens in between. */
+/** Tests exports to a directory across corrections, expiry and crashes. */
 final class ExportRunTest {
 
   @TempDir
   @SuppressWarnings("NullAway.Init")
-  Path folder;
+  Path exportDirectory;
 
   @SuppressWarnings("NullAway.Init")
   private FakeRankings rankings;
 
-  private final List<String> told = new ArrayList<>();
+  private final List<String> notifications = new ArrayList<>();
 
   @BeforeEach
   void start() throws IOException {
@@ -55,22 +55,22 @@ final class ExportRunTest {
 
           @Override
           public void written(MetricWindow window, long revision, long keys) {
-            told.add(window.name() + " " + revision + " " + keys);
+            notifications.add(window.name() + " " + revision + " " + keys);
           }
 
           @Override
-          public void retired(MetricWindow kept, boolean missed) {
-            told.add((missed ? "missed " : "retired ") + kept.name());
+          public void retired(MetricWindow firstRetained, boolean missed) {
+            notifications.add((missed ? "missed " : "retired ") + firstRetained.name());
           }
 
           @Override
           public void withoutWindows(String metric) {
-            told.add("without windows");
+            notifications.add("without windows");
           }
 
           @Override
-          public void waiting(CliException why) {
-            told.add("waiting");
+          public void waiting(CliException cause) {
+            notifications.add("waiting");
           }
 
           @Override
@@ -92,13 +92,13 @@ final class ExportRunTest {
   }
 
   private Target.Opener target(String rows) {
-    return DirectoryTarget.at(folder, new JsonLinesFormat(), "shop", rows);
+    return DirectoryTarget.at(exportDirectory, new JsonLinesFormat(), "shop", rows);
   }
 
-  /** The keys in each file, by the hour. */
+  /** The {@code key=count} rows of each file, by file name. */
   private Map<String, List<String>> files() throws IOException {
     Map<String, List<String>> keys = new TreeMap<>();
-    try (Stream<Path> files = Files.walk(folder)) {
+    try (Stream<Path> files = Files.walk(exportDirectory)) {
       for (Path file : files.filter(path -> path.toString().endsWith(".jsonl")).toList()) {
         keys.put(
             file.getFileName().toString(),
@@ -111,29 +111,29 @@ final class ExportRunTest {
   }
 
   @Test
-  void whatIsNewOrCorrectedIsWrittenAndNothingElse() throws IOException {
+  void writesOnlyNewAndCorrectedWindows() throws IOException {
     rankings.count(1, 0, Map.of("a", 5L));
     rankings.count(30, 2, Map.of("b", 7L));
     assertThat(export(Scope.ALL).written()).isEqualTo(2);
-    assertThat(told)
+    assertThat(notifications)
         .containsExactly("clicks/hour/2023-11-13T16 2 1", "clicks/hour/2023-11-14T21 0 1");
-    told.clear();
+    notifications.clear();
 
     assertThat(export(Scope.ALL).written()).isZero();
     rankings.count(30, 3, Map.of("c", 1L));
     assertThat(export(Scope.ALL).written()).isEqualTo(1);
 
-    assertThat(told).containsExactly("clicks/hour/2023-11-13T16 3 1");
+    assertThat(notifications).containsExactly("clicks/hour/2023-11-13T16 3 1");
     assertThat(files())
         .isEqualTo(
             Map.of("2023-11-13T16.jsonl", List.of("c=1"), "2023-11-14T21.jsonl", List.of("a=5")));
   }
 
   @Test
-  void aWindowBeginsAgainWhenItsPagesAreForgotten() throws IOException {
+  void restartsAWindowWhenItsCursorExpires() throws IOException {
     Map<String, Long> counts = new TreeMap<>(Map.of("a", 9L, "b", 8L, "c", 7L, "d", 6L, "e", 5L));
     rankings.count(1, 0, counts);
-    rankings.expire(2);
+    rankings.expireCursors(2);
 
     export(Scope.ALL);
 
@@ -142,7 +142,7 @@ final class ExportRunTest {
   }
 
   @Test
-  void aFilterSelectsRowsAndIsResumedInAnySpelling() throws IOException {
+  void filtersRowsAndResumesWithAnEquivalentFilter() throws IOException {
     rankings.count(1, 0, new TreeMap<>(Map.of("DE1", 9L, "FR1", 8L, "US1", 7L)));
     rankings.count(2, 0, Map.of("US1", 7L));
 
@@ -153,7 +153,7 @@ final class ExportRunTest {
   }
 
   @Test
-  void aDirectoryKeepsItsFilters() throws IOException {
+  void rejectsChangedFiltersForADirectory() throws IOException {
     rankings.count(1, 0, new TreeMap<>(Map.of("DE1", 9L, "FR1", 8L)));
     export(Scope.ALL, "country=DE");
 
@@ -179,7 +179,7 @@ final class ExportRunTest {
   }
 
   @Test
-  void onlyTheFirstKeysAreWrittenIfSoManyAreWantedAndAllIfThatChanges() throws IOException {
+  void writesTheTopKeysAndRewritesWhenTheLimitChanges() throws IOException {
     rankings.count(1, 0, new TreeMap<>(Map.of("a", 9L, "b", 8L, "c", 7L, "d", 6L)));
 
     export(3);
@@ -191,7 +191,7 @@ final class ExportRunTest {
   }
 
   @Test
-  void whatAnotherNamespaceOfTheNameHadIsTakenAway() throws IOException {
+  void deletesTheFilesOfAnEarlierNamespaceWithTheSameName() throws IOException {
     rankings.count(1, 0, Map.of("a", 5L));
     rankings.count(2, 0, Map.of("b", 5L));
     export(Scope.ALL);
@@ -204,40 +204,41 @@ final class ExportRunTest {
   }
 
   @Test
-  void whatIsGoneBeforeItWasExportedIsToldAndFilesStay() throws IOException {
+  void reportsExpiredWindowsAndKeepsExistingFiles() throws IOException {
     rankings.count(9, 0, Map.of("a", 5L));
     export(Scope.ALL);
-    told.clear();
+    notifications.clear();
 
-    // All was exported up to the latest hour.
-    rankings.retire(5);
+    // The export is complete up to the latest hour.
+    rankings.expireHoursBefore(5);
     export(Scope.ALL);
-    assertThat(told).containsExactly("retired clicks/hour/2023-11-14T17");
-    told.clear();
+    assertThat(notifications).containsExactly("retired clicks/hour/2023-11-14T17");
+    notifications.clear();
 
-    // Nobody knows whether anything was counted in the hours between.
-    rankings.pass(90);
-    rankings.retire(-50);
+    // The hours in between expire before they are exported.
+    rankings.advance(90);
+    rankings.expireHoursBefore(-50);
     export(Scope.ALL);
-    assertThat(told).containsExactly("missed clicks/hour/2023-11-17T00");
+    assertThat(notifications).containsExactly("missed clicks/hour/2023-11-17T00");
     assertThat(files()).containsOnlyKeys("2023-11-14T13.jsonl");
   }
 
   @Test
-  void whatAKilledExportLeftIsWrittenAgain() throws IOException {
+  void rewritesTheFilesOfAKilledExport() throws IOException {
     rankings.count(1, 0, Map.of("a", 5L));
     MetricWindow window = new MetricWindow("clicks", WindowLevel.HOUR, FakeRankings.hour(1));
     try (Target target = target("top " + Scope.ALL).open(1, Calendar.UTC)) {
-      // It is in the folder, and the manifest does not know it yet; then half of another one.
+      // Simulate a crash: one file is complete but not in the manifest, and another is half
+      // written.
       write(target, window, true);
-      assertThat(Files.exists(folder.resolve("manifest-jsonl.json"))).isFalse();
+      assertThat(Files.exists(exportDirectory.resolve("manifest-jsonl.json"))).isFalse();
       write(target, window.at(FakeRankings.hour(2)), false);
-      Files.writeString(folder.resolve(".part"), "{\"half\":");
+      Files.writeString(exportDirectory.resolve(".part"), "{\"half\":");
       assertThatThrownBy(() -> target("").open(1, Calendar.UTC))
           .isInstanceOf(CliException.class)
           .hasMessageContaining("locked by another export");
     }
-    Files.delete(folder.resolve("manifest-jsonl.json"));
+    Files.delete(exportDirectory.resolve("manifest-jsonl.json"));
 
     export(Scope.ALL);
 
@@ -254,14 +255,14 @@ final class ExportRunTest {
   }
 
   @Test
-  void aFolderIsOfOneNamespace() {
+  void rejectsASecondNamespaceInADirectory() {
     target("").open(1, Calendar.UTC).close();
     rankings.count(1, 0, Map.of("a", 5L));
     export(Scope.ALL);
 
     assertThatThrownBy(
             () ->
-                DirectoryTarget.at(folder, new JsonLinesFormat(), "other", "")
+                DirectoryTarget.at(exportDirectory, new JsonLinesFormat(), "other", "")
                     .open(1, Calendar.UTC))
         .isInstanceOf(CliException.class)
         .hasMessageContaining("holds an export of namespace shop; use a separate directory");
@@ -270,7 +271,7 @@ final class ExportRunTest {
   @Test
   void aParquetDirectoryIsADatasetAndResumesFromAnUnprefixedManifest() throws IOException {
     Files.writeString(
-        folder.resolve("manifest-parquet.json"),
+        exportDirectory.resolve("manifest-parquet.json"),
         """
         {"subject": {"namespace": "shop", "namespaceUid": 1, "rows": "all"},
          "revisions": {"clicks/hour/2023-11-14T21": 7}}
@@ -278,24 +279,28 @@ final class ExportRunTest {
 
     for (int run = 0; run < 2; run++) {
       try (Target target =
-          DirectoryTarget.at(folder, new ParquetFormat(folder, told::add), "shop", "all")
+          DirectoryTarget.at(
+                  exportDirectory,
+                  new ParquetFormat(exportDirectory, notifications::add),
+                  "shop",
+                  "all")
               .open(1, Calendar.UTC)) {
         assertThat(target.revisions().values()).containsExactly(7L);
       }
     }
 
-    assertThat(folder.toFile().list()).containsOnly(".lock", "_manifest-parquet.json");
+    assertThat(exportDirectory.toFile().list()).containsOnly(".lock", "_manifest-parquet.json");
   }
 
   @Test
   void aParquetDirectoryGetsOneTypeForMetricsOfAllScales() throws IOException {
-    try (Target target = parquet(folder)) {
+    try (Target target = parquet(exportDirectory)) {
       write(target, "clicks", Long.MAX_VALUE, 0);
       assertThat(parquetRows("clicks"))
           .containsExactly(parquetRow("clicks", "9223372036854775807"));
       write(target, "revenue", -1_999, 2);
     }
-    try (Target target = parquet(folder)) {
+    try (Target target = parquet(exportDirectory)) {
       write(target, "views", 5, 0);
     }
 
@@ -304,10 +309,10 @@ final class ExportRunTest {
             parquetRow("clicks", "9223372036854775807.00"),
             parquetRow("revenue", "-19.99"),
             parquetRow("views", "5.00"));
-    assertThat(ExportedParquet.files(folder))
+    assertThat(ExportedParquet.files(exportDirectory))
         .map(ExportedParquet::countType)
         .containsOnly(new CountType(19, 2));
-    assertThat(told).singleElement().asString().contains("DECIMAL(21,2)");
+    assertThat(notifications).singleElement().asString().contains("DECIMAL(21,2)");
   }
 
   @Test
@@ -319,33 +324,34 @@ final class ExportRunTest {
       try (Target target = parquet(other.resolve(metric))) {
         write(target, metric, 7, scale);
       }
-      Files.move(other.resolve(metric).resolve(metric), folder.resolve(metric));
+      Files.move(other.resolve(metric).resolve(metric), exportDirectory.resolve(metric));
     }
-    Files.writeString(folder.resolve("m0/hour/notes.parquet"), "not written by an export");
+    Files.writeString(exportDirectory.resolve("m0/hour/notes.parquet"), "not written by an export");
 
-    parquet(folder).close();
+    parquet(exportDirectory).close();
 
     assertThat(parquetRows("m0", "m2", "m6"))
         .containsExactly(
             parquetRow("m0", "7.000000"),
             parquetRow("m2", "0.070000"),
             parquetRow("m6", "0.000007"));
-    assertThat(ExportedParquet.files(folder))
+    assertThat(ExportedParquet.files(exportDirectory))
         .map(ExportedParquet::countType)
         .containsOnly(new CountType(19, 6));
   }
 
   @Test
-  void aTruncatedParquetFileIsNamed() throws IOException {
+  void reportsThePathOfATruncatedParquetFile() throws IOException {
     Files.createDirectories(parquetFile("clicks").getParent());
     Files.writeString(parquetFile("clicks"), "PAR1 and half of a page");
 
-    assertThatThrownBy(() -> parquet(folder))
+    assertThatThrownBy(() -> parquet(exportDirectory))
         .hasMessageStartingWith("--to: cannot read " + parquetFile("clicks"));
   }
 
   private Target parquet(Path directory) {
-    return DirectoryTarget.at(directory, new ParquetFormat(directory, told::add), "shop", "all")
+    return DirectoryTarget.at(
+            directory, new ParquetFormat(directory, notifications::add), "shop", "all")
         .open(1, Calendar.UTC);
   }
 
@@ -364,7 +370,7 @@ final class ExportRunTest {
   }
 
   private Path parquetFile(String metric) {
-    return folder.resolve(metric + "/hour/1970-01-01T00.parquet");
+    return exportDirectory.resolve(metric + "/hour/1970-01-01T00.parquet");
   }
 
   private static String parquetRow(String metric, String count) {

@@ -43,22 +43,22 @@ import org.tallyring.proto.v1.TopKServiceGrpc;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Hours of the metric clicks, on a loopback port. The latest final one never has keys. Pages have
- * two rows.
+ * A fake gRPC server with hourly rankings of the metric {@code clicks}. The latest final hour is
+ * empty. Pages have two rows.
  */
 final class FakeRankings implements AutoCloseable {
 
   static final long LATEST = WindowLevel.HOUR.start(1_700_000_000_000L);
 
-  private static final int PAGE = 2;
+  private static final int PAGE_SIZE = 2;
 
   private final NavigableMap<Long, Hour> hours =
       Collections.synchronizedNavigableMap(new TreeMap<>());
   private final Server server;
   private volatile long latest = LATEST;
   private final AtomicInteger uid = new AtomicInteger(1);
-  private volatile long keptFrom;
-  private final AtomicInteger expireNext = new AtomicInteger();
+  private volatile long retainedFrom;
+  private final AtomicInteger cursorsToExpire = new AtomicInteger();
 
   private record Hour(long revision, List<RankedRow> rows) {}
 
@@ -73,12 +73,12 @@ final class FakeRankings implements AutoCloseable {
             .start();
   }
 
-  /** When the hour starts that is so many before the latest. */
+  /** The start of the hour that is {@code before} hours before {@link #LATEST}. */
   static long hour(int before) {
     return LATEST - before * 3_600_000L;
   }
 
-  /** What is counted in an hour, best first. */
+  /** Sets the counts of an hour, given in rank order. */
   void count(int before, long revision, Map<String, Long> counts) {
     List<RankedRow> rows = new ArrayList<>();
     new LinkedHashMap<>(counts)
@@ -93,26 +93,25 @@ final class FakeRankings implements AutoCloseable {
     hours.put(hour(before), new Hour(revision, rows));
   }
 
-  /** Another hour is the latest final one. */
-  void pass(int hoursLater) {
+  /** Moves the latest final hour to {@code hoursLater} hours after {@link #LATEST}. */
+  void advance(int hoursLater) {
     latest = hour(-hoursLater);
   }
 
-  /** Hours before this one are gone. */
-  void retire(int before) {
-    keptFrom = hour(before);
-    hours.headMap(keptFrom).clear();
+  void expireHoursBefore(int before) {
+    retainedFrom = hour(before);
+    hours.headMap(retainedFrom).clear();
   }
 
-  /** Another namespace has the name, and nothing is counted in it. */
+  /** Replaces the namespace with an empty one of the same name. */
   void replaceNamespace() {
     uid.incrementAndGet();
     hours.headMap(LATEST).clear();
   }
 
-  /** The next so many second pages come too late. */
-  void expire(int pages) {
-    expireNext.set(pages);
+  /** Fails the next {@code pages} requests that have a page token with an expired cursor. */
+  void expireCursors(int pages) {
+    cursorsToExpire.set(pages);
   }
 
   ServerConnection connection() {
@@ -135,8 +134,8 @@ final class FakeRankings implements AutoCloseable {
         .build();
   }
 
-  private static <T> void answer(StreamObserver<T> observer, T answer) {
-    observer.onNext(answer);
+  private static <T> void reply(StreamObserver<T> observer, T reply) {
+    observer.onNext(reply);
     observer.onCompleted();
   }
 
@@ -144,7 +143,7 @@ final class FakeRankings implements AutoCloseable {
     @Override
     public void getNamespace(
         GetNamespaceRequest request, StreamObserver<GetNamespaceResponse> observer) {
-      answer(
+      reply(
           observer,
           GetNamespaceResponse.newBuilder()
               .setNamespace(
@@ -157,7 +156,7 @@ final class FakeRankings implements AutoCloseable {
     }
   }
 
-  /** A key has the label value that it starts with. Pages have one row. */
+  /** The first two characters of a key are its label value. Pages have one row. */
   private final class Filtered extends QueryServiceGrpc.QueryServiceImplBase {
     @Override
     public void query(QueryRequest request, StreamObserver<QueryResponse> observer) {
@@ -181,7 +180,7 @@ final class FakeRankings implements AutoCloseable {
             .setKey(rows.get(index).getKey())
             .setCount(rows.get(index).getCount());
       }
-      answer(
+      reply(
           observer,
           response
               .setNextPageToken(index + 1 < rows.size() ? Integer.toString(index + 1) : "")
@@ -194,13 +193,13 @@ final class FakeRankings implements AutoCloseable {
     public void getTopK(GetTopKRequest request, StreamObserver<GetTopKResponse> observer) {
       long start =
           request.getWindow().hasTime() ? ProtoTimes.millis(request.getWindow().getTime()) : latest;
-      if (start < keptFrom) {
+      if (start < retainedFrom) {
         observer.onError(
             Errors.of(
                 Status.Code.NOT_FOUND,
                 ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED,
                 "window: gone",
-                Map.of("keptFromMillis", Long.toString(keptFrom))));
+                Map.of("keptFromMillis", Long.toString(retainedFrom))));
         return;
       }
       Hour hour = hours.getOrDefault(start, new Hour(0, List.of()));
@@ -213,14 +212,14 @@ final class FakeRankings implements AutoCloseable {
       if (previous != null) {
         response.setPreviousStartTime(ProtoTimes.timestamp(previous));
       }
-      answer(observer, response.build());
+      reply(observer, response.build());
     }
 
     @Override
     public void listRanking(
         ListRankingRequest request, StreamObserver<ListRankingResponse> observer) {
       int from = request.getPageToken().isEmpty() ? 0 : Integer.parseInt(request.getPageToken());
-      if (from > 0 && expireNext.getAndDecrement() > 0) {
+      if (from > 0 && cursorsToExpire.getAndDecrement() > 0) {
         observer.onError(
             Errors.of(
                 Status.Code.FAILED_PRECONDITION,
@@ -230,8 +229,8 @@ final class FakeRankings implements AutoCloseable {
       }
       long start = ProtoTimes.millis(request.getWindow().getTime());
       Hour hour = hours.getOrDefault(start, new Hour(0, List.of()));
-      int to = Math.min(from + PAGE, hour.rows().size());
-      answer(
+      int to = Math.min(from + PAGE_SIZE, hour.rows().size());
+      reply(
           observer,
           ListRankingResponse.newBuilder()
               .setLabel(label(start, hour.revision()))

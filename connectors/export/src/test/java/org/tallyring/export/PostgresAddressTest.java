@@ -15,7 +15,7 @@ import org.tallyring.console.failure.CliException;
 final class PostgresAddressTest {
 
   @Test
-  void anAddressIsThatOfPostgresOrOfJava() {
+  void parsesLibpqAndJdbcUrls() {
     PostgresAddress address =
         PostgresAddress.of(
             "postgres://ann:s%40fe+1@db:5433/shop?sslmode=require",
@@ -78,9 +78,8 @@ final class PostgresAddressTest {
   }
 
   @Test
-  void aPasswordComesFromAFileBeforeTheAddressAndFromThereBeforeTheEnvironment(@TempDir Path folder)
-      throws IOException {
-    Path file = Files.writeString(folder.resolve("password"), "filed\nmore");
+  void passwordPrecedenceIsFileThenUrlThenEnvironment(@TempDir Path directory) throws IOException {
+    Path file = Files.writeString(directory.resolve("password"), "filed\nmore");
 
     assertThat(
             PostgresAddress.of("postgresql://ann:p@db/shop", file, Map.of("PGPASSWORD", "e"))
@@ -99,7 +98,7 @@ final class PostgresAddressTest {
   }
 
   @Test
-  void whatIsNoAddressIsRefusedWithoutTellingIt() {
+  void rejectsAnInvalidUrlWithoutLeakingThePassword() {
     for (String text :
         new String[] {"folder", "mysql://ann:secret@db/x", "postgresql://a b:secret@c"}) {
       assertThatThrownBy(() -> PostgresAddress.of(text, null, Map.of()))

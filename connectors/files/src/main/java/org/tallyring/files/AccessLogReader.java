@@ -13,12 +13,13 @@ import org.tallyring.files.accesslog.LogForm;
 import org.tallyring.files.accesslog.StaticFiles;
 
 /**
- * Requests in an access log. The key is the target, behind the name of the site if the log has one;
- * the metric is the method. Lines without a request are left out: they are in every log.
+ * Reads the requests in an access log. By default, the key is the request target, prefixed with the
+ * host if the log has one, and the metric is the method. Lines without a request occur in every
+ * log, and are skipped.
  */
 final class AccessLogReader implements RowReader {
 
-  /** Bounds the memory used to detect merged sites. */
+  /** Bounds the memory used to detect paths that several hosts share. */
   private static final int MAX_PATHS = 100_000;
 
   private final LogForm form;
@@ -27,21 +28,21 @@ final class AccessLogReader implements RowReader {
   private final LogEntry entry = new LogEntry();
   private final BotDetector bots = new BotDetector();
 
-  /** The first site of each path. */
-  private final Map<String, String> sites = new HashMap<>();
+  /** The first host seen for each path. */
+  private final Map<String, String> hostByPath = new HashMap<>();
 
-  private boolean watchesSites;
+  private boolean checksHosts;
 
   /**
-   * Makes a reader for one file.
+   * Creates a reader for one file.
    *
-   * @param methodIsMetric whether the metric is the method where no column is given for it
+   * @param methodIsMetric whether the HTTP method is the metric if no metric column is given
    */
   AccessLogReader(LogForm form, LogColumns columns, boolean methodIsMetric) {
     this.form = form;
     this.columns = columns;
     this.methodIsMetric = methodIsMetric;
-    this.watchesSites = !columns.separatesSites();
+    this.checksHosts = !columns.separatesHosts();
   }
 
   @Override
@@ -70,7 +71,7 @@ final class AccessLogReader implements RowReader {
     } else if (violation != null) {
       handler.rejected(line.number(), violation);
     } else {
-      hand(line.number(), handler);
+      emitRow(line.number(), handler);
     }
     return true;
   }
@@ -80,7 +81,7 @@ final class AccessLogReader implements RowReader {
     RowOptions options = columns.rows();
     for (int i = 0; i < options.where().size(); i++) {
       RowCondition condition = options.where().get(i);
-      LogColumns.Field field = columns.compared().get(i);
+      LogColumns.Field field = columns.conditionFields().get(i);
       String value = field.common() == LogField.HOST ? orEmpty(entry.site()) : field.in(entry);
       if (!condition.accepts(value)) {
         return condition.option();
@@ -94,15 +95,15 @@ final class AccessLogReader implements RowReader {
         : null;
   }
 
-  private void hand(long line, RowHandler handler) {
+  private void emitRow(long line, RowHandler handler) {
     LogColumns.Field keyField = columns.key();
     String key = keyField == null ? orEmpty(entry.page()) : keyField.in(entry);
     if (key.isEmpty()) {
       handler.rejected(line, (keyField == null ? "target" : keyField.name()) + ": missing");
       return;
     }
-    if (keyField != null && watchesSites) {
-      noteMergedSites(keyField, key, handler);
+    if (keyField != null && checksHosts) {
+      warnOfMergedHosts(keyField, key, handler);
     }
     if (!columns.labels().isEmpty()) {
       Map<String, String> labels = new TreeMap<>();
@@ -120,17 +121,18 @@ final class AccessLogReader implements RowReader {
         valueOf(columns.user()));
   }
 
-  /** Warns once when the key is a path that two sites have. */
-  private void noteMergedSites(LogColumns.Field keyField, String key, RowHandler handler) {
+  /** Warns once if the key is a path that two hosts share. */
+  private void warnOfMergedHosts(LogColumns.Field keyField, String key, RowHandler handler) {
     String site = entry.site();
     String path = entry.get(LogField.PATH);
     if (site == null || path == null || !key.startsWith(path)) {
       return;
     }
     String page = columns.rows().dropQuery() ? path : key;
-    String other = sites.size() < MAX_PATHS ? sites.putIfAbsent(page, site) : sites.get(page);
+    String other =
+        hostByPath.size() < MAX_PATHS ? hostByPath.putIfAbsent(page, site) : hostByPath.get(page);
     if (other != null && !other.equals(site)) {
-      watchesSites = false;
+      checksHosts = false;
       handler.note(
           "--key "
               + keyField.name()

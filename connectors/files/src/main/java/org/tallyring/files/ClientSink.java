@@ -24,18 +24,17 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 
 /**
- * Records rows through the client library, without waiting for each. The library repeats what is
- * not answered; what it gives up ends the replay, because whatever follows would have no better
- * luck.
+ * Records rows asynchronously through the client library, which retries unacknowledged requests. If
+ * it exhausts its retries, the import stops, because later rows would fail too.
  */
 final class ClientSink implements IncrementSink {
 
   /**
-   * The library does not carry a line number around, and a map of all rows under way would cost
-   * more than the rest. But {@link RowParser} has checked everything that can be checked here, so
-   * what a shard may still refuse can be told beforehand: a time that is ahead of its clock, and a
-   * total that no longer fits. Such rows are few, and kept. A row that contradicts an event id
-   * cannot be told beforehand, but names its event id itself.
+   * Bounds the rows that are retained to report the line of a rejection. The client does not carry
+   * line numbers, and tracking every in-flight row would dominate the cost. After {@link
+   * RowParser}'s validation, only a few rows risk rejection: those with a future time, or with a
+   * delta that may overflow. An event id conflict is unpredictable, but its error names the event
+   * id.
    */
   private static final int MAX_SUSPECTS = 100_000;
 
@@ -44,25 +43,26 @@ final class ClientSink implements IncrementSink {
   private final TallyringClient client;
   private final @Nullable String source;
   private final InstantSource clock;
-  private final RefusalListener refusals;
+  private final RejectionListener rejections;
   private final Map<Increment, Row> suspects = new ConcurrentHashMap<>();
   private final AtomicLong unfinished = new AtomicLong();
   private final AtomicReference<@Nullable TallyringException> failure = new AtomicReference<>();
-  private final Runnable givenUp;
+  private final Runnable onAbort;
   private final Consumer<String> notes;
   private final Set<String> warnedMetrics = new HashSet<>();
 
-  /** Opened with the first row, since the namespace may be made with its metric. */
-  private @Nullable SourceRecorder log;
+  /** Opened on the first row, because the namespace may be created with its first metric. */
+  private @Nullable SourceRecorder recorder;
 
   private final LogPositions positions;
   private final LongSummaryStatistics times = new LongSummaryStatistics();
 
   /**
-   * Connects.
+   * Connects to the cluster.
    *
-   * @param source the log that files are of, which go on where they ended; null if they are none
-   * @param givenUp called, from any thread, when this takes no more rows
+   * @param source the name of the source whose files resume at their stored positions; null for
+   *     none
+   * @param onAbort called, from any thread, when the sink stops accepting rows
    */
   ClientSink(
       HostPort server,
@@ -72,13 +72,13 @@ final class ClientSink implements IncrementSink {
       LogPositions positions,
       Duration deadline,
       InstantSource clock,
-      RefusalListener refusals,
+      RejectionListener rejections,
       Consumer<String> notes,
-      Runnable givenUp) {
+      Runnable onAbort) {
     this.notes = notes;
-    this.givenUp = givenUp;
+    this.onAbort = onAbort;
     this.clock = clock;
-    this.refusals = refusals;
+    this.rejections = rejections;
     client =
         login
             .applyTo(TallyringClient.builder())
@@ -92,7 +92,7 @@ final class ClientSink implements IncrementSink {
   }
 
   @Override
-  public boolean isOfLog() {
+  public boolean tracksPositions() {
     return source != null;
   }
 
@@ -101,12 +101,12 @@ final class ClientSink implements IncrementSink {
     return positions.begin(file, head);
   }
 
-  private void recordAsRead(String name, Row row, Increment increment) {
+  private void recordWithPosition(String name, Row row, Increment increment) {
     row.requirePosition(name);
-    SourceRecorder open = log;
+    SourceRecorder open = recorder;
     if (open == null) {
       open = client.source(name);
-      log = open;
+      recorder = open;
     }
     LogPositions.Position position = positions.next(row);
     if (open.isCoveredBySharedPosition(position.part(), position.value(), increment.metric())
@@ -122,7 +122,7 @@ final class ClientSink implements IncrementSink {
 
   private void addTime(Row row) {
     Long time = row.timeMillis();
-    // A time far ahead is rejected, and so expires nothing.
+    // A time far in the future is rejected, and so expires nothing.
     if (time != null && (time <= times.getMax() || time <= clock.millis())) {
       times.accept(time);
     }
@@ -145,13 +145,13 @@ final class ClientSink implements IncrementSink {
         client.record(increment);
         addTime(row);
       } else {
-        recordAsRead(source, row, increment);
+        recordWithPosition(source, row, increment);
       }
     } catch (TallyringException e) {
-      if (endsTheReplay(e)) {
-        giveUp(e);
+      if (isFatal(e)) {
+        abort(e);
       } else {
-        refusals.refused(row.where(), String.valueOf(e.getMessage()));
+        rejections.rejected(row.where(), String.valueOf(e.getMessage()));
       }
     }
     return failure.get() == null;
@@ -159,27 +159,27 @@ final class ClientSink implements IncrementSink {
 
   private void failed(RecordFailure failed) {
     TallyringException cause = failed.cause();
-    if (endsTheReplay(cause)) {
-      giveUp(cause);
+    if (isFatal(cause)) {
+      abort(cause);
       return;
     }
     Increment increment = failed.increment();
     Row row = suspects.remove(increment);
     String where = row == null ? increment.toString() : row.where();
-    refusals.refused(where, String.valueOf(cause.getMessage()));
+    rejections.rejected(where, String.valueOf(cause.getMessage()));
   }
 
-  /** Whether a failure is no fault of the increment, so that the others would fail as well. */
-  private static boolean endsTheReplay(TallyringException cause) {
+  /** Whether a failure is not specific to the increment, so that all others would fail too. */
+  private static boolean isFatal(TallyringException cause) {
     return cause.isRetryable()
         || cause.isInDoubt()
         || cause.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT;
   }
 
-  private void giveUp(TallyringException cause) {
+  private void abort(TallyringException cause) {
     unfinished.incrementAndGet();
     failure.compareAndSet(null, cause);
-    givenUp.run();
+    onAbort.run();
   }
 
   @Override
@@ -194,13 +194,13 @@ final class ClientSink implements IncrementSink {
         cause != null && cause.reason() == ErrorReason.ERROR_REASON_SNAPSHOT_CONFLICT);
   }
 
-  /** The event times of the rows, without those that an earlier import of the source had. */
+  /** The event times of the rows, excluding rows from an earlier import of the source. */
   LongSummaryStatistics times() {
     return times;
   }
 
   private RecordTotals flush() {
-    SourceRecorder open = log;
+    SourceRecorder open = recorder;
     if (open == null) {
       client.flush();
       return client.totals();
@@ -208,7 +208,7 @@ final class ClientSink implements IncrementSink {
     try {
       open.flush();
     } catch (TallyringException e) {
-      giveUp(e);
+      abort(e);
     }
     return open.totals();
   }

@@ -8,19 +8,19 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * A column as the command line names it: by its heading, or by its number. A heading is found also
- * if only letter case, blanks, {@code _} or {@code -} differ, as long as it is the only one.
+ * A column given on the command line, by name or by number. A name also matches if it differs only
+ * in case, whitespace, {@code _} or {@code -}, provided that the match is unique.
  *
- * @param option the option that names it, for messages
- * @param text a heading, a number from 1, or {@code #} and a number
+ * @param option the option that gave it, for messages
+ * @param text a column name, or a 1-based number with an optional {@code #} prefix
  */
 public record ColumnRef(String option, String text) {
 
   private static final int ABSENT = -1;
-  private static final int SEVERAL = -2;
+  private static final int AMBIGUOUS = -2;
 
-  /** From the closest spelling to the farthest. */
-  private static final List<UnaryOperator<String>> SPELLINGS =
+  /** The name normalizations to try, strictest first. */
+  private static final List<UnaryOperator<String>> NORMALIZATIONS =
       List.of(
           name -> name,
           name -> new TextNormalizer(false).of(name),
@@ -34,7 +34,7 @@ public record ColumnRef(String option, String text) {
     return numberOf(text) > 0 || text.equals("0");
   }
 
-  /** The number that a text is, with or without {@code #}; 0 if it is none. */
+  /** Parses a column number, with or without {@code #}. Returns 0 if the string is not one. */
   private static int numberOf(String text) {
     String digits = text.startsWith("#") ? text.substring(1) : text;
     boolean number =
@@ -44,13 +44,13 @@ public record ColumnRef(String option, String text) {
     return number ? Integer.parseInt(digits) : 0;
   }
 
-  /** Whether a file with these headings has the column. */
+  /** Whether a header has this column, by name or by number. */
   boolean isIn(List<String> names) {
     int found = find(names);
     return found >= 0 || (found == ABSENT && isNumber() && isWithin(names));
   }
 
-  /** Whether one of these headings, and only one, is this column's. */
+  /** Whether exactly one column name matches. */
   boolean isNamedIn(List<String> names) {
     return find(names) >= 0;
   }
@@ -61,16 +61,16 @@ public record ColumnRef(String option, String text) {
   }
 
   /**
-   * Its position, from 0, in a file with these column names.
+   * The 0-based position in a header.
    *
-   * @throws CliException if there is no such column, or more than one
+   * @throws CliException if the column is missing or ambiguous
    */
   int positionIn(List<String> names) {
     int found = find(names);
     if (found >= 0) {
       return found;
     }
-    if (found == SEVERAL) {
+    if (found == AMBIGUOUS) {
       throw CliException.usage(option, text, "a column number, because two columns have this name");
     }
     if (!isNumber()) {
@@ -83,11 +83,11 @@ public record ColumnRef(String option, String text) {
   }
 
   /**
-   * What a person should know who may have meant a number; null if there is nothing to say.
+   * Returns a warning if a number matches the name of a column at another position, otherwise null.
    *
-   * @param names headings that have the column
+   * @param names a header that has the column
    */
-  @Nullable String doubtIn(List<String> names) {
+  @Nullable String ambiguityWarning(List<String> names) {
     int number = numberOf(text);
     int position = isNumber() ? find(names) : ABSENT;
     return position < 0 || position == number - 1
@@ -112,12 +112,12 @@ public record ColumnRef(String option, String text) {
   }
 
   private int find(List<String> names) {
-    for (UnaryOperator<String> spelling : SPELLINGS) {
-      String wanted = spelling.apply(text);
+    for (UnaryOperator<String> normalization : NORMALIZATIONS) {
+      String wanted = normalization.apply(text);
       int found = ABSENT;
       for (int i = 0; i < names.size(); i++) {
-        if (!wanted.isEmpty() && spelling.apply(names.get(i)).equals(wanted)) {
-          found = found == ABSENT ? i : SEVERAL;
+        if (!wanted.isEmpty() && normalization.apply(names.get(i)).equals(wanted)) {
+          found = found == ABSENT ? i : AMBIGUOUS;
         }
       }
       if (found != ABSENT) {
@@ -127,7 +127,7 @@ public record ColumnRef(String option, String text) {
     return ABSENT;
   }
 
-  /** Headings for a message; those that are empty, as behind a last comma, say nothing. */
+  /** Joins column names for a message. Omits blank ones, such as the one after a trailing comma. */
   static String list(List<String> names) {
     List<String> shown = new ArrayList<>();
     for (String name : names) {
@@ -139,9 +139,9 @@ public record ColumnRef(String option, String text) {
   }
 
   /**
-   * Its position, from 0, in a file without column names.
+   * The 0-based position in a file without a header.
    *
-   * @throws CliException if it is a name
+   * @throws CliException if the column is given by name
    */
   int positionWithoutNames() {
     if (numberOf(text) < 1) {

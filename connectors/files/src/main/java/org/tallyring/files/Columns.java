@@ -7,17 +7,17 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which columns of a file matter.
+ * Maps the columns of a file to the fields of an increment.
  *
- * @param key what is counted; null if that is for the format to say
- * @param time when it happened; null if the file does not say
- * @param clock the time of day, where {@code time} has the date only; null if it is there
- * @param metric the metric to add to; null if it is the same for all rows
- * @param delta how much to add; null for 1
- * @param eventId which event it is; null for none
- * @param user who did it; null if the file does not say
- * @param labels what it can be broken down by, by the names of the labels
- * @param rows which rows are skipped or completed
+ * @param key null for the format's default
+ * @param time the event time; null if the file has none
+ * @param clock the time of day, if {@code time} has only the date; otherwise null
+ * @param metric null if all rows have the same metric
+ * @param delta null for 1
+ * @param eventId null for none
+ * @param user null for none
+ * @param labels the label columns, by label name
+ * @param rows the options that skip or fill rows
  */
 public record Columns(
     @Nullable ColumnRef key,
@@ -30,7 +30,7 @@ public record Columns(
     Map<String, ColumnRef> labels,
     RowOptions rows) {
 
-  /** Columns of a file whose rows all count as they are. */
+  /** Creates a mapping without row options. */
   public Columns(
       @Nullable ColumnRef key,
       @Nullable ColumnRef time,
@@ -48,7 +48,7 @@ public record Columns(
     return new Columns(key, time, clock, metric, delta, eventId, user, labels, options);
   }
 
-  /** Those that are given. */
+  /** All columns that the options name. */
   List<ColumnRef> given() {
     return Stream.concat(
             Stream.of(key, time, clock, metric, delta, eventId, user),
@@ -58,7 +58,7 @@ public record Columns(
         .toList();
   }
 
-  /** Whether a file with these headings has all of them. */
+  /** Whether a header has all given columns. */
   boolean areIn(List<String> names) {
     return given().stream().allMatch(column -> column.isIn(names));
   }

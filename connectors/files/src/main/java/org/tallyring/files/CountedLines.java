@@ -45,7 +45,7 @@ final class CountedLines {
   /** A line in an interval was changed, added or removed. */
   record Changed(long firstLine, long lastLine) implements Difference {}
 
-  /** A line was counted when it was only {@code counted}. */
+  /** A line was counted while incomplete, with the text {@code counted}. */
   record Extended(long line, String counted) implements Difference {}
 
   private final String part;
@@ -59,9 +59,9 @@ final class CountedLines {
   private final Map<Long, Long> incomplete = new HashMap<>();
 
   /**
-   * Selects the positions of a file.
+   * Selects the stored positions of one file.
    *
-   * @param positions those of the whole source, by part
+   * @param positions the positions of the whole source, by part
    */
   CountedLines(String part, Map<String, ? extends Collection<Long>> positions) {
     String continuation = part + CONTINUATION;
@@ -105,7 +105,7 @@ final class CountedLines {
     return line.start() < legacyEnd ? part : checksummedPart;
   }
 
-  /** The position of a row, which has an index among the rows of its line. */
+  /** The position of the row with a given index in its line. */
   long position(LineSpan line, long index) {
     if (line.start() < legacyEnd) {
       return (line.end() << OFFSET_SHIFT) + index;

@@ -10,22 +10,22 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.files.LineSource.Line;
 
 /**
- * Rows whose fields are separated by one character.
+ * Reads rows whose fields are separated by one character.
  *
- * <p>A line without a quote is cut at the delimiter; only the fields that matter become strings. A
+ * <p>A line without quotes is split at the delimiter, and only the needed fields become strings. A
  * line with quotes goes to {@link QuotedRows}.
  *
- * <p>A row may have fewer fields than there are column names, as long as those that matter are
- * there, and more if these are empty: spreadsheets write both. Without names, the first row that
- * has every needed column sets the number. Rows without any text are skipped, and so are the names
- * of the columns where they come again, as in files that were put together.
+ * <p>Spreadsheets write ragged rows, so a row may be shorter than the header if it has the needed
+ * fields, or longer if the extra ones are empty. Without a header, the first row with every needed
+ * column sets the field count. Blank rows are skipped, as are repeated headers in concatenated
+ * files.
  */
 final class DelimitedReader implements RowReader, Positions.Fields {
 
   private static final String SEPARATOR_LINE = "sep=";
 
-  /** What databases and Markdown draw between the names of the columns and the rows. */
-  private static final Pattern RULE = Pattern.compile("[|+ ]*:?--[-+|: ]*");
+  /** The horizontal rule below the header in database output and Markdown tables. */
+  private static final Pattern HORIZONTAL_RULE = Pattern.compile("[|+ ]*:?--[-+|: ]*");
 
   private final Columns columns;
   private final char delimiter;
@@ -37,22 +37,25 @@ final class DelimitedReader implements RowReader, Positions.Fields {
   private @Nullable TableBoundary boundary;
   private int needed = 1;
   private int expectedFields;
-  private @Nullable String expectedWhy;
+  private @Nullable String expectedFieldsReason;
 
-  /** The line of column names, if it has several; other rows are never the same. */
-  private String names = "";
+  /**
+   * The header line, to detect repetitions. Empty for a single column, where a data row could equal
+   * it.
+   */
+  private String headerLine = "";
 
-  /** The line at hand, and where its fields end; field i begins after the one before. */
+  /** The current line. {@code ends[i]} is the end offset of its field i. */
   private String text = "";
 
   private int[] ends = new int[16];
 
   /**
-   * Makes a reader for one file.
+   * Creates a reader for one file.
    *
-   * @param quoted whether {@code "} encloses fields; otherwise only where that gives a whole row,
-   *     and elsewhere it is a character like any other
-   * @param header whether the columns have names, in the first line that has those asked for
+   * @param quoted whether malformed quoting rejects a row; otherwise {@code "} encloses fields only
+   *     where that yields a valid row, and is a literal elsewhere
+   * @param header whether the file has a header, which is the first line with the given columns
    */
   DelimitedReader(Columns columns, char delimiter, boolean quoted, boolean header) {
     this.columns = columns;
@@ -74,22 +77,23 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     if (found < 0) {
       return;
     }
-    List<String> headings = rows.fields.get(found);
+    List<String> columnNames = rows.fields.get(found);
     List<Line> headerLines = rows.lines.get(found);
     boundary =
         new TableBoundary(
-            headings.size(),
-            findColumns(headings, handler).positions(),
+            columnNames.size(),
+            findColumns(columnNames, handler).positions(),
             headerLines.get(headerLines.size() - 1).number());
-    expectedFields = headings.size();
-    expectedWhy = "one for each column name";
-    names = headings.size() > 1 ? rows.lines.get(found).get(0).text() : "";
+    expectedFields = columnNames.size();
+    expectedFieldsReason = "one for each column name";
+    headerLine = columnNames.size() > 1 ? rows.lines.get(found).get(0).text() : "";
     rows.putBackAfter(found, handler);
-    HeaderFinder.tell(columns, headings, rows.lines.get(found).get(0).number(), handler);
+    HeaderFinder.warnOfAmbiguities(
+        columns, columnNames, rows.lines.get(found).get(0).number(), handler);
   }
 
-  private TableRows findColumns(@Nullable List<String> headings, RowHandler handler) {
-    TableRows found = new TableRows(columns, headings);
+  private TableRows findColumns(@Nullable List<String> columnNames, RowHandler handler) {
+    TableRows found = new TableRows(columns, columnNames);
     found.noteUnusedFills(columns, handler);
     table = found;
     needed = found.needed();
@@ -103,17 +107,20 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     }
   }
 
-  /** What a line such as {@code sep=;} says, which tells Excel the delimiter; else null. */
+  /**
+   * Returns the delimiter that an Excel hint such as {@code sep=;} declares, or null for any other
+   * line.
+   */
   static @Nullable Character separatorIn(String line) {
-    String plain = line.replace("\"", "");
+    String unquoted = line.replace("\"", "");
     boolean separator =
-        plain.length() > SEPARATOR_LINE.length()
-            && plain.regionMatches(true, 0, SEPARATOR_LINE, 0, SEPARATOR_LINE.length())
-            && plain
+        unquoted.length() > SEPARATOR_LINE.length()
+            && unquoted.regionMatches(true, 0, SEPARATOR_LINE, 0, SEPARATOR_LINE.length())
+            && unquoted
                 .substring(SEPARATOR_LINE.length() + 1)
                 .chars()
                 .allMatch(c -> ",;\t ".indexOf(c) >= 0);
-    return separator ? plain.charAt(SEPARATOR_LINE.length()) : null;
+    return separator ? unquoted.charAt(SEPARATOR_LINE.length()) : null;
   }
 
   @Override
@@ -124,7 +131,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
       return false;
     }
     text = line.text();
-    if (text.equals(names)) {
+    if (text.equals(headerLine)) {
       if (boundary != null) {
         boundary.resume(line.number());
       }
@@ -145,7 +152,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
           fields == null ? QuotedRows.VIOLATION : countViolation(fields, line.number());
       if (violation == null && fields != null) {
         if (HeaderFinder.values(fields) > 0) {
-          rows.hand(line.number(), fields::get, handler);
+          rows.emit(line.number(), fields::get, handler);
         }
         return true;
       }
@@ -164,19 +171,19 @@ final class DelimitedReader implements RowReader, Positions.Fields {
             line.number(), line.number(), () -> Arrays.asList(fields(fields)), handler)) {
       return true;
     }
-    if (fields != expectedFields || expectedWhy == null) {
+    if (fields != expectedFields || expectedFieldsReason == null) {
       String violation = countViolation(Arrays.asList(fields(fields)), line.number());
       if (violation != null) {
         handler.rejected(line.number(), violation);
         return true;
       }
     }
-    rows.hand(line.number(), this, handler);
+    rows.emit(line.number(), this, handler);
     return true;
   }
 
   private boolean isBlankRow() {
-    if (delimiter == '|' && RULE.matcher(text).matches()) {
+    if (delimiter == '|' && HORIZONTAL_RULE.matcher(text).matches()) {
       return true;
     }
     for (int i = 0; i < text.length(); i++) {
@@ -190,12 +197,12 @@ final class DelimitedReader implements RowReader, Positions.Fields {
 
   private @Nullable String countViolation(List<String> row, long line) {
     int fields = row.size();
-    if (expectedWhy == null) {
+    if (expectedFieldsReason == null) {
       if (fields < needed) {
         return "columns: " + fields + " (expected: at least " + needed + ")";
       }
       expectedFields = fields;
-      expectedWhy = "as in line " + line;
+      expectedFieldsReason = "as in line " + line;
     }
     boolean complete =
         fields >= needed
@@ -203,10 +210,16 @@ final class DelimitedReader implements RowReader, Positions.Fields {
                 || HeaderFinder.values(row.subList(expectedFields, fields)) == 0);
     return complete
         ? null
-        : "columns: " + fields + " (expected: " + expectedFields + ", " + expectedWhy + ")";
+        : "columns: "
+            + fields
+            + " (expected: "
+            + expectedFields
+            + ", "
+            + expectedFieldsReason
+            + ")";
   }
 
-  /** Finds the fields of a line without quotes; returns how many. */
+  /** Splits a line without quotes into {@link #ends}, and returns the field count. */
   private int split(String line) {
     int count = 0;
     int start = 0;
@@ -224,7 +237,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     }
   }
 
-  /** A field of the line that was split last. */
+  /** Returns a field of the last split line. */
   @Override
   public String get(int position) {
     return text.substring(position == 0 ? 0 : ends[position - 1] + 1, ends[position]);
@@ -238,7 +251,7 @@ final class DelimitedReader implements RowReader, Positions.Fields {
     return fields;
   }
 
-  /** The rows at the start, among which the names of the columns are looked for. */
+  /** Buffers the first rows during the search for the header. */
   private final class FirstRows implements HeaderFinder.Rows, RowHandler {
     private final LineSource source;
     private final List<List<String>> fields = new ArrayList<>();
@@ -289,11 +302,11 @@ final class DelimitedReader implements RowReader, Positions.Fields {
       }
     }
 
-    /** Leaves the rows after one to be read again. */
+    /** Pushes back the rows after a position, to be read again as data. */
     void putBackAfter(int position, RowHandler handler) {
       if (rejectedLine > 0) {
         if (rejectedLine < lines.get(position).get(0).number()) {
-          // It may have had the names, and the first row would be taken for them.
+          // The unreadable line may be the header, and a data row would be mistaken for it.
           throw CliException.usage(
               "line " + rejectedLine + ", above the first row: " + rejectedReason);
         }

@@ -10,30 +10,30 @@ import java.util.Map;
 import org.tallyring.files.LineSource.Line;
 
 /**
- * Finds out what separates the fields of a file: the character with which some row has the columns
- * asked for, and with which most rows have the same number of fields.
+ * Detects a file's delimiter. It prefers the character that yields a row with the given columns,
+ * then the one that gives most rows the same field count.
  */
 final class DelimiterDetector {
 
-  /** From the most usual one; of two that fit equally well the first is taken. */
+  /** The candidates, most common first. The first wins a tie. */
   private static final char[] DELIMITERS = {',', ';', '\t', '|'};
 
-  private static final int ROWS = HeaderFinder.MAX_ABOVE + 50;
+  private static final int SAMPLE_ROWS = HeaderFinder.MAX_ROWS_ABOVE_HEADER + 50;
 
   private DelimiterDetector() {}
 
   /**
-   * The delimiter of a file.
+   * Detects the delimiter.
    *
-   * @param lines its first lines
-   * @param header whether the columns have names
+   * @param lines the first lines of the file
+   * @param header whether the file has a header
    */
   static char find(List<String> lines, Columns columns, boolean header) throws IOException {
     for (String line : lines) {
       if (!line.isEmpty()) {
-        Character said = DelimitedReader.separatorIn(line);
-        if (said != null) {
-          return said;
+        Character declared = DelimitedReader.separatorIn(line);
+        if (declared != null) {
+          return declared;
         }
         break;
       }
@@ -42,9 +42,9 @@ final class DelimiterDetector {
     double bestScore = -1;
     for (char delimiter : DELIMITERS) {
       List<List<String>> rows = rows(lines, delimiter);
-      double score = evenness(rows);
+      double score = consistency(rows);
       if (header && rows.stream().anyMatch(row -> row.size() > 1 && columns.areIn(row))) {
-        // A name that is there says more than any number of commas.
+        // A matching column name outweighs any consistency score.
         score += columns.given().stream().allMatch(ColumnRef::isNumber) ? 0 : 2;
       }
       if (score > bestScore) {
@@ -52,15 +52,14 @@ final class DelimiterDetector {
         bestScore = score;
       }
     }
-    return bestScore == 0 && isSeparatedByBlanks(lines, columns) ? ' ' : best;
+    return bestScore == 0 && isSpaceDelimited(lines, columns) ? ' ' : best;
   }
 
   /**
-   * Whether columns with a number are there only if blanks separate them. Without a column beyond
-   * the first a blank is more likely part of a text.
+   * Whether the numbered columns exist only if spaces are delimiters. If only the first column is
+   * needed, a space is more likely part of a value.
    */
-  private static boolean isSeparatedByBlanks(List<String> lines, Columns columns)
-      throws IOException {
+  private static boolean isSpaceDelimited(List<String> lines, Columns columns) throws IOException {
     List<List<String>> rows = rows(lines, ' ');
     return !rows.isEmpty()
         && columns.given().stream().allMatch(ColumnRef::isNumber)
@@ -68,8 +67,10 @@ final class DelimiterDetector {
         && rows.stream().allMatch(columns::areIn);
   }
 
-  /** The part of the rows that have as many fields as most; 0 if that is one. */
-  private static double evenness(List<List<String>> rows) {
+  /**
+   * The fraction of rows with the most common field count above 1; 0 if no row has several fields.
+   */
+  private static double consistency(List<List<String>> rows) {
     Map<Integer, Integer> widths = new HashMap<>();
     for (List<String> row : rows) {
       widths.merge(row.size(), 1, Integer::sum);
@@ -89,7 +90,7 @@ final class DelimiterDetector {
     byte[] text = String.join("\n", lines).getBytes(StandardCharsets.UTF_8);
     try (LineSource source = new LineSource(new ByteArrayInputStream(text))) {
       Line line = source.nextNonEmpty(RowHandler.NONE);
-      while (line != null && rows.size() < ROWS) {
+      while (line != null && rows.size() < SAMPLE_ROWS) {
         List<String> row = null;
         if (line.text().indexOf('"') >= 0) {
           QuotedRows.Result result = quoted.read(line, source, RowHandler.NONE);

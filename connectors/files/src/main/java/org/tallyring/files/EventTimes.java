@@ -5,23 +5,23 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Between which times the events of a run lie. A wrong format can read every time without an error
- * and put all of them into another age, mostly January 1970; only the whole run shows it. Not
- * thread-safe.
+ * Tracks the range of an import's event times. A wrong format can parse every time without an error
+ * but place all of them in the distant past, usually January 1970. Only the whole range reveals
+ * that. Not thread-safe.
  */
 final class EventTimes {
 
-  /** Files of real events are seldom older; what a wrong format makes of them mostly is. */
-  private static final Duration UNLIKELY_AGE = Duration.ofDays(20 * 365L);
+  /** Real events are rarely older than this, and misparsed ones usually are. */
+  private static final Duration IMPLAUSIBLE_AGE = Duration.ofDays(20 * 365L);
 
   private final long now;
   private long earliest = Long.MAX_VALUE;
   private long latest = Long.MIN_VALUE;
 
   /**
-   * No events yet.
+   * Starts with an empty range.
    *
-   * @param now events after it are no evidence: a shard refuses them
+   * @param now later events are ignored, because shards reject future times
    */
   EventTimes(Instant now) {
     this.now = now.toEpochMilli();
@@ -34,9 +34,9 @@ final class EventTimes {
     }
   }
 
-  /** What is unlikely about the events, in a sentence; null if nothing is. */
-  @Nullable String doubt() {
-    if (latest == Long.MIN_VALUE || latest > now - UNLIKELY_AGE.toMillis()) {
+  /** Returns a warning if all events are implausibly old, otherwise null. */
+  @Nullable String warning() {
+    if (latest == Long.MIN_VALUE || latest > now - IMPLAUSIBLE_AGE.toMillis()) {
       return null;
     }
     return "all event times are between "

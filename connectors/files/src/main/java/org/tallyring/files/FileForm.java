@@ -7,19 +7,18 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.files.time.DateOrder;
 
 /**
- * What was found out about a file before anything of it is recorded.
+ * The properties of a file that are detected before any row is recorded.
  *
- * @param format how it is written
- * @param found the same for a person, with what is not as usual; empty for plain CSV
- * @param hasMetrics whether its rows say which metric they add to
- * @param order in which order its dates have day and month; null if that does not matter
- * @param dateHours whether its times of ten digits are dates with an hour
- * @param charset the encoding of its lines; null if its rows are not lines of text
- * @param opener makes its rows
+ * @param description the detected format and non-default settings, for the user; empty for plain
+ *     CSV
+ * @param hasMetrics whether each row names its metric
+ * @param order the order of day and month in dates; null if it does not matter
+ * @param dateHours whether 10-digit times are dates with an hour
+ * @param charset the encoding; null if the rows are not lines of text
  */
 record FileForm(
     ReplayFormat format,
-    String found,
+    String description,
     boolean hasMetrics,
     @Nullable DateOrder order,
     boolean dateHours,
@@ -27,17 +26,17 @@ record FileForm(
     Opener opener) {
 
   /** A file without lines, whose times have not been inspected yet. */
-  FileForm(ReplayFormat format, String found, boolean hasMetrics, Opener opener) {
-    this(format, found, hasMetrics, null, false, null, opener);
+  FileForm(ReplayFormat format, String description, boolean hasMetrics, Opener opener) {
+    this(format, description, hasMetrics, null, false, null, opener);
   }
 
-  /** Makes the rows of a file, or of its beginning. */
+  /** Opens the rows of a file, or of its head. */
   interface Opener {
-    /** The rows of unpacked bytes; closing them closes the stream. */
+    /** Reads rows from decompressed bytes. Closing the result closes the stream. */
     RowSource open(InputStream in) throws IOException;
   }
 
-  FileForm withTimes(@Nullable DateOrder known, boolean hours) {
-    return new FileForm(format, found, hasMetrics, known, hours, charset, opener);
+  FileForm withTimes(@Nullable DateOrder dateOrder, boolean hours) {
+    return new FileForm(format, description, hasMetrics, dateOrder, hours, charset, opener);
   }
 }

@@ -20,7 +20,8 @@ import org.tallyring.files.content.TextEncoding;
 import org.tallyring.files.workbook.Worksheet;
 
 /**
- * Decides by the beginning of a file how it is read. What the command line says is not looked for.
+ * Detects a file's format, encoding and delimiter from its head. Command-line options take
+ * precedence.
  */
 final class FileFormatDetector {
 
@@ -28,8 +29,8 @@ final class FileFormatDetector {
   private final String file;
   private final Content content;
 
-  /** What is not as usual, for a person. */
-  private final List<String> found = new ArrayList<>();
+  /** Describes the detected non-default settings, for the user. */
+  private final List<String> findings = new ArrayList<>();
 
   private FileFormatDetector(ReplayPlan plan, String file, Content content) {
     this.plan = plan;
@@ -38,9 +39,9 @@ final class FileFormatDetector {
   }
 
   /**
-   * How to read a file.
+   * Detects how to read a file.
    *
-   * @throws CliException if that cannot be told, with the option that says it
+   * @throws CliException if detection fails; the message names the option to set
    */
   static FileForm of(ReplayPlan plan, String file, Content content) throws IOException {
     FileForm form = new FileFormatDetector(plan, file, content).form();
@@ -104,7 +105,7 @@ final class FileFormatDetector {
     }
     if (!table
         && SyntaxDetector.isLog(lines)
-        && (LogColumns.fit(plan.columns()) || hasNoHeader(lines))) {
+        && (LogColumns.areStandardFields(plan.columns()) || hasNoHeader(lines))) {
       return ReplayFormat.LOG;
     }
     return !table && SyntaxDetector.isJson(lines) ? ReplayFormat.JSONL : ReplayFormat.CSV;
@@ -131,22 +132,22 @@ final class FileFormatDetector {
                 ? WorkbookRows.find(path, names, plan.columns())
                 : names.get(0);
     boolean chosen = given != null || names.size() == 1;
-    found.add("Excel workbook, sheet " + sheet + (chosen ? "" : " (--sheet names another)"));
+    findings.add("Excel workbook, sheet " + sheet + (chosen ? "" : " (--sheet names another)"));
     return new FileForm(
         ReplayFormat.XLSX,
-        String.join(", ", found),
+        String.join(", ", findings),
         plan.columns().metric() != null,
         in -> new WorkbookRows(Worksheet.open(path, sheet), plan.columns(), plan.header()));
   }
 
   private FileForm log(List<String> lines, Charset charset) {
-    String described = plan.logFormat();
-    LogForm form = described == null ? SyntaxDetector.logForm(lines) : new DescribedForm(described);
+    String logFormat = plan.logFormat();
+    LogForm form = logFormat == null ? SyntaxDetector.logForm(lines) : new DescribedForm(logFormat);
     if (plan.format() == null) {
-      found.add(form.name());
+      findings.add(form.name());
     }
     LogColumns columns =
-        LogColumns.of(plan.columns(), described == null ? FieldsForm.declaredIn(lines) : List.of());
+        LogColumns.of(plan.columns(), logFormat == null ? FieldsForm.declaredIn(lines) : List.of());
     boolean methodIsMetric = plan.metric() == null;
     return lineForm(
         ReplayFormat.LOG,
@@ -154,7 +155,7 @@ final class FileFormatDetector {
         charset,
         () ->
             new AccessLogReader(
-                described == null ? SyntaxDetector.logForm(lines) : form, columns, methodIsMetric));
+                logFormat == null ? SyntaxDetector.logForm(lines) : form, columns, methodIsMetric));
   }
 
   private FileForm json(ReplayFormat format, List<String> lines, Charset charset)
@@ -162,18 +163,19 @@ final class FileFormatDetector {
     Columns columns = JsonNames.resolve(plan.columns(), new StringReader(String.join("\n", lines)));
     boolean hasMetrics = plan.columns().metric() != null;
     if (plan.format() == null) {
-      found.add("JSON");
+      findings.add("JSON");
     }
     if (SyntaxDetector.isJsonLines(lines)) {
       return lineForm(format, hasMetrics, charset, () -> new JsonLinesReader(columns));
     }
     return new FileForm(
         format,
-        String.join(", ", found),
+        String.join(", ", findings),
         hasMetrics,
         in ->
             new JsonDocument(
-                columns, new InputStreamReader(withoutMark(in, charset), charset.newDecoder())));
+                columns,
+                new InputStreamReader(skipByteOrderMark(in, charset), charset.newDecoder())));
   }
 
   private FileForm delimited(ReplayFormat format, List<String> lines, Charset charset)
@@ -184,26 +186,26 @@ final class FileFormatDetector {
         throw CliException.usage(
             "--format", "not given", "items, since " + file + " has several ids on a line");
       }
-      found.add("several ids on a line; --format items counts each");
+      findings.add("several ids on a line; --format items counts each");
     }
     if (plan.columns().key() == null && !lines.isEmpty() && lines.get(0).contains(" HTTP/")) {
       throw CliException.usage(
           file
               + " looks like an access log in an unknown format; describe its lines with --log-format, or name columns by number with --no-header --delimiter ' ' --key N");
     }
-    char usual = format == ReplayFormat.TSV ? '\t' : ',';
+    char defaultDelimiter = format == ReplayFormat.TSV ? '\t' : ',';
     char delimiter =
         given != null
             ? given
             : format == ReplayFormat.TSV
-                ? usual
+                ? defaultDelimiter
                 : DelimiterDetector.find(lines, plan.columns(), plan.header());
-    if (given == null && delimiter != usual) {
+    if (given == null && delimiter != defaultDelimiter) {
       String name =
           delimiter == '\t' ? "tabs" : delimiter == ' ' ? "spaces" : "\"" + delimiter + "\"";
-      found.add("fields separated by " + name);
+      findings.add("fields separated by " + name);
     }
-    // Programs write tabs between fields as they are, spreadsheets put quotes around some.
+    // Programs write TSV without quoting, but spreadsheets quote some fields.
     boolean quoted = given != null ? format != ReplayFormat.TSV : delimiter != '\t';
     return lineForm(
         format,
@@ -212,20 +214,20 @@ final class FileFormatDetector {
         () -> new DelimitedReader(plan.columns(), delimiter, quoted, plan.header()));
   }
 
-  private interface ReaderMaker {
-    RowReader make();
+  private interface ReaderFactory {
+    RowReader create();
   }
 
   private FileForm lineForm(
-      ReplayFormat format, boolean hasMetrics, Charset charset, ReaderMaker maker) {
+      ReplayFormat format, boolean hasMetrics, Charset charset, ReaderFactory factory) {
     return new FileForm(
         format,
-        String.join(", ", found),
+        String.join(", ", findings),
         hasMetrics,
         /* order= */ null,
         /* dateHours= */ false,
         charset,
-        in -> RowSource.of(maker.make(), lineSource(in, charset)));
+        in -> RowSource.of(factory.create(), lineSource(in, charset)));
   }
 
   private Charset charset() throws IOException {
@@ -238,14 +240,14 @@ final class FileFormatDetector {
       throw unknownEncoding(file, content.head());
     }
     if (!charset.equals(StandardCharsets.UTF_8)) {
-      found.add("encoding " + charset.name());
+      findings.add("encoding " + charset.name());
     }
     return charset;
   }
 
-  /** What to say of a text whose encoding cannot be told. */
+  /** The error for a file whose encoding cannot be detected. */
   static CliException unknownEncoding(String file, byte[] head) {
-    // Only the wide encodings have zeros in a text. Images and programs have them too.
+    // Zero bytes occur in text only with UTF-16 or UTF-32, and otherwise indicate binary data.
     boolean zeros = new String(head, StandardCharsets.ISO_8859_1).indexOf('\0') >= 0;
     return CliException.usage(
         "--encoding",
@@ -261,7 +263,7 @@ final class FileFormatDetector {
                 + " or Shift_JIS; or save it as UTF-8");
   }
 
-  /** The lines at the start that are not empty. */
+  /** The non-blank lines of the head. */
   private List<String> lines(Charset charset) throws IOException {
     List<String> lines = new ArrayList<>();
     try (LineSource source = lineSource(new ByteArrayInputStream(head(content)), charset)) {
@@ -276,7 +278,7 @@ final class FileFormatDetector {
     return lines;
   }
 
-  /** The head without a last line that is cut off. */
+  /** The head without a truncated last line. */
   static byte[] head(Content content) throws IOException {
     byte[] head = content.head();
     if (content.isWhole()) {
@@ -286,19 +288,19 @@ final class FileFormatDetector {
     while (end > 0 && head[end - 1] != '\n' && head[end - 1] != '\r') {
       end--;
     }
-    // In UTF-16 a line end is two bytes, of which the first may be the one that was found.
+    // A UTF-16 line ending has two bytes, and the search may have stopped after the first.
     boolean wide = end % 2 == 1 && end < head.length && head[end] == 0;
     return end == 0 ? head : Arrays.copyOf(head, wide ? end + 1 : end);
   }
 
-  /** The lines of a text in an encoding. */
+  /** Opens the lines of a stream, transcoding UTF-16 and UTF-32 to UTF-8. */
   static LineSource lineSource(InputStream in, Charset charset) throws IOException {
     return TextEncoding.isWide(charset)
         ? new LineSource(TextEncoding.narrow(in, charset))
         : new LineSource(in, charset);
   }
 
-  private static InputStream withoutMark(InputStream in, Charset charset) throws IOException {
+  private static InputStream skipByteOrderMark(InputStream in, Charset charset) throws IOException {
     in.mark(4);
     byte[] mark = "\uFEFF".getBytes(charset);
     boolean marked =

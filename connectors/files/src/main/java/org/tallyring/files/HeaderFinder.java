@@ -5,22 +5,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the row that has the names of the columns. Reports have a title above it, and rows that say
- * who made them and when; so it is the first row that has the columns asked for.
+ * Finds the header: the first row that has the given columns. Reports often have a title, an author
+ * and a date above it.
  */
 final class HeaderFinder {
 
-  /** How many rows may stand above it. */
-  static final int MAX_ABOVE = 50;
+  /** The maximum number of rows above the header. */
+  static final int MAX_ROWS_ABOVE_HEADER = 50;
 
   /**
-   * How many rows of other tables may precede it. There, only the start of a table is a candidate.
+   * The search limit when other tables precede the header. Beyond {@link #MAX_ROWS_ABOVE_HEADER},
+   * only the first row of a table is a candidate.
    */
   private static final int MAX_IN_OTHER_TABLES = 10_000;
 
   /** The first rows of a file. */
   interface Rows {
-    /** A row by its position from 0, without those that are empty; null if there are fewer. */
+    /** Returns the non-empty row at a 0-based position, or null past the end. */
     @Nullable List<String> get(int position) throws IOException;
 
     /** The line number of a row that {@link #get} has returned. */
@@ -30,7 +31,7 @@ final class HeaderFinder {
   private HeaderFinder() {}
 
   /**
-   * The position of that row; -1 if there are no rows.
+   * Returns the position of the header, or -1 if there are no rows.
    *
    * @throws org.tallyring.console.failure.CliException if no row has all columns
    */
@@ -42,10 +43,10 @@ final class HeaderFinder {
       if (names == null) {
         break;
       }
-      if (i > MAX_ABOVE && title >= 0) {
+      if (i > MAX_ROWS_ABOVE_HEADER && title >= 0) {
         break;
       }
-      if (i > MAX_ABOVE && !startsTable(rows, i)) {
+      if (i > MAX_ROWS_ABOVE_HEADER && !startsTable(rows, i)) {
         continue;
       }
       if (columns.areIn(names)) {
@@ -71,19 +72,20 @@ final class HeaderFinder {
   }
 
   /**
-   * Tells what a person should know who named columns by number: that a heading is a number too,
-   * and that the first row is taken for headings though it may be one to count.
+   * Warns of two pitfalls of column numbers: a column name is that number too, or the row that is
+   * read as the header looks like data.
    */
-  static void tell(Columns columns, List<String> names, long line, RowHandler handler) {
+  static void warnOfAmbiguities(
+      Columns columns, List<String> names, long line, RowHandler handler) {
     boolean named = false;
     for (ColumnRef column : columns.given()) {
-      String doubt = column.doubtIn(names);
-      if (doubt != null) {
-        handler.note(doubt);
+      String warning = column.ambiguityWarning(names);
+      if (warning != null) {
+        handler.note(warning);
       }
       named |= column.isNamedIn(names);
     }
-    if (!named && names.stream().anyMatch(HeaderFinder::isValue)) {
+    if (!named && names.stream().anyMatch(HeaderFinder::looksLikeData)) {
       handler.note(
           "line "
               + line
@@ -93,13 +95,13 @@ final class HeaderFinder {
     }
   }
 
-  /** Whether a heading looks more like a number or a time. */
-  private static boolean isValue(String name) {
+  /** Whether a column name looks like a number or a time. */
+  private static boolean looksLikeData(String name) {
     String text = name.strip();
     return !text.isEmpty() && Character.isDigit(text.charAt(0)) && text.matches("[0-9.,:/TZ +-]+");
   }
 
-  /** Whether a row has one text, at its start, and more come in the next. */
+  /** Whether a row has only its first field, and the next row has several. */
   private static boolean isTitle(List<String> names, Rows rows, int position) throws IOException {
     if (values(names) != 1 || TextNormalizer.isBlank(names.get(0))) {
       return false;
@@ -108,7 +110,7 @@ final class HeaderFinder {
     return next != null && values(next) > 1;
   }
 
-  /** How many fields are not empty. */
+  /** The number of non-blank fields. */
   static long values(List<String> row) {
     return row.stream().filter(field -> !TextNormalizer.isBlank(field)).count();
   }

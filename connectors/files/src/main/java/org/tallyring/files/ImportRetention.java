@@ -32,7 +32,7 @@ import org.tallyring.proto.v1.WindowSelector;
 final class ImportRetention {
 
   private static final long DAY_MILLIS = Duration.ofDays(1).toMillis();
-  private static final long LONGEST_MILLIS = 36_500 * DAY_MILLIS;
+  private static final long MAX_RETENTION_MILLIS = 36_500 * DAY_MILLIS;
   private static final long DEFAULT_MILLIS =
       Namespaces.dayRetentionMillis(NamespaceDefinition.getDefaultInstance());
 
@@ -68,12 +68,12 @@ final class ImportRetention {
       provisional = replay.readsPipe();
       raised = provisional || replay.hasTimeBefore(cutoff);
       if (raised) {
-        template.getRetentionBuilder().setDayMillis(LONGEST_MILLIS);
+        template.getRetentionBuilder().setDayMillis(MAX_RETENTION_MILLIS);
       }
     } else if (Namespaces.dayRetentionMillis(existing) == DEFAULT_MILLIS
         && !hasExpired(existing, Window.WINDOW_DAY, cutoff - 2 * DAY_MILLIS)
         && replay.hasTimeBefore(cutoff)) {
-      raised = setDays(LONGEST_MILLIS);
+      raised = setDays(MAX_RETENTION_MILLIS);
     }
     return template.build();
   }
@@ -89,7 +89,7 @@ final class ImportRetention {
     long days = Namespaces.dayRetentionMillis(namespace);
     long hours = Namespaces.hourRetentionMillis(namespace);
     long span = times.getMax() - earliest;
-    if (raised && days == LONGEST_MILLIS) {
+    if (raised && days == MAX_RETENTION_MILLIS) {
       boolean reverted = provisional && earliest >= now - DEFAULT_MILLIS && setDays(DEFAULT_MILLIS);
       if (reverted) {
         days = DEFAULT_MILLIS;
@@ -111,7 +111,7 @@ final class ImportRetention {
         && span <= hours
         && !hasExpired(namespace, Window.WINDOW_HOUR, earliest)) {
       String day =
-          now - earliest + hours + DAY_MILLIS > days && days < LONGEST_MILLIS
+          now - earliest + hours + DAY_MILLIS > days && days < MAX_RETENTION_MILLIS
               ? ",day=" + covering(earliest, days)
               : "";
       warn("hours", hours, "--retention hour=" + covering(earliest, hours) + day);
@@ -137,9 +137,9 @@ final class ImportRetention {
     target.notes().accept("namespace " + target.namespace() + " " + message);
   }
 
-  /** A retention that keeps the bucket of a time for as long as a current one is kept now. */
+  /** The retention that keeps the bucket of {@code time} for another {@code retention} from now. */
   private String covering(long time, long retention) {
-    return Math.min(now - time + retention + DAY_MILLIS, LONGEST_MILLIS) / DAY_MILLIS + "d";
+    return Math.min(now - time + retention + DAY_MILLIS, MAX_RETENTION_MILLIS) / DAY_MILLIS + "d";
   }
 
   private static String text(long millis) {

@@ -3,39 +3,39 @@ package org.tallyring.files;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Where rows are recorded. Used by one thread. */
+/** Records the rows of an import. Not thread-safe. */
 public interface IncrementSink extends AutoCloseable {
 
   /**
-   * What became of the rows that were not refused.
+   * The outcome of the rows that were not rejected.
    *
-   * @param applied rows that count now and did not before
-   * @param duplicate rows that counted already
-   * @param unfinished rows whose outcome is not known, or that were never sent
-   * @param failure why there are such; null if there are none
-   * @param replaced whether the reason is that a snapshot has replaced the counts, so that what was
-   *     recorded before may not count any more
+   * @param applied rows that were newly counted
+   * @param duplicate rows that were already counted
+   * @param unfinished rows that are in doubt or were never sent
+   * @param failure the reason for unfinished rows; null if there are none
+   * @param replaced whether the reason is that a snapshot replaced the counts, so that earlier rows
+   *     may no longer count
    */
   record Outcome(
       long applied, long duplicate, long unfinished, @Nullable String failure, boolean replaced) {}
 
-  /** Learns of rows that the cluster refused. Called from any thread; must not block. */
-  interface RefusalListener {
+  /** Receives the rows that the cluster rejected. Called from any thread; must not block. */
+  interface RejectionListener {
     /**
-     * A row does not count, and would not if it were sent again.
+     * Reports a row that is not counted, and that a retry would not count either.
      *
-     * @param where it was read, {@code file:line}, or what it was if that is not known
+     * @param where {@code file:line}, or a description of the increment if the line is unknown
      */
-    void refused(String where, String reason);
+    void rejected(String where, String reason);
   }
 
-  /** Whether files are parts of a source, which resumes where it ended. */
-  default boolean isOfLog() {
+  /** Whether files are parts of a source, and resume at their stored positions. */
+  default boolean tracksPositions() {
     return false;
   }
 
   /**
-   * Rows of another file follow.
+   * Starts the next file.
    *
    * @param head supplies the start of the file, as far as it was read
    * @return false to skip the file
@@ -45,13 +45,13 @@ public interface IncrementSink extends AutoCloseable {
   }
 
   /**
-   * Hands over a row; waits while too many are under way.
+   * Submits a row. Blocks while too many are in flight.
    *
-   * @return false when the sink has given up and takes no more
+   * @return false if the sink has aborted and accepts no more rows
    */
   boolean record(Row row);
 
-  /** Waits until every row has an outcome, or the sink has given up. */
+  /** Waits until every row has an outcome, or the sink has aborted. */
   Outcome finish();
 
   @Override

@@ -19,14 +19,14 @@ import org.tallyring.files.content.Content;
 import org.tallyring.files.content.Decompression;
 
 /**
- * A file to read, or standard input. How it is packed is known by its first bytes and not by its
+ * An input file, or standard input. Compression is detected from the first bytes, not from the
  * name.
  */
 public final class InputFile {
 
   private static final String STDIN = "-";
 
-  /** A file that has not changed for this long is taken to be complete. */
+  /** A file that is unmodified for this long is considered complete. */
   private static final Duration QUIET_PERIOD = Duration.ofSeconds(2);
 
   private final String name;
@@ -38,8 +38,8 @@ public final class InputFile {
   /** The size when it was last opened. */
   private long openedSize;
 
-  /** What was opened to be looked at and cannot be opened again. */
-  private @Nullable Content kept;
+  /** The content of a stream that was opened for inspection and cannot be reopened. */
+  private @Nullable Content retained;
 
   private InputFile(String name, @Nullable Path path, InputStream stdin, boolean followed) {
     this.followed = followed;
@@ -49,9 +49,9 @@ public final class InputFile {
   }
 
   /**
-   * A file by its name; {@code -} is {@code stdin}.
+   * Resolves a file name. {@code -} means {@code stdin}.
    *
-   * @throws CliException if it cannot be opened
+   * @throws CliException if the file is not readable
    */
   public static InputFile of(String name, InputStream stdin) {
     if (name.equals(STDIN)) {
@@ -79,7 +79,7 @@ public final class InputFile {
     return new InputFile(name, null, stream, true);
   }
 
-  /** What it begins with, unpacked. */
+  /** The first decompressed bytes. */
   byte[] head() {
     try (Content content = content(bytes -> {})) {
       return content.head();
@@ -88,7 +88,7 @@ public final class InputFile {
     }
   }
 
-  /** As it was given. */
+  /** The name as the user gave it. */
   public String name() {
     return name;
   }
@@ -134,42 +134,44 @@ public final class InputFile {
       return isRegular() ? content.in() : content.spooled();
     }
     try {
-      InputStream again = new BufferedInputStream(Files.newInputStream(Path.of(name)));
-      again.mark(Content.HEAD_BYTES);
-      if (Arrays.equals(again.readNBytes(content.head().length), content.head())) {
-        again.reset();
-        return again;
+      InputStream reopened = new BufferedInputStream(Files.newInputStream(Path.of(name)));
+      reopened.mark(Content.HEAD_BYTES);
+      if (Arrays.equals(reopened.readNBytes(content.head().length), content.head())) {
+        reopened.reset();
+        return reopened;
       }
-      again.close();
+      reopened.close();
       return null;
     } catch (NoSuchFileException rotated) {
       return null;
     }
   }
 
-  /** Its size in bytes as it is stored; 0 if that is not known. */
+  /** The size on disk in bytes; 0 if it is unknown. */
   long size() throws IOException {
     return path != null && isRegular() ? Files.size(path) : 0;
   }
 
   /**
-   * Opens it, unpacked.
+   * Opens the decompressed content.
    *
-   * @param listener is told how many stored bytes have been read, at each read
+   * @param listener receives the total of raw bytes read, after each read
    */
   Content content(LongConsumer listener) throws IOException {
     progress = listener;
-    Content again = kept;
-    if (again != null) {
-      kept = null;
-      return again;
+    Content inspected = retained;
+    if (inspected != null) {
+      retained = null;
+      return inspected;
     }
     openedSize = size();
     InputStream raw = raw();
     try {
       boolean regular = isRegular();
       return Decompression.of(
-          new Counting(raw, bytes -> progress.accept(bytes)), regular ? path : null, !regular);
+          new CountingInputStream(raw, bytes -> progress.accept(bytes)),
+          regular ? path : null,
+          !regular);
     } catch (IOException e) {
       raw.close();
       throw e;
@@ -180,34 +182,37 @@ public final class InputFile {
     if (path == null) {
       return stdin;
     }
-    // Of a pipe, the newer kind of stream cannot say how much is there.
+    // The stream from Files.newInputStream does not support available() on a pipe.
     return isRegular() ? Files.newInputStream(path) : new FileInputStream(path.toFile());
   }
 
-  /** Ends a look at the head: what cannot be opened again is kept for the one who reads it. */
-  void endLook(Content content) throws IOException {
+  /**
+   * Ends an inspection. Closes a regular file, and retains a stream for the next {@link #content}
+   * call.
+   */
+  void endInspection(Content content) throws IOException {
     if (isRegular()) {
       content.close();
     } else {
-      kept = content;
+      retained = content;
     }
   }
 
-  /** Opens it, unpacked. */
+  /** Opens the decompressed bytes, reporting progress as {@link #content} does. */
   InputStream open(LongConsumer listener) throws IOException {
     return content(listener).in();
   }
 
-  /** Opens it, unpacked. */
+  /** Opens the decompressed bytes. */
   public InputStream open() throws IOException {
     return open(bytes -> {});
   }
 
-  private static final class Counting extends FilterInputStream {
+  private static final class CountingInputStream extends FilterInputStream {
     private final LongConsumer progress;
     private long total;
 
-    Counting(InputStream in, LongConsumer progress) {
+    CountingInputStream(InputStream in, LongConsumer progress) {
       super(in);
       this.progress = progress;
     }

@@ -4,9 +4,8 @@ import java.io.IOException;
 import org.tallyring.files.LineSource.Line;
 
 /**
- * Sessions of item ids: a line is what one visitor looked at, ids separated by spaces. Every id is
- * a row; {@code -1}, which the SPMF form puts between ids, and {@code -2}, with which it ends a
- * session, are not.
+ * Reads one visitor session per line, as item ids separated by spaces. Every id is a row, except
+ * the SPMF markers {@code -1} (separator) and {@code -2} (end of session).
  */
 final class ItemsReader implements RowReader {
 

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.Reader;
 
-/** JSON objects in a list, or over several lines each, one after the other. */
+/** Reads JSON objects that are in an array, or are concatenated and may span lines. */
 final class JsonDocument implements RowSource {
 
   private final JsonObjectReader object;
@@ -37,15 +37,15 @@ final class JsonDocument implements RowSource {
       }
       String violation = object.read(parser);
       if (violation == null) {
-        object.hand(line, handler);
+        object.emit(line, handler);
       } else {
         handler.rejected(line, violation);
       }
       return true;
     } catch (JsonProcessingException e) {
-      // Where the next object begins can no longer be told.
+      // The parser cannot resynchronize at the next object.
       String where =
-          JsonObjectReader.isCutOff(e) ? "" : "line " + e.getLocation().getLineNr() + ": ";
+          JsonObjectReader.isTruncatedInput(e) ? "" : "line " + e.getLocation().getLineNr() + ": ";
       throw new IOException(where + JsonObjectReader.violation(e), e);
     }
   }

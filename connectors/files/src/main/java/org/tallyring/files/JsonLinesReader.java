@@ -8,7 +8,7 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
 
-/** One JSON object a line, so that what is wrong with one costs no other. */
+/** Reads one JSON object per line. A malformed line does not affect the others. */
 final class JsonLinesReader implements RowReader {
 
   private final JsonObjectReader object;
@@ -33,11 +33,11 @@ final class JsonLinesReader implements RowReader {
       violation = "line: " + JsonObjectReader.violation(e) + " (expected: one JSON object)";
     }
     if (empty) {
-      // A comment, or blanks.
+      // The line has only a comment or whitespace.
       return true;
     }
     if (violation == null) {
-      object.hand(line.number(), handler);
+      object.emit(line.number(), handler);
     } else {
       handler.rejected(line.number(), violation);
     }

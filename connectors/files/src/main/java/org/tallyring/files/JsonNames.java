@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Finds the fields that columns name in the first objects of a file, also where only letter case,
- * blanks, {@code _} or {@code -} differ.
+ * Resolves column names against the fields of a file's first JSON objects, tolerating differences
+ * in case, whitespace, {@code _} and {@code -}.
  */
 final class JsonNames {
 
@@ -28,8 +28,8 @@ final class JsonNames {
   private JsonNames() {}
 
   /**
-   * The columns with the names that the fields have. A column that no object has stays as it is, as
-   * it may come later; only the key has to be there.
+   * Returns the columns with the fields' exact names. A column that no object has is unchanged,
+   * because it may appear later. Only the key is required.
    *
    * @throws CliException if there are objects and none has the key
    */
@@ -74,7 +74,7 @@ final class JsonNames {
         : new ColumnRef(column.option(), names.get(column.positionIn(names)));
   }
 
-  /** Reads as far as it goes: the start of a file may end anywhere. */
+  /** Collects names up to the first error, because the head of a file may end anywhere. */
   private void collect(JsonParser parser) {
     try {
       JsonToken token = parser.nextToken();
@@ -85,7 +85,7 @@ final class JsonNames {
         token = parser.nextToken();
       }
     } catch (IOException e) {
-      // Whatever is wrong is told when the rows are read.
+      // The import reports the error when it reads the rows.
       return;
     }
   }
@@ -98,7 +98,7 @@ final class JsonNames {
     }
   }
 
-  /** Finds the names in a field, which may be a list of objects: a path leads through it. */
+  /** Collects the paths in a value. A path passes through arrays. */
   private void collectValue(JsonParser parser, String path, int depth) throws IOException {
     JsonToken token = parser.currentToken();
     if (token == JsonToken.START_OBJECT && depth < MAX_DEPTH) {

@@ -15,18 +15,18 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the columns of a row in a JSON object. A column is a field's name; {@code a.b} is field
- * {@code b} of the object {@code a}, unless there is a field with a dot in its name. Numbers are
- * taken as they are written, so that long ids do not pass through a double.
+ * Extracts rows from a JSON object. A column is a field name; {@code a.b} is field {@code b} of the
+ * object {@code a}, unless a field has that dotted name. Numbers are read as strings, so that long
+ * ids do not lose precision in a double.
  *
- * <p>Where a path leads through a list, each element is a row, and has the fields around the list
- * too: an order is a row for each of its items. Not thread-safe.
+ * <p>If a path passes through an array, each element is a row that inherits the enclosing fields.
+ * For example, an order yields one row per item. Not thread-safe.
  */
 final class JsonObjectReader {
 
   /**
-   * Python writes NaN where a column that nobody asked for is empty, and people add comments and
-   * leave commas behind the last field.
+   * A lenient parser: Python writes NaN for empty values, even in unused columns, and manually
+   * edited files have comments and trailing commas.
    */
   static final JsonFactory JSON =
       JsonFactory.builder()
@@ -44,26 +44,26 @@ final class JsonObjectReader {
   private static final int EVENT_ID = 5;
   private static final int USER = 6;
 
-  /** Elements of one object are held in memory. */
+  /** Bounds the array elements of one object, which are buffered in memory. */
   static final int MAX_ELEMENTS = 100_000;
 
-  /** The labels come next, and then the columns of conditions. */
+  /** The index of the first label. The condition columns follow the labels. */
   private static final int FIRST_LABEL = 7;
 
-  /** The names of the columns; null where there is no such column. */
+  /** The field path of each column; null if the column is not given. */
   private final @Nullable String[] names;
 
   private final @Nullable String[] values;
   private final List<String> labels;
   private final List<RowCondition> conditions;
 
-  /** What the elements of lists have; they are held until the fields around them are known. */
+  /** The values of each array element, buffered until the enclosing fields are known. */
   private final List<@Nullable String[]> elements = new ArrayList<>();
 
-  /** The innermost list that was read; empty if there was none. */
-  private String list = "";
+  /** The path of the innermost array that was read; empty if there was none. */
+  private String arrayPath = "";
 
-  private int lists;
+  private int arrayCount;
 
   JsonObjectReader(Columns columns) {
     if (columns.key() == null) {
@@ -92,51 +92,54 @@ final class JsonObjectReader {
     return column == null ? null : column.text();
   }
 
-  /** What is wrong with a text that is not JSON, for messages. */
+  /** Describes a JSON syntax error for a message. */
   static String violation(JsonProcessingException malformed) {
-    return isCutOff(malformed)
+    return isTruncatedInput(malformed)
         ? "truncated inside a string, an object or an array"
         : malformed.getOriginalMessage();
   }
 
-  /** Whether a text ends too early. Between elements of a list this has no exception of its own. */
-  static boolean isCutOff(JsonProcessingException malformed) {
+  /**
+   * Whether the input ended prematurely. Between array elements, Jackson has no specific exception
+   * for that.
+   */
+  static boolean isTruncatedInput(JsonProcessingException malformed) {
     return malformed instanceof JsonEOFException
         || malformed.getOriginalMessage().startsWith("Unexpected end-of-input");
   }
 
   /**
-   * Reads an object whose beginning was read, to its end.
+   * Reads the rest of an object after its start token.
    *
-   * @return what is wrong with it; null if {@link #hand} can tell of it
+   * @return the violation, or null if {@link #emit} may be called
    */
   @Nullable String read(JsonParser parser) throws IOException {
     Arrays.fill(values, null);
     elements.clear();
-    list = "";
-    lists = 0;
+    arrayPath = "";
+    arrayCount = 0;
     return readFields(parser, "");
   }
 
-  /** How many rows the object has that was read last. */
+  /** The number of rows in the last object. */
   int rows() {
-    return lists == 0 ? 1 : elements.size();
+    return arrayCount == 0 ? 1 : elements.size();
   }
 
-  /** Tells {@code handler} about the rows of the object that was read last. */
-  void hand(long line, RowHandler handler) {
-    if (lists == 0) {
-      handRow(line, handler, values);
+  /** Passes the rows of the last object to {@code handler}. */
+  void emit(long line, RowHandler handler) {
+    if (arrayCount == 0) {
+      emitRow(line, handler, values);
     } else if (elements.isEmpty()) {
       handler.leftOut(line);
     }
     for (@Nullable String[] element : elements) {
-      addOuter(element);
-      handRow(line, handler, element);
+      inheritEnclosingFields(element);
+      emitRow(line, handler, element);
     }
   }
 
-  private void handRow(long line, RowHandler handler, @Nullable String[] row) {
+  private void emitRow(long line, RowHandler handler, @Nullable String[] row) {
     // Conditions come first, because objects of other kinds need not have the columns.
     for (int i = 0; i < conditions.size(); i++) {
       String value = row[FIRST_LABEL + labels.size() + i];
@@ -155,11 +158,11 @@ final class JsonObjectReader {
       }
     }
     if (!labels.isEmpty()) {
-      Map<String, String> ofRow = new TreeMap<>();
+      Map<String, String> rowLabels = new TreeMap<>();
       for (int i = 0; i < labels.size(); i++) {
-        ofRow.put(labels.get(i), String.valueOf(row[FIRST_LABEL + i]));
+        rowLabels.put(labels.get(i), String.valueOf(row[FIRST_LABEL + i]));
       }
-      handler.labels(ofRow);
+      handler.labels(rowLabels);
     }
     String time = row[TIME];
     handler.row(
@@ -172,7 +175,7 @@ final class JsonObjectReader {
         row[USER]);
   }
 
-  /** Reads to the end of an object that was begun; {@code prefix} is its path, with its dot. */
+  /** Reads the remaining fields of an object. {@code prefix} is its path, with a trailing dot. */
   private @Nullable String readFields(JsonParser parser, String prefix) throws IOException {
     String violation = null;
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
@@ -198,7 +201,7 @@ final class JsonObjectReader {
       return readFields(parser, path + ".");
     }
     if (token == JsonToken.START_ARRAY && (name || prefix)) {
-      return readList(parser, path);
+      return readArray(parser, path);
     }
     parser.skipChildren();
     return name
@@ -209,17 +212,20 @@ final class JsonObjectReader {
         : null;
   }
 
-  private @Nullable String readList(JsonParser parser, String path) throws IOException {
-    if (!list.isEmpty() && !path.equals(list) && !path.startsWith(list + ".")) {
+  private @Nullable String readArray(JsonParser parser, String path) throws IOException {
+    if (!arrayPath.isEmpty() && !path.equals(arrayPath) && !path.startsWith(arrayPath + ".")) {
       parser.skipChildren();
-      return path + ": a second array next to " + list + " (expected: columns from one array only)";
+      return path
+          + ": a second array next to "
+          + arrayPath
+          + " (expected: columns from one array only)";
     }
-    list = path;
-    lists++;
+    arrayPath = path;
+    arrayCount++;
     String violation = null;
     while (parser.nextToken() != JsonToken.END_ARRAY) {
       String inner;
-      int before = lists;
+      int before = arrayCount;
       int first = elements.size();
       if (parser.currentToken() == JsonToken.START_ARRAY) {
         parser.skipChildren();
@@ -227,10 +233,10 @@ final class JsonObjectReader {
       } else {
         inner = readValue(parser, path);
       }
-      if (lists == before) {
+      if (arrayCount == before) {
         elements.add(values.clone());
       }
-      elements.subList(first, elements.size()).forEach(this::addOuter);
+      elements.subList(first, elements.size()).forEach(this::inheritEnclosingFields);
       clear(path);
       if (elements.size() > MAX_ELEMENTS) {
         elements.clear();
@@ -245,14 +251,14 @@ final class JsonObjectReader {
     return violation;
   }
 
-  /** Gives an element what was read around its list. */
-  private void addOuter(@Nullable String[] element) {
+  /** Fills an element's missing values from the enclosing fields. */
+  private void inheritEnclosingFields(@Nullable String[] element) {
     for (int i = 0; i < values.length; i++) {
       element[i] = element[i] == null ? values[i] : element[i];
     }
   }
 
-  /** Forgets what an element had, before the next one is read. */
+  /** Clears the values of an element before the next one is read. */
   private void clear(String path) {
     for (int i = 0; i < names.length; i++) {
       String name = names[i];

@@ -9,17 +9,17 @@ import org.tallyring.files.content.Content;
 import org.tallyring.files.content.TextEncoding;
 import org.tallyring.topology.name.KeyRules;
 
-/** A file of keys, one a line. */
+/** Reads a file with one key per line. */
 public final class KeyFile {
 
   private KeyFile() {}
 
   /**
-   * Reads all keys; lines without text are skipped.
+   * Reads all keys, skipping empty lines.
    *
-   * @param exact whether keys stay as they are, with blanks around them
-   * @param given the encoding; null to find it out
-   * @param rejections told of lines that are not keys
+   * @param exact whether to keep keys verbatim, including surrounding whitespace
+   * @param given the encoding; null to detect it
+   * @param rejections receives the lines that are not valid keys
    * @throws IOException if the file cannot be read to its end
    */
   public static void read(
@@ -29,7 +29,7 @@ public final class KeyFile {
       Rejections rejections,
       Consumer<byte[]> consumer)
       throws IOException {
-    TextNormalizer plain = new TextNormalizer(exact);
+    TextNormalizer normalizer = new TextNormalizer(exact);
     RowHandler handler =
         new RowHandler() {
           @Override
@@ -41,7 +41,7 @@ public final class KeyFile {
               @Nullable String delta,
               @Nullable String eventId,
               @Nullable String user) {
-            byte[] bytes = plain.of(key).getBytes(StandardCharsets.UTF_8);
+            byte[] bytes = normalizer.of(key).getBytes(StandardCharsets.UTF_8);
             String violation = KeyRules.violation(bytes, 0, bytes.length);
             if (violation == null) {
               consumer.accept(bytes);

@@ -5,17 +5,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the keys of a file before any row is recorded: a spreadsheet saves long numbers with
- * their first digits only, so that several ids are one key. Not thread-safe.
+ * Warns, before any row is recorded, of keys that a spreadsheet has rounded to scientific notation,
+ * which merges distinct ids. Forwards rows to another handler. Not thread-safe.
  */
 final class KeyInspector implements RowHandler {
 
-  private static final Pattern SHORTENED = Pattern.compile("[0-9]([.,][0-9]+)?E\\+[0-9]{2}");
+  private static final Pattern SCIENTIFIC_NOTATION =
+      Pattern.compile("[0-9]([.,][0-9]+)?E\\+[0-9]{2}");
 
   private final RowHandler next;
-  private boolean told;
+  private boolean warned;
 
-  /** Tells {@code next} all that this is told. */
   KeyInspector(RowHandler next) {
     this.next = next;
   }
@@ -34,8 +34,8 @@ final class KeyInspector implements RowHandler {
       @Nullable String delta,
       @Nullable String eventId,
       @Nullable String user) {
-    if (!told && SHORTENED.matcher(key.strip()).matches()) {
-      told = true;
+    if (!warned && SCIENTIFIC_NOTATION.matcher(key.strip()).matches()) {
+      warned = true;
       next.note(
           "line "
               + line

@@ -18,32 +18,34 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.source.RowFingerprint;
 
 /**
- * The lines of a text, in constant memory.
+ * Splits a stream into lines, in bounded memory.
  *
- * <p>Lines end with LF, CR LF or CR; a byte order mark before a line is skipped. A {@code Reader}
- * would replace what is not in the encoding by U+FFFD, and so count two different damaged keys as
- * one valid key; here such a line is rejected as a whole, and so is one that is longer than {@link
- * #MAX_LINE_BYTES}. Not thread-safe.
+ * <p>Lines end with LF, CR LF or CR. A byte order mark before a line is skipped. A line with bytes
+ * that are invalid in the encoding is rejected: a {@code Reader} would replace them with U+FFFD,
+ * and so merge different corrupt keys. A line longer than {@link #MAX_LINE_BYTES} is rejected too.
+ * Not thread-safe.
  */
 final class LineSource implements Closeable {
 
-  /** Longer lines are rejected. A key has at most 2,048 bytes, so this leaves room for the rest. */
+  /**
+   * Longer lines are rejected. A key has at most 2,048 bytes, so this leaves room for other fields.
+   */
   static final int MAX_LINE_BYTES = 1 << 20;
 
   private static final int READ_BYTES = 1 << 16;
 
   /**
-   * A line.
+   * A decoded line.
    *
-   * @param number from 1
-   * @param text without its end
-   * @param previous the span of the line before it
+   * @param number 1-based
+   * @param text without the line ending
+   * @param previous the span of the previous line
    */
   record Line(long number, String text, LineSpan span, LineSpan previous) {}
 
   private final InputStream in;
   private final Charset charset;
-  private final CharsetDecoder strict;
+  private final CharsetDecoder strictDecoder;
   private final Deque<Line> putBack = new ArrayDeque<>();
 
   /** {@code buffer[next, limit)} has been read from the file and not yet returned. */
@@ -54,10 +56,10 @@ final class LineSource implements Closeable {
   private boolean atEnd;
   private long number;
 
-  /** How many bytes there are before {@code buffer[0]}. */
-  private long before;
+  /** The stream offset of {@code buffer[0]}. */
+  private long bufferOffset;
 
-  /** Whether the line at hand has ASCII characters only. */
+  /** Whether the current line is pure ASCII. */
   private boolean ascii;
 
   /** The last line that was read from the file. */
@@ -73,21 +75,20 @@ final class LineSource implements Closeable {
   }
 
   /**
-   * Lines in an encoding.
+   * Reads lines in an encoding.
    *
-   * @param charset one in which line ends and ASCII characters are single bytes
+   * @param charset must encode line endings and ASCII characters as single bytes
    */
   LineSource(InputStream in, Charset charset) {
     this.in = in;
     this.charset = charset;
-    this.strict =
+    this.strictDecoder =
         charset
             .newDecoder()
             .onMalformedInput(CodingErrorAction.REPORT)
             .onUnmappableCharacter(CodingErrorAction.REPORT);
   }
 
-  /** The last line that was returned and not put back. */
   LineSpan span() {
     return current;
   }
@@ -108,14 +109,14 @@ final class LineSource implements Closeable {
   }
 
   /**
-   * The next line, empty ones included; null at the end. Lines that cannot be read as text are told
-   * to {@code handler} and skipped.
+   * Returns the next line, which may be empty, or null at the end. Undecodable and overlong lines
+   * are reported to {@code handler} and skipped.
    */
   @Nullable Line next(RowHandler handler) throws IOException {
-    Line again = putBack.poll();
-    if (again != null) {
-      current = again.span();
-      return again;
+    Line pushedBack = putBack.poll();
+    if (pushedBack != null) {
+      current = pushedBack.span();
+      return pushedBack;
     }
     while (true) {
       int stop = endOfLine();
@@ -129,14 +130,14 @@ final class LineSource implements Closeable {
         next = limit;
         return null;
       }
-      long offset = before + next;
+      long offset = bufferOffset + next;
       boolean tooLong = stop - start > MAX_LINE_BYTES;
       String text = tooLong ? null : decode(start, stop);
       long checksum = last.checksum() + (tooLong ? 0 : hash(buffer, start, stop - start));
       next = stop;
       skipToNextLine();
       LineSpan previous = last;
-      last = new LineSpan(offset, before + next, checksum);
+      last = new LineSpan(offset, bufferOffset + next, checksum);
       if (tooLong) {
         handler.rejected(number, "line: longer than " + MAX_LINE_BYTES + " bytes");
         continue;
@@ -152,7 +153,7 @@ final class LineSource implements Closeable {
     }
   }
 
-  /** The next line that is not empty; otherwise as {@link #next}. */
+  /** Like {@link #next}, but skips empty lines. */
   @Nullable Line nextNonEmpty(RowHandler handler) throws IOException {
     Line line = next(handler);
     while (line != null && line.text().isEmpty()) {
@@ -161,7 +162,7 @@ final class LineSource implements Closeable {
     return line;
   }
 
-  /** Makes the next calls return these lines, first to last, before any other. */
+  /** Pushes lines back, so that the next calls return them in order. */
   void putBack(List<Line> lines) {
     for (int i = lines.size() - 1; i >= 0; i--) {
       putBack.addFirst(lines.get(i));
@@ -169,14 +170,14 @@ final class LineSource implements Closeable {
     }
   }
 
-  /** Where the line that begins at {@code next} ends, or -1 if there is none. */
+  /** The buffer index at which the line at {@code next} ends, or -1 at the end of the input. */
   private int endOfLine() throws IOException {
     ascii = true;
     int scanned = next;
     while (true) {
       for (int i = scanned; i < limit; i++) {
         byte b = buffer[i];
-        // Most bytes are greater, so that one comparison does. Those beyond ASCII are negative.
+        // One comparison rules out most bytes. Non-ASCII bytes are negative.
         if (b <= '\r') {
           if (isLineEnd(b)) {
             return i;
@@ -203,7 +204,7 @@ final class LineSource implements Closeable {
   private void fill() throws IOException {
     if (next > 0) {
       System.arraycopy(buffer, next, buffer, 0, limit - next);
-      before += next;
+      bufferOffset += next;
       limit -= next;
       next = 0;
     }
@@ -238,7 +239,7 @@ final class LineSource implements Closeable {
     return next < limit;
   }
 
-  /** Where files were put together, each may have brought its mark: it is not only in line 1. */
+  /** Concatenated files can have a byte order mark on any line, not only the first. */
   private int afterByteOrderMark(int stop) {
     boolean marked =
         charset.equals(StandardCharsets.UTF_8)
@@ -254,7 +255,7 @@ final class LineSource implements Closeable {
       return new String(buffer, start, stop - start, StandardCharsets.ISO_8859_1);
     }
     try {
-      return strict.decode(ByteBuffer.wrap(buffer, start, stop - start)).toString();
+      return strictDecoder.decode(ByteBuffer.wrap(buffer, start, stop - start)).toString();
     } catch (CharacterCodingException e) {
       return null;
     }

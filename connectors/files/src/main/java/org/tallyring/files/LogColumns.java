@@ -11,16 +11,16 @@ import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogField;
 
 /**
- * The fields of an access log that the options name.
+ * Maps the fields of an access log to the fields of an increment.
  *
  * @param key null for the page
- * @param metric null for the method
+ * @param metric null for the HTTP method
  * @param delta null for 1
  * @param eventId null for none
  * @param user null for none
- * @param labels by the names of the labels
- * @param compared the field of each condition, in the order of the conditions
- * @param rows which requests are skipped
+ * @param labels by label name
+ * @param conditionFields the field of each condition, in the order of the conditions
+ * @param rows the options that skip requests
  */
 record LogColumns(
     @Nullable Field key,
@@ -29,18 +29,18 @@ record LogColumns(
     @Nullable Field eventId,
     @Nullable Field user,
     Map<String, Field> labels,
-    List<Field> compared,
+    List<Field> conditionFields,
     RowOptions rows) {
 
   /**
-   * A field that all logs have, or one that a log declares.
+   * A standard field, or one that the log declares.
    *
-   * @param name its name, in lower case
-   * @param common null if the log declares it
+   * @param name in lower case
+   * @param common null for a declared field
    */
   record Field(String name, @Nullable LogField common) {
 
-    /** Its value in a request; empty if it has none. */
+    /** The field's value in an entry; empty if it is absent. */
     String in(LogEntry entry) {
       String value = common == null ? entry.declared(name) : entry.get(common);
       return value == null ? "" : value;
@@ -48,13 +48,13 @@ record LogColumns(
   }
 
   /**
-   * Finds the fields that columns name.
+   * Resolves columns to log fields.
    *
    * @param declared the names in the log's {@code #Fields} lines, in lower case
    * @throws CliException if the log has no such field
    */
   static LogColumns of(Columns columns, List<String> declared) {
-    // The time of a request is always read, so these are only checked.
+    // The request time is always used, so these columns are only validated.
     optional(columns.time(), declared);
     declaredOnly(columns.clock(), declared);
     Map<String, Field> labels = new TreeMap<>();
@@ -70,16 +70,16 @@ record LogColumns(
         columns.rows());
   }
 
-  /** Whether every column is a field that all logs have. */
-  static boolean fit(Columns columns) {
+  /** Whether every column is a standard log field. */
+  static boolean areStandardFields(Columns columns) {
     return columns.clock() == null
         && columns.delta() == null
         && columns.eventId() == null
         && columns.given().stream().allMatch(column -> LogField.of(column.text()) != null);
   }
 
-  /** Whether the counts of different sites stay apart even if the key has no site. */
-  boolean separatesSites() {
+  /** Whether the metric or a label separates hosts, even if the key has no host. */
+  boolean separatesHosts() {
     return Stream.concat(Stream.ofNullable(metric), labels.values().stream())
         .anyMatch(
             field ->

@@ -8,11 +8,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.files.follow.LogPart;
 
-/** Gives the rows of a source's files their parts and positions. Not thread-safe. */
+/** Assigns a source part and position to each row of an import. Not thread-safe. */
 final class LogPositions {
 
   /**
-   * Where a row is in its source.
+   * A row's position in its source.
    *
    * @param isNew whether it lies after all rows that were counted from its file
    */
@@ -46,7 +46,7 @@ final class LogPositions {
     return files.computeIfAbsent(name, absent -> new CountedLines(name, stored));
   }
 
-  /** Names a new file. By default, its name covers its whole head. */
+  /** Sets the part name of a new file. The default name is a hash of its whole head. */
   void add(InputFile file, String name) {
     added.put(file, name);
   }
@@ -65,7 +65,10 @@ final class LogPositions {
     return !skipped.contains(file);
   }
 
-  /** Whether the source had files, but none that was read now. An overlap cannot be ruled out. */
+  /**
+   * Whether the source has earlier files, but no file of this import resumed one. An overlap cannot
+   * be ruled out.
+   */
   boolean matchesNoEarlierFile() {
     return started && !stored.isEmpty() && !resumedEarlierPart;
   }

@@ -16,7 +16,8 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.files.time.TimeFormat;
 
 /**
- * Makes increments of messages, each a JSON object, as those of a file's lines. Not thread-safe.
+ * Converts JSON messages to increments, with the same mapping as for JSON Lines files. Not
+ * thread-safe.
  */
 public final class MessageReader {
 
@@ -26,17 +27,17 @@ public final class MessageReader {
   private final ReplayPlan plan;
   private final Metrics metrics;
   private final MetricNames metricNames;
-  private final TextNormalizer plain;
+  private final TextNormalizer normalizer;
   private final Rejections rejections;
   private final JsonObjectReader object;
   private final Map<String, RowParser> parsers = new HashMap<>();
   private @Nullable Row row;
 
   /**
-   * A reader that finds the metrics of a namespace by a connection.
+   * Creates a reader, and loads the namespace's metrics through the connection.
    *
-   * @param rejections told of messages that cannot be counted
-   * @param notes told what a person should know
+   * @param rejections receives the messages that cannot be counted
+   * @param notes receives notices for the user
    */
   public MessageReader(
       ReplayPlan plan,
@@ -48,7 +49,7 @@ public final class MessageReader {
     this.rejections = rejections;
     metrics = target.metrics(connection, new NewScales(plan, notes));
     metricNames = new MetricNames(metrics, notes);
-    plain = new TextNormalizer(plan.exactKeys());
+    normalizer = new TextNormalizer(plan.exactKeys());
     object = new JsonObjectReader(plan.columns());
     String violation =
         plan.columns().metric() == null ? metrics.require(plan.defaultMetric()) : null;
@@ -61,12 +62,12 @@ public final class MessageReader {
   }
 
   /**
-   * The increment that a message means; null if it means none, which is told.
+   * Returns the increment for a message, or null if the message is skipped or rejected.
    *
-   * @param from where it was read, for messages
-   * @param position its place there
-   * @param value what it says; null for nothing
-   * @param timeMillis when it happened, if it does not say so itself; below 0 for now
+   * @param from the message's origin, for error reports
+   * @param position the message's offset in its origin
+   * @param value the payload; may be null
+   * @param timeMillis the event time if the message has none; negative for the current time
    */
   public @Nullable Increment read(
       String from, long position, byte @Nullable [] value, long timeMillis) {
@@ -74,7 +75,7 @@ public final class MessageReader {
     RowParser parser = parsers.computeIfAbsent(from, this::parser);
     String violation = value == null ? "message: null (expected: a JSON object)" : read(value);
     if (violation == null && object.rows() > 1) {
-      // The cluster remembers one place for each message, which cannot stand for a part of it.
+      // The cluster stores one position per message, so it cannot track a partly counted one.
       violation =
           "message: an array of " + object.rows() + " elements (expected: one event per message)";
     }
@@ -82,7 +83,7 @@ public final class MessageReader {
       parser.rejected(position, violation);
       return null;
     }
-    object.hand(position, parser);
+    object.emit(position, parser);
     Row read = row;
     return read == null ? null : read.toIncrement(timeMillis < 0 ? null : timeMillis);
   }
@@ -129,7 +130,7 @@ public final class MessageReader {
         plan.defaultMetric(),
         metricNames,
         metrics,
-        plain,
+        normalizer,
         rejections,
         read -> {
           row = read;

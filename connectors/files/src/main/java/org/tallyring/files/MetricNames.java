@@ -9,85 +9,82 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.topology.name.MetricSpelling;
 
 /**
- * Finds the metric that a text in a column of metrics stands for. Not thread-safe.
+ * Derives metric names from the values of a metric column. Not thread-safe.
  *
- * <p>A name is lower case, with {@code _} for spaces and punctuation, so {@code COMMENT CREATED} is
- * {@code comment_created}. Other characters are written by their code points, set off by {@code _}:
- * {@code _} alone would make one metric of 👍 and 👎. So a text has the same name in every run (but
- * for metrics that the namespace has by the shorter name already), and texts that differ in more
- * than letter case and punctuation have different ones. Those that still come out alike within a
- * run are not added up: the first one has the name, the others are refused.
+ * <p>A name is lower case, with {@code _} for spaces and punctuation, so {@code COMMENT CREATED}
+ * becomes {@code comment_created}. Other characters become their code points, delimited by {@code
+ * _}, because {@code _} alone would merge 👍 and 👎. A value therefore has the same name in every
+ * run, unless the namespace already has the metric under its legacy name. Values that differ in
+ * more than case and punctuation have different names. If two values still collide within a run,
+ * the first gets the name and the others are rejected.
  */
 final class MetricNames {
 
-  /** A file has few metrics; if the column is the wrong one, memory stays bounded all the same. */
-  private static final int REMEMBERED = 10_000;
+  /** Bounds the cache if the wrong column is given. A file normally has few metrics. */
+  private static final int MAX_CACHED = 10_000;
 
   /**
-   * What a text stands for.
+   * The metric for a column value.
    *
-   * @param metric its name
-   * @param violation why nothing can be recorded under it; null if something can
+   * @param violation why the metric is unusable; null if it is usable
    */
-  record Found(String metric, @Nullable String violation) {}
+  record Resolution(String metric, @Nullable String violation) {}
 
   private final Metrics metrics;
   private final Consumer<String> notes;
-  private final Map<String, Found> known = new HashMap<>();
+  private final Map<String, Resolution> cache = new HashMap<>();
 
-  /** For each metric that was found the first text that stood for it. */
-  private final Map<String, String> texts = new HashMap<>();
+  /** The first column value that resolved to each metric. */
+  private final Map<String, String> firstValues = new HashMap<>();
 
-  /**
-   * Has found nothing yet.
-   *
-   * @param notes told what a person should know about a name
-   */
   MetricNames(Metrics metrics, Consumer<String> notes) {
     this.metrics = metrics;
     this.notes = notes;
   }
 
-  Found find(String text) {
-    Found found = known.get(text);
-    if (found == null) {
-      found = nameFor(text);
-      if (known.size() < REMEMBERED) {
-        known.put(text, found);
+  Resolution find(String text) {
+    Resolution resolution = cache.get(text);
+    if (resolution == null) {
+      resolution = nameFor(text);
+      if (cache.size() < MAX_CACHED) {
+        cache.put(text, resolution);
       }
     }
-    return found;
+    return resolution;
   }
 
-  private Found nameFor(String text) {
-    String plain = withoutCase(text);
-    String own = MetricSpelling.of(text);
-    String shorter = shorter(text.toLowerCase(Locale.ROOT));
-    // Where a namespace has the metric by the shorter name, whoever reads it expects it to go on.
-    boolean goesOn = !own.equals(shorter) && !metrics.existed(own) && metrics.existed(shorter);
-    String name = goesOn ? shorter : own;
-    String first = texts.get(name);
+  private Resolution nameFor(String text) {
+    String folded = foldCase(text);
+    String derived = MetricSpelling.of(text);
+    String legacyName = legacyName(text.toLowerCase(Locale.ROOT));
+    // Keep using an existing metric with the legacy name, because its readers depend on it.
+    boolean usesLegacyName =
+        !derived.equals(legacyName) && !metrics.existed(derived) && metrics.existed(legacyName);
+    String name = usesLegacyName ? legacyName : derived;
+    String first = firstValues.get(name);
     if (first != null) {
-      return new Found(name, withoutCase(first).equals(plain) ? null : alike(text, first, name));
+      return new Resolution(
+          name, foldCase(first).equals(folded) ? null : collision(text, first, name));
     }
     String violation = metrics.require(name);
     if (violation != null) {
-      return new Found(name, name.equals(text) ? violation : violation + ", derived from " + text);
+      return new Resolution(
+          name, name.equals(text) ? violation : violation + ", derived from " + text);
     }
-    texts.put(name, text);
-    if (goesOn) {
+    firstValues.put(name, text);
+    if (usesLegacyName) {
       notes.accept(
           text
               + " counts as the existing metric "
               + name
               + "; run `tally metric create "
-              + own
+              + derived
               + "` to give it a separate metric");
     }
-    return new Found(name, null);
+    return new Resolution(name, null);
   }
 
-  private static String alike(String text, String first, String name) {
+  private static String collision(String text, String first, String name) {
     return "metric: "
         + text
         + " collides with "
@@ -97,15 +94,13 @@ final class MetricNames {
         + "; rename one of them";
   }
 
-  /** Letter case makes no difference, nor does whether an accent is a character of its own. */
-  private static String withoutCase(String text) {
+  /** Folds case, and composes accents (NFC). */
+  private static String foldCase(String text) {
     return Normalizer.normalize(text.toLowerCase(Locale.ROOT), Normalizer.Form.NFC);
   }
 
-  /**
-   * The name that earlier releases made: with {@code _} for each character that it may not have.
-   */
-  private static String shorter(String text) {
+  /** The name that earlier releases derived, with {@code _} for each disallowed character. */
+  private static String legacyName(String text) {
     StringBuilder name = new StringBuilder(text.length());
     text.codePoints().forEach(c -> name.append(isAllowed(c) ? (char) c : '_'));
     return name.toString();

@@ -2,18 +2,18 @@ package org.tallyring.files;
 
 import org.jspecify.annotations.Nullable;
 
-/** The metrics of the namespace that is written to. */
+/** The metrics of the target namespace. */
 interface Metrics {
 
   /**
-   * Makes sure that a metric is there.
+   * Ensures that a metric exists.
    *
-   * @param name the name, not yet checked
-   * @return why nothing can be recorded under this name; null if something can
+   * @param name not yet validated
+   * @return why the metric is unusable; null if it is usable
    */
   @Nullable String require(String name);
 
-  /** Whether a metric was there before anything was required. */
+  /** Whether a metric existed before the first {@link #require} call. */
   boolean existed(String name);
 
   /** The scale of a metric that was required. */

@@ -15,15 +15,14 @@ import org.tallyring.proto.v1.TimeZone;
 import org.tallyring.topology.name.NameRules;
 
 /**
- * The metrics of a namespace as read once, and those made since. Answers are remembered, so a
- * metric costs one call however many rows it has. Not thread-safe.
+ * The metrics of a namespace at the start of an import, plus those that it creates. Results are
+ * cached, so a metric costs at most one request. Not thread-safe.
  */
 final class NamespaceMetrics implements Metrics {
 
-  /** Makes metrics. */
   interface Creator {
     /**
-     * Makes a metric; does nothing if it exists.
+     * Creates a metric unless it exists.
      *
      * @return its scale, which another process may have chosen
      * @throws org.tallyring.console.failure.CliException if that fails
@@ -32,8 +31,8 @@ final class NamespaceMetrics implements Metrics {
   }
 
   /**
-   * A column with more different names than this is not one of metrics. It also bounds what is
-   * remembered, and what {@code --create} can do to a cluster when given the wrong column.
+   * A column with more distinct values is not a metric column. This bounds the cache, and the
+   * metrics that {@code --create} adds when given the wrong column.
    */
   static final int MAX_METRICS = 1_000;
 
@@ -45,23 +44,23 @@ final class NamespaceMetrics implements Metrics {
   private final @Nullable Creator creator;
   private final @Nullable String timeZone;
 
-  /** For each name asked for, {@link #USABLE} or why it is not. */
-  private final Map<String, String> answers = new HashMap<>();
+  /** For each checked name, {@link #USABLE} or the violation. */
+  private final Map<String, String> results = new HashMap<>();
 
   private int created;
 
   /**
-   * Makes the picture of a namespace.
+   * Starts from a namespace definition.
    *
-   * @param labels what all metrics must have
-   * @param creator makes what is missing; null if nothing is to be made
+   * @param labels the labels that every metric must have
+   * @param creator creates missing metrics; null to reject them
    */
   NamespaceMetrics(
       NamespaceDefinition namespace, Collection<String> labels, @Nullable Creator creator) {
     for (MetricDefinition metric : namespace.getMetricsList()) {
       List<String> missing = new ArrayList<>(labels);
       missing.removeAll(metric.getLabelsList());
-      answers.put(
+      results.put(
           metric.getName(),
           missing.isEmpty()
               ? USABLE
@@ -89,14 +88,14 @@ final class NamespaceMetrics implements Metrics {
 
   @Override
   public @Nullable String require(String name) {
-    String answer = answers.get(name);
-    if (answer == null) {
-      answer = answer(name);
-      if (answers.size() < 2 * MAX_METRICS || answer.isEmpty()) {
-        answers.put(name, answer);
+    String result = results.get(name);
+    if (result == null) {
+      result = checkOrCreate(name);
+      if (results.size() < 2 * MAX_METRICS || result.isEmpty()) {
+        results.put(name, result);
       }
     }
-    return answer.isEmpty() ? null : answer;
+    return result.isEmpty() ? null : result;
   }
 
   @Override
@@ -119,7 +118,7 @@ final class NamespaceMetrics implements Metrics {
     return distinct;
   }
 
-  private String answer(String name) {
+  private String checkOrCreate(String name) {
     String violation = NameRules.violation("metric", name);
     if (violation != null) {
       return violation;

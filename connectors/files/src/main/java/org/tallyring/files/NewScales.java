@@ -14,17 +14,17 @@ final class NewScales implements RowHandler {
 
   private final ReplayPlan plan;
   private final Consumer<String> notes;
-  private final TextNormalizer plain;
+  private final TextNormalizer normalizer;
 
-  /** By metric; absent for 0. */
-  private final Map<String, Integer> found = new HashMap<>();
+  /** The highest scale seen, by metric; absent for 0. */
+  private final Map<String, Integer> detectedScales = new HashMap<>();
 
   private long fractions;
 
   NewScales(ReplayPlan plan, Consumer<String> notes) {
     this.plan = plan;
     this.notes = notes;
-    this.plain = new TextNormalizer(plan.exactKeys());
+    this.normalizer = new TextNormalizer(plan.exactKeys());
   }
 
   /** Whether the rows have to be inspected. */
@@ -43,7 +43,7 @@ final class NewScales implements RowHandler {
     if (given != null) {
       return given;
     }
-    int scale = found.getOrDefault(metric, 0);
+    int scale = detectedScales.getOrDefault(metric, 0);
     if (scale > 0) {
       notes.accept(
           "new metric "
@@ -67,9 +67,11 @@ final class NewScales implements RowHandler {
     int scale = delta == null ? 0 : Quantity.scale(delta);
     if (scale > 0) {
       fractions++;
-      String name = metric == null ? plan.defaultMetric() : MetricSpelling.of(plain.of(metric));
-      if (found.size() < NamespaceMetrics.MAX_METRICS || found.containsKey(name)) {
-        found.merge(name, scale, Math::max);
+      String name =
+          metric == null ? plan.defaultMetric() : MetricSpelling.of(normalizer.of(metric));
+      if (detectedScales.size() < NamespaceMetrics.MAX_METRICS
+          || detectedScales.containsKey(name)) {
+        detectedScales.merge(name, scale, Math::max);
       }
     }
   }

@@ -27,7 +27,7 @@ final class OptionEffects {
   private boolean usedZone;
 
   /**
-   * Starts with no rows.
+   * Creates the tracker for one import.
    *
    * @param namespaceZone the time zone of the namespace; null if it is UTC or unknown
    */
@@ -97,12 +97,12 @@ final class OptionEffects {
     }
   }
 
-  /** A row passed all filters. */
+  /** Records that a row passed all filters. */
   void passed() {
     anyRow = true;
   }
 
-  /** A key lost its query string. */
+  /** Records that a query string was removed from a key. */
   void droppedQuery() {
     droppedQuery = true;
   }

@@ -44,7 +44,7 @@ final class OverlapDetector {
   private final Set<Integer> nameLengths;
   private final Map<Shape, Segment> segments = new HashMap<>();
 
-  /** Spares nearly all lookups in {@link #segments}. */
+  /** A prefilter that avoids nearly all lookups in {@link #segments}. */
   private final BitSet checksums = new BitSet();
 
   /** Indexes the stored positions of a source, given by part. */
@@ -117,7 +117,9 @@ final class OverlapDetector {
         && (timed || lastLine - run.firstLine + 1 >= MIN_UNTIMED_LINES);
   }
 
-  /** The name of a file that has a line as its first row; null if no known name has its length. */
+  /**
+   * The part name of a file with this line as its first row; null if no known name has that length.
+   */
   private @Nullable String nameStartingWith(byte[] header, Line line, LineSource lines) {
     int length = header.length + (int) (line.span().end() - line.span().start());
     if (!nameLengths.contains(length)) {

@@ -57,7 +57,7 @@ final class ParquetRows implements RowSource {
     if (!file.next(selected, cells)) {
       return false;
     }
-    table.hand(++number, position -> cells[position], handler);
+    table.emit(++number, position -> cells[position], handler);
     return true;
   }
 

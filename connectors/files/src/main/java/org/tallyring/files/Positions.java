@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Where the columns that matter are in a row, from 0; {@link #ABSENT} for those that are not given.
+ * The 0-based positions of the mapped columns in a row; {@link #ABSENT} for columns that are not
+ * given.
  */
 record Positions(
     int key,
@@ -22,17 +23,17 @@ record Positions(
 
   static final int ABSENT = -1;
 
-  /** A row by position. */
+  /** The fields of a row, by position. */
   interface Fields {
-    /** The text of a field that is there. */
+    /** Returns a field, which must exist. */
     String get(int position);
   }
 
   /**
-   * The positions in a file.
+   * Resolves columns to positions.
    *
-   * @param names its headings; null if it has none
-   * @throws org.tallyring.console.failure.CliException if a column is not there
+   * @param names the header; null if the file has none
+   * @throws org.tallyring.console.failure.CliException if a column is missing
    */
   static Positions of(Columns columns, @Nullable List<String> names) {
     if (columns.key() == null) {
@@ -67,18 +68,18 @@ record Positions(
             .anyMatch(each -> each == position);
   }
 
-  /** Tells {@code handler} about a row that has as many fields as are needed. */
-  void hand(long line, Fields fields, RowHandler handler) {
+  /** Passes a row to {@code handler}. The row must have all mapped fields. */
+  void emit(long line, Fields fields, RowHandler handler) {
     if (!labels.isEmpty()) {
       Map<String, String> values = new TreeMap<>();
       labels.forEach((label, position) -> values.put(label, fields.get(position)));
       handler.labels(values);
     }
-    String when = time == ABSENT ? null : fields.get(time);
+    String timeText = time == ABSENT ? null : fields.get(time);
     handler.row(
         line,
         fields.get(key),
-        when == null || clock == ABSENT ? when : when + " " + fields.get(clock),
+        timeText == null || clock == ABSENT ? timeText : timeText + " " + fields.get(clock),
         metric == ABSENT ? null : fields.get(metric),
         delta == ABSENT ? null : fields.get(delta),
         eventId == ABSENT ? null : fields.get(eventId),

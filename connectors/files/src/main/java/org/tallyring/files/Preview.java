@@ -20,7 +20,9 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Takes rows in place of a cluster, to show what would be counted. Not thread-safe. */
+/**
+ * A sink for dry runs, which collects what would be counted instead of sending it. Not thread-safe.
+ */
 public final class Preview implements IncrementSink {
 
   private static final int EVENTS_SHOWN = 10;
@@ -32,10 +34,9 @@ public final class Preview implements IncrementSink {
    * An event as it would be counted.
    *
    * @param where its file and line
-   * @param time null for when it is recorded
-   * @param user empty for nobody
-   * @param hasId whether it counts once, however often it is recorded
-   * @param labels what it can be broken down by
+   * @param time null for the time of recording
+   * @param user empty for none
+   * @param hasId whether it has an event id, and so is deduplicated
    */
   public record Event(
       String where,
@@ -55,12 +56,12 @@ public final class Preview implements IncrementSink {
   private ToIntFunction<String> scaleOf = metric -> 0;
   private long events;
   private long lastDay = Long.MIN_VALUE;
-  private long ofLastDay;
+  private long lastDayEvents;
 
   /**
    * Creates an empty preview.
    *
-   * @param source the log that the files belong to; null for none
+   * @param source the source that the files belong to; null for none
    * @param rejections receives the rows that a shard would reject
    * @param clock stands in for the clock of the shards
    */
@@ -98,7 +99,7 @@ public final class Preview implements IncrementSink {
   }
 
   @Override
-  public boolean isOfLog() {
+  public boolean tracksPositions() {
     return source != null;
   }
 
@@ -121,13 +122,13 @@ public final class Preview implements IncrementSink {
     }
     events++;
     if (time != null) {
-      // Most rows are of the day of the one before.
+      // Most rows have the same day as the previous one, so this avoids a map update per row.
       long day = Math.floorDiv(time, 86_400_000L);
       if (day != lastDay) {
-        addLastDay();
+        flushLastDay();
         lastDay = day;
       }
-      ofLastDay++;
+      lastDayEvents++;
     }
     if (first.size() < EVENTS_SHOWN) {
       first.add(
@@ -144,13 +145,13 @@ public final class Preview implements IncrementSink {
     return true;
   }
 
-  private void addLastDay() {
-    if (ofLastDay > 0) {
+  private void flushLastDay() {
+    if (lastDayEvents > 0) {
       days.merge(
           Instant.ofEpochSecond(lastDay * 86_400).atZone(ZoneOffset.UTC).toLocalDate(),
-          ofLastDay,
+          lastDayEvents,
           Long::sum);
-      ofLastDay = 0;
+      lastDayEvents = 0;
     }
   }
 
@@ -159,9 +160,9 @@ public final class Preview implements IncrementSink {
     return List.copyOf(first);
   }
 
-  /** How many events there are of each day, in UTC; those without a time are not in it. */
+  /** The number of events per UTC day, excluding events without a time. */
   public SortedMap<LocalDate, Long> days() {
-    addLastDay();
+    flushLastDay();
     return new TreeMap<>(days);
   }
 

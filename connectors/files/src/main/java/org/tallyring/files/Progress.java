@@ -7,46 +7,42 @@ import java.util.List;
 import me.tongfei.progressbar.ProgressBar;
 import org.tallyring.console.terminal.TaskProgress;
 
-/** Shows how much of the files has been read. Used by one thread. */
+/** Displays how much of the input has been read. Not thread-safe. */
 public interface Progress extends AutoCloseable {
 
-  /** Shows nothing: for a stderr that is no terminal. */
+  /** Displays nothing, for when stderr is not a terminal. */
   Progress SILENT = stored -> {};
 
-  /** So many stored bytes have been read, over all files. */
+  /** Reports the raw bytes read so far, across all files. */
   void readTo(long storedBytes);
 
-  /** Takes the bar away. */
+  /** Closes the progress bar. */
   @Override
   default void close() {}
 
-  /**
-   * A bar over the bytes of all files.
-   *
-   * @param terminal where to draw it
-   */
+  /** Creates a progress bar for the total size of the files. */
   static Progress bar(List<InputFile> files, PrintStream terminal) {
     long total = 0;
-    boolean known = true;
+    boolean sizeKnown = true;
     try {
       for (InputFile file : files) {
-        known &= file.isRegular();
+        sizeKnown &= file.isRegular();
         total += file.size();
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    long whole = known ? total : Long.MAX_VALUE;
+    long endBytes = sizeKnown ? total : Long.MAX_VALUE;
     ProgressBar bar =
         TaskProgress.bar("replay", terminal)
-            .setInitialMax(known ? total : -1)
+            .setInitialMax(sizeKnown ? total : -1)
             .setUnit(" MiB", 1 << 20)
             .build();
     return new Progress() {
       @Override
       public void readTo(long storedBytes) {
         bar.stepTo(storedBytes);
-        if (storedBytes >= whole) {
+        if (storedBytes >= endBytes) {
           bar.setExtraMessage(" waiting for acknowledgements");
         }
       }

@@ -8,16 +8,15 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.proto.namespace.Decimals;
 
 /**
- * Numbers as people and programs write them: {@code 3}, {@code 3.0}, {@code 4E+00}, {@code 1 250},
- * {@code 1'250}, {@code 1,250,000}. Of {@code 1,250} nobody can say whether it is more than a
- * thousand or little more than one, so it is none. The exception is {@code 1.250} for a metric with
- * a scale of 3 or more.
+ * Parses numbers in common notations: {@code 3}, {@code 3.0}, {@code 4E+00}, {@code 1 250}, {@code
+ * 1'250}, {@code 1,250,000}. It rejects {@code 1,250} and {@code 1.250}, whose separator may be a
+ * grouping or a decimal one. The exception is {@code 1.250} for a metric with a scale of 3 or more.
  */
 final class Quantity {
 
   private static final int DIGITS_PER_GROUP = 3;
 
-  /** Numbers of 64 bits have 19 digits; this leaves room for signs between them and for zeros. */
+  /** A long has 19 digits. This leaves room for separators and zeros. */
   private static final int MAX_LENGTH = 60;
 
   private static final int MAX_EXPONENT_DIGITS = 2;
@@ -34,10 +33,10 @@ final class Quantity {
 
   private Quantity() {}
 
-  /** The number in minor units; empty if the text is none, or would be rounded. */
+  /** Returns the number in minor units; empty if it is invalid or would be rounded. */
   static OptionalLong parse(String text, int scale) {
     String number = text.strip();
-    if (scale == 0 && isShortWhole(number)) {
+    if (scale == 0 && isShortInteger(number)) {
       return OptionalLong.of(Long.parseLong(number));
     }
     BigDecimal value = number(number, scale);
@@ -51,11 +50,11 @@ final class Quantity {
   }
 
   /**
-   * The scale that a fraction is written with. It is 0 for an integer, and for what no scale can
-   * store.
+   * The scale that a number is written with. It is 0 for an integer, and for a value that no scale
+   * can store.
    */
   static int scale(String text) {
-    BigDecimal value = isShortWhole(text) ? null : number(text.strip(), 0);
+    BigDecimal value = isShortInteger(text) ? null : number(text.strip(), 0);
     int needed = value == null ? 0 : value.stripTrailingZeros().scale();
     return value == null || needed <= 0 || needed > Decimals.MAX_SCALE
         ? 0
@@ -63,7 +62,7 @@ final class Quantity {
   }
 
   private static @Nullable BigDecimal number(String text, int scale) {
-    String number = text.length() > MAX_LENGTH ? "" : plain(text);
+    String number = text.length() > MAX_LENGTH ? "" : normalized(text);
     return isAmbiguous(number, scale) ? null : decimal(number);
   }
 
@@ -72,17 +71,17 @@ final class Quantity {
         && (scale < DIGITS_PER_GROUP || number.contains(","));
   }
 
-  /** What is wrong with a text that {@link #parse} did not read. */
+  /** Explains why {@link #parse} rejected a string. */
   static String violation(String text, int scale) {
-    String number = text.length() > MAX_LENGTH ? "" : plain(text.strip());
+    String number = text.length() > MAX_LENGTH ? "" : normalized(text.strip());
     if (isAmbiguous(number, scale)) {
-      BigDecimal small = new BigDecimal(number.replace(',', '.')).stripTrailingZeros();
+      BigDecimal asDecimal = new BigDecimal(number.replace(',', '.')).stripTrailingZeros();
       return "delta: "
           + text
           + " (expected: an unambiguous number; this can be "
           + number.replaceAll("[.,]", "")
           + " or "
-          + small.toPlainString()
+          + asDecimal.toPlainString()
           + ")";
     }
     return "delta: "
@@ -110,7 +109,7 @@ final class Quantity {
     return new BigDecimal(digits);
   }
 
-  private static boolean isShortWhole(String number) {
+  private static boolean isShortInteger(String number) {
     int from = number.startsWith("-") ? 1 : 0;
     if (number.length() == from || number.length() > 18) {
       return false;
@@ -123,10 +122,12 @@ final class Quantity {
     return true;
   }
 
-  /** Without quotes, and with usual digits, blanks and signs in place of their variants. */
-  private static String plain(String text) {
-    String plain = Normalizer.normalize(text, Normalizer.Form.NFKC).replace('\u2212', '-').strip();
-    boolean quoted = plain.length() > 2 && plain.startsWith("\"") && plain.endsWith("\"");
-    return quoted ? plain.substring(1, plain.length() - 1).strip() : plain;
+  /** Strips quotes, and normalizes Unicode variants of digits, spaces and signs. */
+  private static String normalized(String text) {
+    String normalized =
+        Normalizer.normalize(text, Normalizer.Form.NFKC).replace('\u2212', '-').strip();
+    boolean quoted =
+        normalized.length() > 2 && normalized.startsWith("\"") && normalized.endsWith("\"");
+    return quoted ? normalized.substring(1, normalized.length() - 1).strip() : normalized;
   }
 }

@@ -12,32 +12,32 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.files.LineSource.Line;
 
 /**
- * Reads rows with fields in quotes by Commons CSV (RFC 4180), together with the following lines if
- * a quoted field goes on over them. A quote that is never closed would so swallow the rest of the
- * file: when the lines up to {@link #MAX_LINES} do not make a row, they are to be put back.
+ * Parses rows with quoted fields (RFC 4180) using Commons CSV. A quoted field may span lines, so an
+ * unclosed quote could consume the rest of the file. If {@link #MAX_LINES} lines do not form a row,
+ * the caller must push them back.
  */
 final class QuotedRows {
 
-  /** A quoted field with more lines than this is taken for a quote that was never closed. */
+  /** A quoted field with more lines is treated as an unclosed quote. */
   static final int MAX_LINES = 1_000;
 
-  /** What is wrong with a row that could not be read. */
+  /** The rejection reason for malformed quoting. */
   static final String VIOLATION =
       "quotes: not closed, or followed by other text (expected: \"...\", with \"\" for a"
           + " quote inside)";
 
   /**
-   * A row.
+   * The result of parsing one row.
    *
-   * @param fields its fields; null if the quotes do not make any
-   * @param following the lines after the first that were read for it
+   * @param fields null if the quoting is malformed
+   * @param following the lines that were consumed after the first
    */
   record Result(@Nullable List<String> fields, List<Line> following) {}
 
   private final char delimiter;
   private final CSVFormat strict;
 
-  /** Takes a quote also behind blanks: {@code 1, "two, three"}. */
+  /** Also accepts an opening quote after spaces: {@code 1, "two, three"}. */
   private final CSVFormat padded;
 
   QuotedRows(char delimiter) {
@@ -47,11 +47,11 @@ final class QuotedRows {
     this.padded = strict.builder().setIgnoreSurroundingSpaces(true).get();
   }
 
-  /** Reads the row that begins with a line. */
+  /** Reads the row that starts at {@code first}. */
   Result read(Line first, LineSource lines, RowHandler handler) throws IOException {
     Result result = read(first, lines, handler, false);
-    boolean blanks = delimiter != ' ' && first.text().contains(delimiter + " \"");
-    if (!blanks) {
+    boolean allowPadding = delimiter != ' ' && first.text().contains(delimiter + " \"");
+    if (!allowPadding) {
       return result;
     }
     lines.putBack(result.following());
@@ -63,11 +63,11 @@ final class QuotedRows {
     return read(first, lines, handler, false);
   }
 
-  private Result read(Line first, LineSource lines, RowHandler handler, boolean blanks)
+  private Result read(Line first, LineSource lines, RowHandler handler, boolean allowPadding)
       throws IOException {
     List<Line> following = new ArrayList<>();
     StringBuilder text = new StringBuilder(first.text());
-    boolean open = endsInsideQuotes(first.text(), false, blanks);
+    boolean open = endsInsideQuotes(first.text(), false, allowPadding);
     while (open && following.size() < MAX_LINES && text.length() <= LineSource.MAX_LINE_BYTES) {
       Line line = lines.next(handler);
       if (line == null) {
@@ -75,19 +75,20 @@ final class QuotedRows {
       }
       following.add(line);
       text.append('\n').append(line.text());
-      open = endsInsideQuotes(line.text(), true, blanks);
+      open = endsInsideQuotes(line.text(), true, allowPadding);
     }
-    return new Result(open ? null : parse(text.toString(), blanks ? padded : strict), following);
+    return new Result(
+        open ? null : parse(text.toString(), allowPadding ? padded : strict), following);
   }
 
-  /** The row in the text, or null if there is not exactly one. */
+  /** Returns the fields, or null unless the string is exactly one row. */
   private static @Nullable List<String> parse(String text, CSVFormat format) throws IOException {
     try (CSVParser parser =
         CSVParser.builder().setReader(new StringReader(text)).setFormat(format).get()) {
       List<CSVRecord> records = parser.getRecords();
       return records.size() == 1 ? records.get(0).toList() : null;
     } catch (UncheckedIOException e) {
-      // What Commons CSV makes of malformed quotes; the text is in memory, so there is no other
+      // Commons CSV reports malformed quotes this way. The input is in memory, so there is no other
       // cause.
       return null;
     }
@@ -95,9 +96,9 @@ final class QuotedRows {
 
   /**
    * Whether a quoted field is still open at the end of a line. A quote opens a field only as its
-   * first character; elsewhere in an unquoted field it is a character like any other.
+   * first character, and is a literal elsewhere in an unquoted field.
    */
-  private boolean endsInsideQuotes(String line, boolean insideAtStart, boolean blanks) {
+  private boolean endsInsideQuotes(String line, boolean insideAtStart, boolean allowPadding) {
     boolean inside = insideAtStart;
     boolean mayOpen = !insideAtStart;
     for (int i = 0; i < line.length(); i++) {
@@ -109,7 +110,7 @@ final class QuotedRows {
       } else if (c == '"' && mayOpen) {
         inside = true;
       } else {
-        mayOpen = c == delimiter || (blanks && mayOpen && c == ' ');
+        mayOpen = c == delimiter || (allowPadding && mayOpen && c == ' ');
       }
     }
     return inside;

@@ -5,12 +5,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.tallyring.console.terminal.TerminalText;
 
 /**
- * Counts input that is not recorded and shows the first of it, so that a person sees what is wrong
- * with a file without being buried in it. Thread-safe.
+ * Counts rejected input. Prints only the first few rejections, so that a bad file does not flood
+ * the terminal. Thread-safe.
  */
 public final class Rejections {
 
-  /** How many are shown. */
   static final int SHOWN = 5;
 
   private final PrintWriter err;
@@ -18,10 +17,9 @@ public final class Rejections {
   private final AtomicLong count = new AtomicLong();
 
   /**
-   * Counts from 0.
+   * Creates a counter that prints to {@code err}.
    *
-   * @param err where to show them
-   * @param lineStart what to write before each, for example to clear a progress bar
+   * @param lineStart a prefix for each message, for example to clear a progress bar
    */
   public Rejections(PrintWriter err, String lineStart) {
     this.err = err;
@@ -29,9 +27,9 @@ public final class Rejections {
   }
 
   /**
-   * One more.
+   * Counts a rejection.
    *
-   * @param where it was read, {@code file:line}, or what it was if that is not known
+   * @param where {@code file:line}, or a description of the input if the line is unknown
    */
   public void add(String where, String reason) {
     long number = count.incrementAndGet();
@@ -45,7 +43,6 @@ public final class Rejections {
     }
   }
 
-  /** How many there were. */
   public long count() {
     return count.get();
   }

@@ -23,10 +23,10 @@ import org.tallyring.files.content.Content;
 import org.tallyring.files.time.DateHours;
 import org.tallyring.topology.name.LabelRules;
 
-/** Reads files and records their rows, one file after the other. */
+/** Imports files: reads them in order and records their rows. */
 public final class Replay {
 
-  /** The rows of a Parquet file that are inspected before the import, like the head of a text. */
+  /** The number of Parquet rows to inspect before the import, in place of a text file's head. */
   private static final int PARQUET_SAMPLE = 1_000;
 
   /**
@@ -40,9 +40,9 @@ public final class Replay {
   private final Consumer<String> notes;
   private final Instant now;
   private final EventTimes times;
-  private final TextNormalizer plain;
+  private final TextNormalizer normalizer;
   private final Map<InputFile, FileForm> forms = new LinkedHashMap<>();
-  private final Map<String, List<String>> empty = new LinkedHashMap<>();
+  private final Map<String, List<String>> emptyFiles = new LinkedHashMap<>();
 
   /** The start of a file is read twice, and must not produce its notes twice. */
   private final Map<InputFile, Set<String>> noted = new HashMap<>();
@@ -50,12 +50,11 @@ public final class Replay {
   private long leftOut;
 
   /**
-   * A replay that has not begun.
+   * Creates an import.
    *
-   * @param rejections told of what cannot be recorded
-   * @param progress told how much has been read
-   * @param now when it begins
-   * @param notes told what a person should know
+   * @param rejections receives the rows that cannot be recorded
+   * @param now the start time of the import
+   * @param notes receives notices for the user
    */
   public Replay(
       ReplayPlan plan,
@@ -69,14 +68,14 @@ public final class Replay {
     this.notes = notes;
     this.now = now;
     this.times = new EventTimes(now);
-    this.plain = new TextNormalizer(plan.exactKeys());
+    this.normalizer = new TextNormalizer(plan.exactKeys());
   }
 
   /**
-   * Looks at the beginning of each file and finds out how it is written, so that a column that is
-   * not there and times with several meanings are found before anything is recorded.
+   * Inspects the head of each file and detects its format, so that missing columns and ambiguous
+   * times fail before anything is recorded.
    *
-   * @throws CliException if a column is missing, a file can be read in several ways, or not at all
+   * @throws CliException if a column is missing, or a file is ambiguous or unreadable
    */
   public void check(List<InputFile> files) {
     int labels = plan.columns().labels().size();
@@ -90,23 +89,23 @@ public final class Replay {
         Content content = file.content(bytes -> {});
         FileForm form;
         try {
-          form = look(file, content);
+          form = detectForm(file, content);
         } finally {
-          file.endLook(content);
+          file.endInspection(content);
         }
         forms.put(file, form);
-        if (!form.found().isEmpty()) {
-          found.computeIfAbsent(form.found(), what -> new ArrayList<>()).add(file.name());
+        if (!form.description().isEmpty()) {
+          found.computeIfAbsent(form.description(), message -> new ArrayList<>()).add(file.name());
         }
         OptionEffects.noteIgnored(
             plan,
             form.format(),
-            note -> found.computeIfAbsent(note, what -> new ArrayList<>()).add(file.name()));
+            note -> found.computeIfAbsent(note, message -> new ArrayList<>()).add(file.name()));
       } catch (IOException e) {
         throw unreadable(file, 0, e);
       }
     }
-    tell(found);
+    reportByFinding(found);
   }
 
   private void noteOnce(InputFile file, String note) {
@@ -119,19 +118,19 @@ public final class Replay {
     }
   }
 
-  /** Says what was found in files, once for all of which it is true. */
-  private void tell(Map<String, List<String>> found) {
+  /** Reports each finding once for all the files that share it. */
+  private void reportByFinding(Map<String, List<String>> found) {
     found.forEach(
-        (what, names) -> {
+        (message, names) -> {
           int others = names.size() - 1;
           String more = others == 0 ? "" : " and " + others + " more";
-          notes.accept(names.get(0) + more + ": " + what);
+          notes.accept(names.get(0) + more + ": " + message);
         });
   }
 
-  private FileForm look(InputFile file, Content content) throws IOException {
+  private FileForm detectForm(InputFile file, Content content) throws IOException {
     FileForm form = FileFormatDetector.of(plan, file.name(), content);
-    TimeInspector look =
+    TimeInspector inspector =
         new TimeInspector(
             file.name(),
             plan.newTimeFormat(form),
@@ -142,39 +141,42 @@ public final class Replay {
         form.opener().open(new ByteArrayInputStream(FileFormatDetector.head(content)))) {
       readAll(
           rows,
-          new KeyInspector(look),
+          new KeyInspector(inspector),
           content.isWhole() || content.workbook() != null,
           read -> content.parquet() != null && read == PARQUET_SAMPLE);
     }
     boolean hasMore = content.parquet() != null || (file.isRegular() && !content.isWhole());
-    if (!look.orders().isSettled() && hasMore) {
+    if (!inspector.orders().isSettled() && hasMore) {
       try (RowSource rows =
           form.opener()
               .open(content.parquet() == null ? file.open() : InputStream.nullInputStream())) {
-        rows.begin(look);
-        while (!look.orders().isSettled() && rows.readNext(look)) {
-          // A day after the 12th is looked for.
+        rows.begin(inspector);
+        while (!inspector.orders().isSettled() && rows.readNext(inspector)) {
+          // Search for a day above 12, which determines the date order.
         }
       }
     }
-    look.requireReadable();
-    look.orders().requireSettled();
-    boolean dateHours = look.dateHours().isDetected(now);
+    inspector.requireReadable();
+    inspector.orders().requireSettled();
+    boolean dateHours = inspector.dateHours().isDetected(now);
     if (dateHours) {
       noteOnce(
           file,
           file.name() + ": times are read as " + DateHours.PATTERN + ", not as seconds since 1970");
     }
-    return form.withTimes(look.orders().order(), dateHours);
+    return form.withTimes(inspector.orders().order(), dateHours);
   }
 
-  /** Reads rows to the end, which may be in the middle of one if it is not that of the file. */
+  /**
+   * Reads rows until the input ends or {@code enough} holds. Unless the input is the whole file, it
+   * may end inside a row, so read errors are ignored.
+   */
   private static void readAll(
       RowSource rows, RowHandler handler, boolean whole, LongPredicate enough) throws IOException {
     try {
       rows.begin(handler);
       for (long read = 0; !enough.test(read) && rows.readNext(handler); read++) {
-        // Everything is told to the handler.
+        // The handler receives the rows.
       }
     } catch (IOException e) {
       if (whole) {
@@ -184,9 +186,9 @@ public final class Replay {
   }
 
   /**
-   * Makes sure that the metric exists if all rows add to one.
+   * Ensures that the metric exists, if all rows have the same one.
    *
-   * @throws CliException if nothing can be recorded in it
+   * @throws CliException if the metric is unusable
    */
   void requireMetric(Metrics metrics) {
     String violation = hasOneMetric() ? metrics.require(plan.defaultMetric()) : null;
@@ -225,7 +227,7 @@ public final class Replay {
         || forms.values().stream().anyMatch(form -> form.format().isLog());
   }
 
-  /** Whether some file can be read only once, and ends. */
+  /** Whether some input is a finite stream that can be read only once. */
   boolean readsPipe() {
     return forms.keySet().stream().anyMatch(file -> !file.isRegular() && !file.isFollowed());
   }
@@ -253,7 +255,7 @@ public final class Replay {
             try {
               inspection.accept(file, form, content);
             } finally {
-              file.endLook(content);
+              file.endInspection(content);
             }
           } catch (IOException e) {
             throw unreadable(file, 0, e);
@@ -274,7 +276,6 @@ public final class Replay {
     }
   }
 
-  /** Chooses the scales of new metrics. */
   NewScales newScales() {
     return new NewScales(plan, notes);
   }
@@ -285,15 +286,15 @@ public final class Replay {
   }
 
   /**
-   * What became of a replay. What was rejected, {@link Rejections} has counted.
+   * The result of an import. {@link Rejections} counts the rejected rows.
    *
-   * @param recorded rows that count now and did not before
-   * @param duplicate rows that counted already
-   * @param leftOut lines that are in order and have nothing to count
-   * @param changedKeys keys that were made alike with others that look the same
-   * @param failure why there is more that was not recorded; null if there is not
-   * @param replaced whether that is because a snapshot has replaced the counts meanwhile
-   * @param doubt what is unlikely about the times of the rows; null if nothing is
+   * @param recorded rows that were newly counted
+   * @param duplicate rows that were already counted
+   * @param leftOut valid lines with nothing to count
+   * @param changedKeys keys that normalization changed
+   * @param failure why the import is incomplete; null if it is complete
+   * @param replaced whether the reason is that a snapshot replaced the counts
+   * @param doubt a warning about implausible event times; null if there is none
    */
   public record Totals(
       long recorded,
@@ -304,12 +305,12 @@ public final class Replay {
       boolean replaced,
       @Nullable String doubt) {
 
-    /** The same when the rest was recorded after all. */
+    /** Clears the failure, after a retry has recorded the remaining rows. */
     public Totals withoutFailure() {
       return new Totals(recorded, duplicate, leftOut, changedKeys, null, false, doubt);
     }
 
-    /** What became of several, one after the other. */
+    /** Adds up consecutive imports. The last failure and the last warning win. */
     public static Totals sum(List<Totals> all) {
       Totals sum = new Totals(0, 0, 0, 0, null, false, null);
       for (Totals each : all) {
@@ -328,9 +329,9 @@ public final class Replay {
   }
 
   /**
-   * Reads the files that were checked to their ends, or until the sink takes no more, and waits for
-   * the outcome of all rows. A file that cannot be read to its end is told by the totals, since
-   * what was read of it counts.
+   * Reads the checked files until they end or the sink aborts, then waits for the outcome of all
+   * rows. A read error is reported in the totals rather than thrown, because the rows before it are
+   * counted.
    */
   public Totals run(Metrics metrics, IncrementSink sink) {
     CliException unreadable = null;
@@ -341,7 +342,7 @@ public final class Replay {
     } catch (CliException e) {
       unreadable = e;
     }
-    tell(empty);
+    reportByFinding(emptyFiles);
     IncrementSink.Outcome outcome = sink.finish();
     String failure = unreadable == null ? null : unreadable.getMessage();
     if (outcome.failure() != null) {
@@ -355,18 +356,16 @@ public final class Replay {
         outcome.applied(),
         outcome.duplicate(),
         leftOut,
-        plain.changed(),
+        normalizer.changed(),
         failure,
         outcome.replaced(),
-        times.doubt());
+        times.warning());
   }
 
-  /** How the files are read. */
   ReplayPlan plan() {
     return plan;
   }
 
-  /** What could not be recorded. */
   Rejections rejections() {
     return rejections;
   }
@@ -381,7 +380,7 @@ public final class Replay {
       }
       try {
         before += file.size();
-        // An archive is not read from its start to its end.
+        // A ZIP archive is not read sequentially, so its progress may stop short of its size.
         progress.readTo(before);
       } catch (IOException e) {
         throw unreadable(file, 0, e);
@@ -404,21 +403,23 @@ public final class Replay {
             plan.columns().rows().dropQuery(),
             note -> noteOnce(file, file.name() + ": " + note));
     try (Content content = file.content(bytes -> progress.readTo(before + bytes))) {
-      if (sink.isOfLog() && form.format().hasTypedCells()) {
+      if (sink.tracksPositions() && form.format().hasTypedCells()) {
         throw CliException.usage(
             "--source needs a file with one event per line, and " + file.name() + " is not one");
       }
-      if (sink.isOfLog() && !sink.begin(file, content::headSoFar)) {
+      if (sink.tracksPositions() && !sink.begin(file, content::headSoFar)) {
         return true;
       }
       boolean hasText = form.format().hasTypedCells() || content.head().length > 0;
       try (RowSource rows = form.opener().open(content.in())) {
-        if (sink.isOfLog()) {
+        if (sink.tracksPositions()) {
           rows.holdBackLastLine(line -> isIncomplete(file, line));
         }
         TotalRow total =
             new TotalRow(
-                recording(form, sink), plan.columns().delta() != null && !sink.isOfLog(), notes);
+                recording(form, sink),
+                plan.columns().delta() != null && !sink.tracksPositions(),
+                notes);
         boolean mayHaveTotal = form.format().isTable() && !plan.exactKeys();
         RowParser parser =
             parser(
@@ -437,10 +438,10 @@ public final class Replay {
         }
         leftOut += parser.leftOut();
         leftOut += total.finish();
-        // A log that was just rotated is empty, and goes on later.
-        if (handler.lastLine() == 0 && !sink.isOfLog()) {
-          empty
-              .computeIfAbsent(nothingIn(hasText, form), what -> new ArrayList<>())
+        // An empty file is normal for a log that was just rotated.
+        if (handler.lastLine() == 0 && !sink.tracksPositions()) {
+          emptyFiles
+              .computeIfAbsent(emptyFileMessage(hasText, form), message -> new ArrayList<>())
               .add(file.name());
         }
         return true;
@@ -450,7 +451,7 @@ public final class Replay {
     }
   }
 
-  private String nothingIn(boolean hasText, FileForm form) {
+  private String emptyFileMessage(boolean hasText, FileForm form) {
     if (!hasText) {
       return "nothing to count, the file is empty";
     }
@@ -473,7 +474,7 @@ public final class Replay {
         plan.defaultMetric(),
         metricNames,
         metrics,
-        plain,
+        normalizer,
         rejections,
         consumer);
   }
@@ -481,7 +482,7 @@ public final class Replay {
   private Predicate<Row> recording(FileForm form, IncrementSink sink) {
     return row -> {
       Long time = row.timeMillis();
-      // An access log has one format, which cannot be given wrongly.
+      // An access log has a fixed time format, so its times need no plausibility check.
       if (time != null && !form.format().isLog()) {
         times.add(time);
       }
@@ -502,11 +503,11 @@ public final class Replay {
   }
 
   private static CliException unreadable(InputFile file, long line, IOException e) {
-    String what =
+    String message =
         e instanceof EOFException || e instanceof ZipException
             ? "the compressed data is damaged or truncated"
             : String.valueOf(e.getMessage());
     String where = line == 0 ? "" : " after line " + line;
-    return CliException.failed("cannot read " + file.name() + where + ": " + what, e);
+    return CliException.failed("cannot read " + file.name() + where + ": " + message, e);
   }
 }

@@ -2,15 +2,15 @@ package org.tallyring.files;
 
 import java.util.Locale;
 
-/** How a file is written. */
+/** The input formats of an import. */
 public enum ReplayFormat {
-  /** Fields separated by commas, enclosed in quotes where they hold a comma or a quote. */
+  /** Comma-separated fields, quoted if they contain a comma or a quote. */
   CSV,
-  /** Fields separated by tabs, enclosed in quotes only by spreadsheets. */
+  /** Tab-separated fields, which only spreadsheets quote. */
   TSV,
-  /** JSON objects: one a line, in a list, or over several lines. */
+  /** JSON objects: one per line, in an array, or spanning several lines. */
   JSONL,
-  /** The same. */
+  /** An alias of {@link #JSONL}. */
   JSON,
   /** An Excel workbook. */
   XLSX,
@@ -18,17 +18,17 @@ public enum ReplayFormat {
   PARQUET,
   /** An access log. */
   LOG,
-  /** The same; Apache's name for one of its forms. */
+  /** An access log, by Apache's name for its combined format. */
   COMBINED,
-  /** A session of item ids a line. */
+  /** One visitor session per line, as a list of item ids. */
   ITEMS;
 
-  /** As the command line names it. */
+  /** The value of {@code --format}. */
   public String optionText() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Whether it is one of an access log. */
+  /** Whether this is an access log format. */
   public boolean isLog() {
     return this == LOG || this == COMBINED;
   }
@@ -43,7 +43,6 @@ public enum ReplayFormat {
     return isDelimited() || hasTypedCells();
   }
 
-  /** Whether its files have JSON objects. */
   boolean isJson() {
     return this == JSONL || this == JSON;
   }

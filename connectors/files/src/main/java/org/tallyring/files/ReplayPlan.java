@@ -10,20 +10,16 @@ import org.tallyring.files.time.DateHours;
 import org.tallyring.files.time.TimeFormat;
 
 /**
- * How the files of a replay are to be read. What is null is found out from each file.
+ * The options for reading the files of an import. Unless stated otherwise, a null setting is
+ * detected from each file.
  *
- * @param format how they are written
- * @param columns which columns matter
- * @param delimiter what separates fields
- * @param header whether the columns have names
- * @param timeFormat how times are written
- * @param timeZone the zone of times that have none; null if it is not given, which means UTC
- * @param metric the metric of rows that do not say; null for clicks, or what the format has
- * @param charset the encoding
- * @param sheet the sheet of a workbook; null for the first
- * @param logFormat the server's own description of an access log's lines; null for the usual ones
- * @param exactKeys whether keys that look alike stay apart
- * @param scale the scale of metrics that are created
+ * @param header whether the files have a header
+ * @param timeZone the zone of times without an offset; null if it is not given, which means UTC
+ * @param metric the metric of rows that name none; null for {@code clicks} or the format's default
+ * @param sheet the workbook sheet
+ * @param logFormat the web server's log format string; null for the standard formats
+ * @param exactKeys whether to disable the normalization of keys
+ * @param scale the scale of created metrics
  */
 public record ReplayPlan(
     @Nullable ReplayFormat format,
@@ -41,7 +37,7 @@ public record ReplayPlan(
 
   private static final String DEFAULT_METRIC = "clicks";
 
-  /** Checks what can be checked before a file is opened. */
+  /** Validates the options that do not depend on a file. */
   public ReplayPlan {
     if (timeFormat != null) {
       TimeFormat.of(timeFormat, ZoneOffset.UTC);
@@ -57,7 +53,7 @@ public record ReplayPlan(
     return timeZone == null ? ZoneOffset.UTC : timeZone;
   }
 
-  /** The metric of rows that do not say. */
+  /** The metric of rows that name none. */
   public String defaultMetric() {
     return metric == null ? DEFAULT_METRIC : metric;
   }
@@ -79,12 +75,12 @@ public record ReplayPlan(
     }
   }
 
-  /** What reads the times of a file. */
+  /** Creates the time parser for a file. */
   TimeFormat newTimeFormat(FileForm form) {
     return newTimeFormat(form, zone());
   }
 
-  /** The same for another zone of times without an offset. */
+  /** Creates the time parser for a file, with another zone for times without an offset. */
   TimeFormat newTimeFormat(FileForm form, ZoneId zone) {
     if (timeFormat == null) {
       return form.dateHours()

@@ -38,17 +38,15 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SourcePosition;
 
 /**
- * Where a replay records.
+ * The cluster and namespace that an import writes to.
  *
  * @param server an aggregator or a shard
- * @param timeouts how long to wait for it at each attempt
- * @param login as whom
- * @param namespace the namespace
- * @param source the log that the files are of: each goes on where it ended; null if they are none
- * @param create whether to make the namespace and the metrics that are missing
- * @param labels the names of the labels that increments will have
- * @param deadline for how long to repeat what is not answered
- * @param notes told what a person should know meanwhile
+ * @param timeouts the timeouts of each attempt
+ * @param source the name of the source whose files resume at their stored positions; null for none
+ * @param create whether to create a missing namespace and missing metrics
+ * @param labels the label names of the increments
+ * @param deadline how long to retry a request
+ * @param notes receives notices for the user
  */
 public record ReplayTarget(
     HostPort server,
@@ -62,25 +60,25 @@ public record ReplayTarget(
     Consumer<String> notes) {
 
   /**
-   * Records the rows of files that were checked.
+   * Records the rows of the checked files.
    *
-   * @throws CliException if nothing could be recorded at all
+   * @throws CliException if nothing could be recorded
    */
   public Replay.Totals replay(Replay replay) {
     return replay(replay, () -> {}, this::noteUnmatchedFiles);
   }
 
   /**
-   * As {@link #replay(Replay)}, for a file whose next row can take long to come.
+   * Like {@link #replay(Replay)}, for a followed file, whose reads can block for a long time.
    *
-   * @param givenUp called, from any thread, when no more rows are taken
+   * @param onAbort called, from any thread, when no more rows are accepted
    */
-  public Replay.Totals replay(Replay replay, Runnable givenUp) {
+  public Replay.Totals replay(Replay replay, Runnable onAbort) {
     // A followed file is new after every rotation.
-    return replay(replay, givenUp, positions -> {});
+    return replay(replay, onAbort, positions -> {});
   }
 
-  private Replay.Totals replay(Replay replay, Runnable givenUp, Consumer<LogPositions> finished) {
+  private Replay.Totals replay(Replay replay, Runnable onAbort, Consumer<LogPositions> finished) {
     try (ServerConnection connection = connection()) {
       NamespaceDefinition existing = definition(connection);
       LogPositions positions =
@@ -107,7 +105,7 @@ public record ReplayTarget(
               InstantSource.system(),
               replay.rejections()::add,
               notes,
-              givenUp)) {
+              onAbort)) {
         Replay.Totals totals = replay.run(metrics, sink);
         finished.accept(positions);
         // After a failure the cluster may be unreachable, and the totals must still be reported.
@@ -144,11 +142,11 @@ public record ReplayTarget(
   }
 
   /**
-   * The first of a log's earlier files that an import has begun. Those before it predate the
+   * Returns the first of a log's rotated files that an import has started. Older files predate the
    * source.
    *
-   * @param begun parts that an import has begun, though the cluster may not know them any more;
-   *     those that it knows are added
+   * @param begun the parts that an import has started, which the cluster may no longer know; the
+   *     parts that it knows are added
    * @return null if there is none
    */
   public @Nullable Path firstBegun(List<Path> earlier, Set<String> begun) {
@@ -168,21 +166,24 @@ public record ReplayTarget(
   }
 
   /** The positions that the ranges have stored for a source, by part. */
-  Map<String, Set<Long>> positions(ServerConnection connection, String log) {
+  Map<String, Set<Long>> positions(ServerConnection connection, String sourceName) {
     GetSourcePositionsRequest request =
-        GetSourcePositionsRequest.newBuilder().setNamespace(namespace).setSource(log).build();
+        GetSourcePositionsRequest.newBuilder()
+            .setNamespace(namespace)
+            .setSource(sourceName)
+            .build();
     Map<String, Set<Long>> parts = new HashMap<>();
     for (SourcePosition stored :
-        patiently(
+        callWithRetries(
             connection,
             CounterServiceGrpc.newBlockingStub(connection.channel()),
             stub -> positionsIfAny(stub, request))) {
-      Set<Long> ofPart = parts.computeIfAbsent(stored.getPart(), absent -> new HashSet<>());
+      Set<Long> partPositions = parts.computeIfAbsent(stored.getPart(), absent -> new HashSet<>());
       if (stored.getPosition() >= 0) {
-        ofPart.add(stored.getPosition());
+        partPositions.add(stored.getPosition());
       }
-      ofPart.addAll(stored.getRestoredPositionsList());
-      stored.getByMetricList().forEach(metric -> ofPart.add(metric.getPosition()));
+      partPositions.addAll(stored.getRestoredPositionsList());
+      stored.getByMetricList().forEach(metric -> partPositions.add(metric.getPosition()));
     }
     return parts;
   }
@@ -214,13 +215,15 @@ public record ReplayTarget(
   /** The namespace; null if it does not exist. */
   @Nullable NamespaceDefinition definition(ServerConnection connection) {
     ListNamespacesRequest all = ListNamespacesRequest.getDefaultInstance();
-    return patiently(connection, stub -> stub.listNamespaces(all)).getNamespacesList().stream()
+    return callWithRetries(connection, stub -> stub.listNamespaces(all))
+        .getNamespacesList()
+        .stream()
         .filter(other -> other.getName().equals(namespace))
         .findFirst()
         .orElse(null);
   }
 
-  /** The metrics of the namespace, made as they are asked for if that is wanted. */
+  /** Loads the namespace's metrics. With {@code create}, missing ones are created on demand. */
   NamespaceMetrics metrics(ServerConnection connection, NewScales scales) {
     return metrics(
         connection, scales, definition(connection), NamespaceDefinition.getDefaultInstance());
@@ -243,18 +246,18 @@ public record ReplayTarget(
               + namespace
               + " does not exist; create it with `tally namespace create`, or add --create");
     }
-    // The namespace is made with the first metric that is seen, so that it gets no other.
-    boolean[] made = {false};
+    // Create the namespace together with the first metric, so that it gets no default metric.
+    boolean[] namespaceCreated = {false};
     return new NamespaceMetrics(
         NamespaceDefinition.getDefaultInstance(),
         labels,
         metric -> {
           MetricDefinition definition = definition(metric, scales);
           int scale =
-              made[0]
+              namespaceCreated[0]
                   ? createMetric(connection, definition)
                   : createNamespace(connection, template, definition);
-          made[0] = true;
+          namespaceCreated[0] = true;
           return scale;
         });
   }
@@ -265,13 +268,13 @@ public record ReplayTarget(
         CreateNamespaceRequest.newBuilder()
             .setNamespace(template.toBuilder().setName(namespace).addMetrics(firstMetric))
             .build();
-    return patiently(connection, stub -> createUnlessTaken(stub, request))
+    return callWithRetries(connection, stub -> createIfAbsent(stub, request))
         .map(stored -> Namespaces.scale(stored, firstMetric.getName()))
         .orElseGet(() -> createMetric(connection, firstMetric));
   }
 
-  /** Empty if another process has created it meanwhile, with other metrics. */
-  private static Optional<NamespaceDefinition> createUnlessTaken(
+  /** Returns empty if another process has concurrently created the namespace with other metrics. */
+  private static Optional<NamespaceDefinition> createIfAbsent(
       AdminServiceGrpc.AdminServiceBlockingStub stub, CreateNamespaceRequest request) {
     try {
       return Optional.of(stub.createNamespace(request).getNamespace());
@@ -287,7 +290,8 @@ public record ReplayTarget(
     CreateMetricRequest request =
         CreateMetricRequest.newBuilder().setNamespace(namespace).setMetric(metric).build();
     return Namespaces.scale(
-        patiently(connection, stub -> stub.createMetric(request)).getNamespace(), metric.getName());
+        callWithRetries(connection, stub -> stub.createMetric(request)).getNamespace(),
+        metric.getName());
   }
 
   private MetricDefinition definition(String metric, NewScales scales) {
@@ -298,12 +302,12 @@ public record ReplayTarget(
         .build();
   }
 
-  private <T> T patiently(
+  private <T> T callWithRetries(
       ServerConnection connection, Function<AdminServiceGrpc.AdminServiceBlockingStub, T> rpc) {
-    return patiently(connection, AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
+    return callWithRetries(connection, AdminServiceGrpc.newBlockingStub(connection.channel()), rpc);
   }
 
-  private <S extends AbstractBlockingStub<S>, T> T patiently(
+  private <S extends AbstractBlockingStub<S>, T> T callWithRetries(
       ServerConnection connection, S stub, Function<S, T> rpc) {
     return connection.callWithin(
         deadline,

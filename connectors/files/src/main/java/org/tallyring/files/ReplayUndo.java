@@ -13,7 +13,7 @@ import org.tallyring.console.failure.CliException;
 import org.tallyring.proto.v1.RecordStreamResponse.Outcome;
 
 /**
- * Takes back the import of some files. It reads them twice: to check their rows, and to send them.
+ * Undoes the import of some files. It reads them twice: to verify their rows, then to send them.
  */
 public final class ReplayUndo implements AutoCloseable {
 
@@ -30,7 +30,7 @@ public final class ReplayUndo implements AutoCloseable {
   }
 
   /**
-   * Connects.
+   * Connects to the cluster.
    *
    * @param target the import's target, without {@code create}
    */
@@ -39,7 +39,7 @@ public final class ReplayUndo implements AutoCloseable {
     this.target = target;
     this.client = target.client().build();
     try {
-      this.undo = translated(() -> client.undo(source));
+      this.undo = withCliErrors(() -> client.undo(source));
     } catch (RuntimeException e) {
       client.close();
       throw e;
@@ -50,19 +50,19 @@ public final class ReplayUndo implements AutoCloseable {
    * Compares the rows with those that were counted, and changes nothing.
    *
    * @return the number of increments that were counted from them
-   * @throws CliException if they cannot be taken back
+   * @throws CliException if they cannot be undone
    */
   public long check(Replay replay) {
-    return translated(
+    return withCliErrors(
         () -> {
           read(replay, undo::check);
           return undo.verify();
         });
   }
 
-  /** Takes back the rows that were checked, and returns how many of them still counted. */
+  /** Undoes the checked rows, and returns how many of them still counted. */
   public long takeBack(Replay replay) {
-    return translated(
+    return withCliErrors(
         () -> {
           read(replay, undo::takeBack);
           return undo.finish();
@@ -83,7 +83,7 @@ public final class ReplayUndo implements AutoCloseable {
     }
   }
 
-  private static <T> T translated(Supplier<T> call) {
+  private static <T> T withCliErrors(Supplier<T> call) {
     try {
       return call.get();
     } catch (TallyringException e) {
@@ -101,7 +101,7 @@ public final class ReplayUndo implements AutoCloseable {
     }
 
     @Override
-    public boolean isOfLog() {
+    public boolean tracksPositions() {
       return true;
     }
 

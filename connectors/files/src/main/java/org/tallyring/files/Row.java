@@ -6,19 +6,18 @@ import org.tallyring.client.Increment;
 import org.tallyring.console.failure.CliException;
 
 /**
- * An increment and where it was read.
+ * A validated increment and its location in the input. The arrays must not be modified.
  *
- * @param file the file's name as it was given
- * @param line the line's number, from 1
- * @param span its last line; none where rows are not lines of text
- * @param key valid by the rule for keys; not to be changed
- * @param user who did it, valid by the same rule, or empty for nobody; not to be changed
+ * @param file the file name as the user gave it
+ * @param line the 1-based line number
+ * @param span the row's last line; {@link LineSpan#NONE} if rows are not lines of text
+ * @param key valid under the key rules
+ * @param user valid under the key rules, or empty for none
  * @param metric the name of an existing metric
- * @param delta how much to add, in minor units; not 0
- * @param timeMillis when it happened, in milliseconds since 1970-01-01T00:00:00Z; null if the file
- *     does not say
- * @param eventId which event it is; null for none; not to be changed
- * @param labels what it can be broken down by
+ * @param delta in minor units; not 0
+ * @param timeMillis the event time in epoch milliseconds; null if the file has none
+ * @param eventId null for none
+ * @param labels the label values, by name
  */
 @SuppressWarnings("ArrayRecordComponent") // Rows are passed on, never compared.
 public record Row(
@@ -34,9 +33,9 @@ public record Row(
     Map<String, String> labels) {
 
   /**
-   * The same for the client.
+   * Converts the row for the client library.
    *
-   * @param defaultTimeMillis when it happened, if it does not say so; null for now
+   * @param defaultTimeMillis the event time if the row has none; null for the current time
    */
   Increment toIncrement(@Nullable Long defaultTimeMillis) {
     Increment.Builder builder = Increment.builder(metric, key).user(user).delta(delta);
@@ -62,7 +61,7 @@ public record Row(
     }
   }
 
-  /** Where it was read, for messages. */
+  /** The location as {@code file:line}, for messages. */
   String where() {
     return file + ":" + line;
   }

@@ -3,10 +3,10 @@ package org.tallyring.files;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Learns from a {@link RowReader} what a file holds, in the order of its lines. */
+/** Receives the rows and diagnostics of a {@link RowReader}, in line order. */
 interface RowHandler {
 
-  /** Learns nothing. */
+  /** Ignores everything. */
   RowHandler NONE =
       new RowHandler() {
         @Override
@@ -24,16 +24,16 @@ interface RowHandler {
       };
 
   /**
-   * What the row that comes next can be broken down by; rows without labels come without this.
+   * Sets the labels of the next row. Not called for rows without labels.
    *
-   * @param values the values by the names of the labels; empty for none
+   * @param values the label values, by name; an empty value means none
    */
   default void labels(Map<String, String> values) {}
 
   /**
-   * One thing that happened, as text. A field is null when the file has no such column.
+   * Receives one event as unparsed strings. A field is null if the file has no such column.
    *
-   * @param line the number of the line that it begins in, from 1
+   * @param line the 1-based number of the row's first line
    */
   void row(
       long line,
@@ -44,18 +44,14 @@ interface RowHandler {
       @Nullable String eventId,
       @Nullable String user);
 
-  /**
-   * A line that is not a row.
-   *
-   * @param reason what is wrong with it
-   */
+  /** Reports an invalid line. */
   void rejected(long line, String reason);
 
-  /** A line that is in order and has nothing to count. */
+  /** Reports a valid line with nothing to count. */
   default void leftOut(long line) {}
 
   /**
-   * A row that an option excludes.
+   * Reports a row that an option excludes.
    *
    * @param option one of {@link RowOptions#filters()}
    */
@@ -63,9 +59,9 @@ interface RowHandler {
     leftOut(line);
   }
 
-  /** A cell of a label or a condition is empty, and {@code --fill-down} could have filled it. */
+  /** Reports an empty label or condition cell that {@code --fill-down} could have filled. */
   default void unfilled(ColumnRef column) {}
 
-  /** Something about the file that a person should know. */
+  /** Reports a notice about the file for the user. */
   default void note(String note) {}
 }

@@ -16,13 +16,13 @@ import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.name.LabelRules;
 
 /**
- * Makes increments of the text that a {@link RowReader} found in one file: checks keys, reads
- * times, deltas and event ids, maps metric names. What is wrong is rejected here, where the line is
- * known, so that next to nothing is left for the cluster to refuse. Not thread-safe.
+ * Converts the strings from one file's {@link RowReader} to increments: validates keys, parses
+ * times, deltas and event ids, and resolves metric names. It rejects invalid rows here, where the
+ * line number is known, so that the cluster rarely has to. Not thread-safe.
  */
 final class RowParser implements RowHandler {
 
-  private static final byte[] NOBODY = {};
+  private static final byte[] NO_USER = {};
 
   private final String file;
   private final Supplier<LineSpan> span;
@@ -30,7 +30,7 @@ final class RowParser implements RowHandler {
   private final String defaultMetric;
   private final MetricNames metricNames;
   private final Metrics metrics;
-  private final TextNormalizer plain;
+  private final TextNormalizer normalizer;
   private final Rejections rejections;
   private final Predicate<Row> consumer;
   private Map<String, String> labels = Map.of();
@@ -38,14 +38,14 @@ final class RowParser implements RowHandler {
   private long leftOut;
 
   /**
-   * Makes a parser.
+   * Creates a parser.
    *
-   * @param file its name, for messages
+   * @param file the file name, for messages
    * @param span locates the current line
-   * @param timeFormat how times are written; null if there are none
-   * @param defaultMetric the metric of rows that do not say
-   * @param plain makes keys, users and names of metrics alike
-   * @param consumer takes the rows; answers false when it takes no more
+   * @param timeFormat null if the rows have no times
+   * @param defaultMetric the metric of rows that name none
+   * @param normalizer normalizes keys, users, labels and metric names
+   * @param consumer receives the rows, and returns false to stop
    */
   RowParser(
       String file,
@@ -54,7 +54,7 @@ final class RowParser implements RowHandler {
       String defaultMetric,
       MetricNames metricNames,
       Metrics metrics,
-      TextNormalizer plain,
+      TextNormalizer normalizer,
       Rejections rejections,
       Predicate<Row> consumer) {
     this.file = file;
@@ -63,17 +63,17 @@ final class RowParser implements RowHandler {
     this.defaultMetric = defaultMetric;
     this.metricNames = metricNames;
     this.metrics = metrics;
-    this.plain = plain;
+    this.normalizer = normalizer;
     this.rejections = rejections;
     this.consumer = consumer;
   }
 
-  /** How many lines had nothing to count. */
+  /** The number of valid lines with nothing to count. */
   long leftOut() {
     return leftOut;
   }
 
-  /** Whether the consumer takes no more. */
+  /** Whether the consumer has stopped accepting rows. */
   boolean stopped() {
     return stopped;
   }
@@ -81,7 +81,7 @@ final class RowParser implements RowHandler {
   @Override
   public void labels(Map<String, String> values) {
     labels = new HashMap<>();
-    values.forEach((name, value) -> labels.put(name, plain.of(value)));
+    values.forEach((name, value) -> labels.put(name, normalizer.of(value)));
   }
 
   @Override
@@ -95,13 +95,14 @@ final class RowParser implements RowHandler {
       @Nullable String user) {
     Map<String, String> rowLabels = labels;
     labels = Map.of();
-    byte[] keyBytes = plain.ofKey(key).getBytes(StandardCharsets.UTF_8);
+    byte[] keyBytes = normalizer.ofKey(key).getBytes(StandardCharsets.UTF_8);
     String violation = KeyRules.violation(keyBytes, 0, keyBytes.length);
     if (violation != null) {
       rejected(line, violation);
       return;
     }
-    byte[] userBytes = user == null ? NOBODY : plain.of(user).getBytes(StandardCharsets.UTF_8);
+    byte[] userBytes =
+        user == null ? NO_USER : normalizer.of(user).getBytes(StandardCharsets.UTF_8);
     violation =
         userBytes.length == 0 ? null : KeyRules.violation("user", userBytes, 0, userBytes.length);
     if (violation != null) {
@@ -121,9 +122,9 @@ final class RowParser implements RowHandler {
     if (metric == null) {
       violation = metrics.require(metricName);
     } else {
-      MetricNames.Found found = metricNames.find(plain.of(metric));
-      metricName = found.metric();
-      violation = found.violation();
+      MetricNames.Resolution resolution = metricNames.find(normalizer.of(metric));
+      metricName = resolution.metric();
+      violation = resolution.violation();
     }
     if (violation != null) {
       rejected(line, violation);

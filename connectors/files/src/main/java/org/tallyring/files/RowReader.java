@@ -3,21 +3,21 @@ package org.tallyring.files;
 import java.io.IOException;
 
 /**
- * Reads the rows of one file in one format. It takes lines from a {@link LineSource} and hands on
- * text: what a key, a time or a delta may be is not its business. Not thread-safe.
+ * Splits the lines of a {@link LineSource} into fields, for one file format. It does not validate
+ * keys, times or deltas. Not thread-safe.
  */
 interface RowReader {
 
   /**
-   * Reads what has to stand before the first row, for example the line of column names.
+   * Reads the lines before the first row, such as the header.
    *
-   * @throws org.tallyring.console.failure.CliException if a column that is needed is not there
+   * @throws org.tallyring.console.failure.CliException if a required column is missing
    * @throws IOException if the file cannot be read
    */
   default void begin(LineSource lines, RowHandler handler) throws IOException {}
 
   /**
-   * Reads the next line that is not empty and tells {@code handler} about it.
+   * Reads the next non-empty line and reports it to {@code handler}.
    *
    * @return false at the end of the file
    * @throws IOException if the file cannot be read any further

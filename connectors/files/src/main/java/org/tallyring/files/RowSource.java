@@ -4,26 +4,26 @@ import java.io.Closeable;
 import java.io.IOException;
 import java.util.function.LongPredicate;
 
-/** The rows of a file that was opened. Not thread-safe. */
+/** The rows of an open file. Not thread-safe. */
 interface RowSource extends Closeable {
 
   /**
-   * Reads what stands before the first row. Called once, before {@link #readNext}.
+   * Reads the content before the first row. Called once, before {@link #readNext}.
    *
-   * @throws org.tallyring.console.failure.CliException if a column that is needed is not there
+   * @throws org.tallyring.console.failure.CliException if a required column is missing
    * @throws IOException if the file cannot be read
    */
   void begin(RowHandler handler) throws IOException;
 
   /**
-   * Reads a row, or something that is none, and tells {@code handler} about it.
+   * Reads the next row, valid or not, and reports it to {@code handler}.
    *
    * @return false at the end of the file
    * @throws IOException if the file cannot be read any further
    */
   boolean readNext(RowHandler handler) throws IOException;
 
-  /** The last line of the row that was read last; none where rows are not lines of text. */
+  /** The last line of the most recent row; {@link LineSpan#NONE} if rows are not lines of text. */
   default LineSpan span() {
     return LineSpan.NONE;
   }
@@ -31,7 +31,7 @@ interface RowSource extends Closeable {
   /** Omits a last line without a line ending, if {@code decision} accepts its number. */
   default void holdBackLastLine(LongPredicate decision) {}
 
-  /** The rows that a reader makes of lines. */
+  /** Adapts a line-based reader. */
   static RowSource of(RowReader reader, LineSource lines) {
     return new RowSource() {
       @Override

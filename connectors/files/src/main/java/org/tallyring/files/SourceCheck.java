@@ -35,10 +35,10 @@ final class SourceCheck {
   private final LogPositions positions;
 
   /**
-   * A file, and how it compares with the earlier one that starts alike.
+   * A file, compared with the imported file that has the same start.
    *
-   * @param part the name of that one; null if there is none
-   * @param headName identifies all whole lines of the head
+   * @param part the part name of the imported file; null if there is none
+   * @param headName identifies all complete lines of the head
    * @param rowName identifies the header and the first row; null if they do not identify the file
    * @param header the bytes before the first row; null if the rows have no times
    */
@@ -132,10 +132,10 @@ final class SourceCheck {
       }
     }
     FirstRow first = FirstRow.of(form, content);
-    // The offsets of a wide encoding are not those of the head.
+    // UTF-16 and UTF-32 are transcoded, so their line offsets are not offsets into the head.
     boolean located = first.span.end() > 0 && !TextEncoding.isWide(charset);
-    // Logs are not restated, and distinct ones can start with the same line.
-    boolean restatable =
+    // Logs are never reissued with corrections, and distinct logs can start with the same line.
+    boolean mayBeReissued =
         !accessLog && !file.isFollowed() && !hasIds && (first.timed || form.format().isTable());
     return new Compared(
         file,
@@ -144,11 +144,11 @@ final class SourceCheck {
         part,
         difference,
         LogPart.nameOfHead(head, first.span.end()),
-        located && restatable ? LogPart.name(head, (int) first.span.end()) : null,
+        located && mayBeReissued ? LogPart.name(head, (int) first.span.end()) : null,
         first.timed ? Arrays.copyOf(head, located ? (int) first.span.start() : 0) : null);
   }
 
-  /** Whether a file only shares its first row with the earlier one, which is given as well. */
+  /** Whether a file shares only its first row with the imported one, which is also an input. */
   private static boolean isAnotherFile(Compared file, @Nullable Compared original) {
     return file.difference != null
         && original != null

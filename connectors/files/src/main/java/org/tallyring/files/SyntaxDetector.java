@@ -13,28 +13,28 @@ import org.tallyring.files.accesslog.LoadBalancerForm;
 import org.tallyring.files.accesslog.LogEntry;
 import org.tallyring.files.accesslog.LogForm;
 
-/** Finds out how a file is written by its first lines, none of which is empty. */
+/** Detects a file's syntax from its first non-empty lines. */
 final class SyntaxDetector {
 
-  /** How many lines tell. Some of a log are requests of attackers and have another form. */
-  private static final int LINES = 20;
+  /** The sample size. Some lines of a log are malformed requests from attackers. */
+  private static final int SAMPLE_LINES = 20;
 
   private static final Pattern IDS = Pattern.compile("-?[0-9]+( -?[0-9]+)* *");
 
   private SyntaxDetector() {}
 
-  /** The form of an access log; a file that is none has the usual one too. */
+  /** Detects the format of an access log. Defaults to the common log format. */
   static LogForm logForm(List<String> lines) {
-    if (lines.stream().limit(LINES).anyMatch(FieldsForm::isFieldsLine)) {
+    if (lines.stream().limit(SAMPLE_LINES).anyMatch(FieldsForm::isFieldsLine)) {
       return new FieldsForm();
     }
-    if (lines.stream().limit(LINES).anyMatch(LoadBalancerForm::isEntry)) {
+    if (lines.stream().limit(SAMPLE_LINES).anyMatch(LoadBalancerForm::isEntry)) {
       return new LoadBalancerForm();
     }
     return !lines.isEmpty() && lines.get(0).startsWith("{") ? new JsonForm() : new CommonForm();
   }
 
-  /** Whether it is an access log. */
+  /** Whether the file is an access log. */
   static boolean isLog(List<String> lines) {
     if (lines.isEmpty()) {
       return false;
@@ -42,7 +42,7 @@ final class SyntaxDetector {
     if (lines.get(0).startsWith("#") && logForm(lines) instanceof FieldsForm) {
       return true;
     }
-    List<String> first = lines.subList(0, Math.min(LINES, lines.size()));
+    List<String> first = lines.subList(0, Math.min(SAMPLE_LINES, lines.size()));
     if (first.get(0).startsWith("{")) {
       return first.stream().anyMatch(JsonForm::isEntry);
     }
@@ -54,42 +54,42 @@ final class SyntaxDetector {
     return new CommonForm().read(line, new LogEntry()) == null || LoadBalancerForm.isEntry(line);
   }
 
-  /** Whether each line has ids with blanks between them, on some lines more than on others. */
+  /** Whether every line is a space-separated list of ids, and the lists differ in length. */
   static boolean isItems(List<String> lines) {
-    List<String> first = lines.subList(0, Math.min(LINES, lines.size()));
+    List<String> first = lines.subList(0, Math.min(SAMPLE_LINES, lines.size()));
     return first.stream().allMatch(line -> IDS.matcher(line).matches())
         && first.stream().mapToInt(line -> line.split(" ").length).distinct().count() > 1;
   }
 
-  /** Whether it has JSON objects. */
+  /** Whether the file holds JSON objects. */
   static boolean isJson(List<String> lines) {
-    String start = String.join("\n", lines.subList(0, Math.min(LINES, lines.size())));
+    String start = String.join("\n", lines.subList(0, Math.min(SAMPLE_LINES, lines.size())));
     try (JsonParser parser = JsonObjectReader.JSON.createParser(start)) {
       JsonToken token = parser.nextToken();
       while (token == JsonToken.START_ARRAY) {
         token = parser.nextToken();
       }
-      // An empty list is one of objects, too.
+      // An empty array counts as an array of objects.
       return token == JsonToken.END_ARRAY
           || (token == JsonToken.START_OBJECT
               && (parser.nextToken() == JsonToken.FIELD_NAME
                   || parser.currentToken() == JsonToken.END_OBJECT));
-    } catch (JsonEOFException cutOff) {
+    } catch (JsonEOFException truncated) {
       return start.startsWith("[") || start.startsWith("{");
     } catch (IOException e) {
       return false;
     }
   }
 
-  /** Whether a file of JSON has an object a line, of which the first may be damaged. */
+  /** Whether a JSON file has one object per line. The first line may be malformed. */
   static boolean isJsonLines(List<String> all) {
     List<String> lines =
         all.stream().filter(line -> !line.startsWith("//") && !line.startsWith("#")).toList();
     if (lines.isEmpty() || !lines.get(0).stripLeading().startsWith("{")) {
       return lines.isEmpty() || !lines.get(0).stripLeading().startsWith("[");
     }
-    boolean listBegins = lines.get(0).stripTrailing().endsWith("[");
-    if (lines.size() > 1 && lines.get(1).startsWith("{") && !listBegins) {
+    boolean opensArray = lines.get(0).stripTrailing().endsWith("[");
+    if (lines.size() > 1 && lines.get(1).startsWith("{") && !opensArray) {
       return true;
     }
     try (JsonParser parser = JsonObjectReader.JSON.createParser(lines.get(0))) {

@@ -47,7 +47,7 @@ final class TableBoundary {
     this.lastLine = headerLine;
   }
 
-  /** The header of the counted table is repeated in this line, so the rows below it count. */
+  /** Resumes the counted table at a line that repeats its header. */
   void resume(long line) {
     lastLine = line;
     afterGap = false;
@@ -56,7 +56,8 @@ final class TableBoundary {
   }
 
   /**
-   * Whether a non-empty row is outside the counted table. Such a row is reported as left out.
+   * Whether a non-empty row is outside the counted table. Such a row is reported through {@link
+   * RowHandler#leftOut}.
    *
    * @param line the first line of the row
    * @param last its last line

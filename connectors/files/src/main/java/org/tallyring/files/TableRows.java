@@ -103,8 +103,8 @@ final class TableRows {
   }
 
   /** Passes on a row that has at least {@link #needed()} fields. */
-  void hand(long line, Positions.Fields cells, RowHandler handler) {
-    // Filling would make an event of a summary row.
+  void emit(long line, Positions.Fields cells, RowHandler handler) {
+    // Checked before filling, which would turn a summary row into an event.
     if (isSummary(cells)) {
       handler.note("line " + line + " is a summary row without a key or a time, and is skipped");
       handler.leftOut(line);
@@ -124,7 +124,7 @@ final class TableRows {
         return;
       }
     }
-    positions.hand(line, fields, handler);
+    positions.emit(line, fields, handler);
   }
 
   /** Whether a row is named like a total and cannot be an event. */

@@ -3,12 +3,12 @@ package org.tallyring.files;
 import java.text.Normalizer;
 
 /**
- * Makes texts alike that look alike: a key with a blank behind it, or with its accent as a
- * character of its own, would be counted apart from the same key without. Not thread-safe.
+ * Normalizes strings that look identical, so that trailing whitespace or a decomposed accent does
+ * not split the count of a key. Not thread-safe.
  */
 final class TextNormalizer {
 
-  /** Below this one no character changes when it is composed with another. */
+  /** A string with only lower characters is already in NFC. */
   private static final char FIRST_COMBINING = '\u0300';
 
   private static final String INVISIBLE = "\u200B\u2060\uFEFF";
@@ -18,9 +18,9 @@ final class TextNormalizer {
   private long changed;
 
   /**
-   * Has changed nothing yet.
+   * Creates a normalizer.
    *
-   * @param exact whether to leave all texts as they are
+   * @param exact whether to leave all strings unchanged
    */
   TextNormalizer(boolean exact) {
     this.exact = exact;
@@ -67,28 +67,28 @@ final class TextNormalizer {
     return text.substring(start, end);
   }
 
-  /** The same of a key; counts those that it changes. */
+  /** Normalizes a key, and counts it if it changes. */
   String ofKey(String key) {
-    String plain = of(key);
-    if (plain.length() != key.length() || !plain.equals(key)) {
+    String normalized = of(key);
+    if (normalized.length() != key.length() || !normalized.equals(key)) {
       changed++;
     }
-    return plain;
+    return normalized;
   }
 
-  /** How many keys were changed. */
+  /** The number of keys that were changed. */
   long changed() {
     return changed;
   }
 
-  /** Whether a character is a blank, also one that does not break, or has no width. */
+  /** Whether a character is a space or a tab, including no-break and zero-width spaces. */
   static boolean isBlank(char c) {
     return c <= '\u00A0'
         ? c == ' ' || c == '\t' || c == '\u00A0'
         : Character.isSpaceChar(c) || c == '\u200B' || c == '\uFEFF';
   }
 
-  /** Whether there is nothing else than blanks in a text. */
+  /** Whether a string is empty or has only {@linkplain #isBlank(char) whitespace}. */
   static boolean isBlank(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (!isBlank(text.charAt(i))) {

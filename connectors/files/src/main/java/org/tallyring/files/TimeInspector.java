@@ -9,8 +9,8 @@ import org.tallyring.files.time.DateOrders;
 import org.tallyring.files.time.TimeFormat;
 
 /**
- * Looks at the times of a file before any row is recorded: whether the first one has the format
- * that they are said to have, and whether day and month can be told apart.
+ * Inspects a file's times before any row is recorded. It checks that the first one matches the
+ * format, and collects evidence for the order of day and month.
  */
 final class TimeInspector implements RowHandler {
 
@@ -18,49 +18,47 @@ final class TimeInspector implements RowHandler {
   private final TimeFormat format;
   private final DateOrders orders;
   private final DateHours dateHours = new DateHours();
-  private final boolean ordered;
+  private final boolean formatGiven;
   private final Consumer<String> notes;
   private boolean checked;
 
-  /** The first time that was not read, and where it stands; empty once one was read. */
-  private String unread = "";
+  /** The location and value of the first non-blank time, reported if no time can be parsed. */
+  private String firstTime = "";
 
-  private boolean anyRead;
+  private boolean anyParsed;
 
   /**
-   * Has seen no time yet.
+   * Creates an inspector for one file.
    *
-   * @param now when the replay begins
-   * @param ordered whether the format says in which order day and month are
-   * @param notes told what a person should know about the file
+   * @param now the start time of the import
+   * @param formatGiven whether the user gave a format, which fixes the order of day and month
+   * @param notes receives notices for the user
    */
   TimeInspector(
-      String file, TimeFormat format, Instant now, boolean ordered, Consumer<String> notes) {
+      String file, TimeFormat format, Instant now, boolean formatGiven, Consumer<String> notes) {
     this.file = file;
     this.format = format;
     this.orders = new DateOrders(now);
-    this.ordered = ordered;
+    this.formatGiven = formatGiven;
     this.notes = notes;
   }
 
   /**
-   * Does nothing if at least one time can be read.
+   * Checks that the times are parsable.
    *
-   * @throws CliException if there are times and none can
+   * @throws CliException if there are times and none can be parsed
    */
   void requireReadable() {
-    if (!anyRead && !unread.isEmpty()) {
+    if (!anyParsed && !firstTime.isEmpty()) {
       throw CliException.usage(
-          "--time-format", "not given", "the format of the times, since " + unread);
+          "--time-format", "not given", "the format of the times, since " + firstTime);
     }
   }
 
-  /** What the times say about the order of day and month. */
   DateOrders orders() {
     return orders;
   }
 
-  /** Whether times of ten digits are dates with an hour. */
   DateHours dateHours() {
     return dateHours;
   }
@@ -81,10 +79,10 @@ final class TimeInspector implements RowHandler {
       checked = true;
       format.checkFirst(time, file + ":" + line);
     }
-    if (!ordered) {
-      if (!anyRead && !TextNormalizer.isBlank(time)) {
-        anyRead = DateOrders.isTime(time);
-        unread = unread.isEmpty() ? file + ":" + line + " has " + time.strip() : unread;
+    if (!formatGiven) {
+      if (!anyParsed && !TextNormalizer.isBlank(time)) {
+        anyParsed = DateOrders.isTime(time);
+        firstTime = firstTime.isEmpty() ? file + ":" + line + " has " + time.strip() : firstTime;
       }
       orders.add(time, file + ":" + line);
       dateHours.add(time, file + ":" + line);

@@ -70,7 +70,7 @@ final class TotalRow implements Predicate<Row> {
     return named ? count(row) : consumer.test(row);
   }
 
-  /** Of two rows, one may equal the other by coincidence. */
+  /** Requires at least two other rows, because one may be equal by coincidence. */
   private boolean isSum(Row row) {
     return rows > 1 && row.delta() == sum;
   }

@@ -10,24 +10,24 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 import org.tallyring.files.workbook.Worksheet;
 
-/** The rows of a sheet in an Excel workbook, by the same rules as those of a CSV file. */
+/** Reads the rows of an Excel sheet, with the same rules as for a CSV file. */
 final class WorkbookRows implements RowSource {
 
   /** A row and its number in the sheet. */
-  private record Numbered(long number, List<String> fields) {}
+  private record NumberedRow(long number, List<String> fields) {}
 
   private final Worksheet sheet;
   private final Columns columns;
   private final boolean header;
-  private final Deque<Numbered> readAhead = new ArrayDeque<>();
+  private final Deque<NumberedRow> readAhead = new ArrayDeque<>();
   private @Nullable TableRows table;
   private @Nullable TableBoundary boundary;
   private @Nullable List<String> names;
 
   /**
-   * Makes the rows of a sheet.
+   * Creates a reader for one sheet.
    *
-   * @param header whether the columns have names
+   * @param header whether the sheet has a header
    */
   WorkbookRows(Worksheet sheet, Columns columns, boolean header) {
     this.sheet = sheet;
@@ -36,10 +36,10 @@ final class WorkbookRows implements RowSource {
   }
 
   /**
-   * Finds the first sheet that has the columns asked for.
+   * Finds the first sheet that has the given columns.
    *
-   * @param names the sheets to look at; at least one
-   * @throws CliException if none has them, as it is told of the first that has rows
+   * @param names the candidate sheets; at least one
+   * @throws CliException if none has them, with the error for the first non-empty sheet
    */
   static String find(Path workbook, List<String> names, Columns columns) throws IOException {
     CliException missing = null;
@@ -66,7 +66,7 @@ final class WorkbookRows implements RowSource {
       table.noteUnusedFills(columns, handler);
       return;
     }
-    List<Numbered> first = new ArrayList<>();
+    List<NumberedRow> first = new ArrayList<>();
     int found =
         HeaderFinder.find(
             columns,
@@ -74,7 +74,7 @@ final class WorkbookRows implements RowSource {
               @Override
               public @Nullable List<String> get(int position) throws IOException {
                 while (first.size() <= position) {
-                  Numbered row = next();
+                  NumberedRow row = next();
                   if (row == null) {
                     return null;
                   }
@@ -96,12 +96,12 @@ final class WorkbookRows implements RowSource {
     table.noteUnusedFills(columns, handler);
     boundary = new TableBoundary(names.size(), table.positions(), first.get(found).number());
     readAhead.addAll(first.subList(found + 1, first.size()));
-    HeaderFinder.tell(columns, names, first.get(found).number(), handler);
+    HeaderFinder.warnOfAmbiguities(columns, names, first.get(found).number(), handler);
   }
 
   @Override
   public boolean readNext(RowHandler handler) throws IOException {
-    Numbered row = readAhead.isEmpty() ? next() : readAhead.poll();
+    NumberedRow row = readAhead.isEmpty() ? next() : readAhead.poll();
     TableRows rows = table;
     if (row == null || rows == null) {
       return false;
@@ -117,18 +117,18 @@ final class WorkbookRows implements RowSource {
     if (boundary != null && boundary.excludes(row.number(), row.number(), row::fields, handler)) {
       return true;
     }
-    // What is empty at the end of a row is not in the file.
-    rows.hand(row.number(), at -> at < fields.size() ? fields.get(at) : "", handler);
+    // The file omits the trailing empty cells of a row.
+    rows.emit(row.number(), at -> at < fields.size() ? fields.get(at) : "", handler);
     return true;
   }
 
-  /** The next row that has a text; null at the end. */
-  private @Nullable Numbered next() throws IOException {
+  /** The next non-blank row; null at the end. */
+  private @Nullable NumberedRow next() throws IOException {
     List<String> fields = sheet.next();
     while (fields != null && HeaderFinder.values(fields) == 0) {
       fields = sheet.next();
     }
-    return fields == null ? null : new Numbered(sheet.number(), fields);
+    return fields == null ? null : new NumberedRow(sheet.number(), fields);
   }
 
   @Override

@@ -56,7 +56,7 @@ final class AccessLogReaderTest {
   @ParameterizedTest
   @ValueSource(
       strings = {"x", "[", " [", "a - - [17/May/2015:10:05:03 +0000", "a \"GET / HTTP/1.1\""})
-  void aLineThatIsNoLogLineIsRejected(String line) {
+  void rejectsALineThatIsNotALogEntry(String line) {
     assertThat(read(line).rejectedLines()).containsExactly(1);
   }
 

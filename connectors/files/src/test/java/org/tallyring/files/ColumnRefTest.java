@@ -26,16 +26,15 @@ final class ColumnRefTest {
         "#1 | 0;1;2 | 0",
         "2026 | product;2025;2026 | 2",
       })
-  void aHeadingIsTakenInTheClosestSpellingAndBeforeANumber(
-      String text, String headings, int position) {
-    List<String> names = Arrays.asList(headings.split(";"));
+  void prefersTheClosestNameMatchOverAColumnNumber(String text, String header, int position) {
+    List<String> names = Arrays.asList(header.split(";"));
 
     assertThat(column(text).isIn(names)).isTrue();
     assertThat(column(text).positionIn(names)).isEqualTo(position);
   }
 
   @Test
-  void aHeadingThatTwoColumnsCouldHaveIsRefused() {
+  void rejectsANameThatMatchesTwoColumns() {
     List<String> names = List.of("User ID", "user_id");
 
     assertThat(column("userid").isIn(names)).isFalse();
@@ -46,11 +45,11 @@ final class ColumnRefTest {
   }
 
   @Test
-  void whoMayHaveMeantANumberIsTold() {
-    assertThat(column("1").doubtIn(List.of("0", "1")))
+  void warnsWhenANumberMatchesAColumnName() {
+    assertThat(column("1").ambiguityWarning(List.of("0", "1")))
         .isEqualTo("--key 1 selects the column named 1, the second; --key '#1' is the first");
-    assertThat(column("1").doubtIn(List.of("1", "2"))).isNull();
-    assertThat(column("2").doubtIn(List.of("a", "b"))).isNull();
+    assertThat(column("1").ambiguityWarning(List.of("1", "2"))).isNull();
+    assertThat(column("2").ambiguityWarning(List.of("a", "b"))).isNull();
   }
 
   private static ColumnRef column(String text) {

@@ -20,7 +20,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void aFileWithoutNamesStartsWithARow() {
+  void readsTheFirstLineAsDataWithoutAHeader() {
     RowReader reader = new DelimitedReader(columns("2", "3", "4", null), ' ', true, false);
 
     assertThat(ReadRows.of(reader, "223789 213163 1341100972 MT\n").rows)
@@ -40,13 +40,13 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void aQuoteInsideAnUnquotedFieldIsACharacter() {
+  void aQuoteInsideAnUnquotedFieldIsLiteral() {
     assertThat(ReadRows.of(csv(columns("a", null, null, null)), "a,b\n5\" pipe,x\nz\"\"y,x\n").rows)
         .containsExactly("2|5\" pipe|null|null|null", "3|z\"\"y|null|null|null");
   }
 
   @Test
-  void namesMayBeQuotedAndFollowAByteOrderMark() {
+  void readsAQuotedHeaderAfterAByteOrderMark() {
     assertThat(
             ReadRows.of(csv(columns("the key", null, null, null)), "\uFEFF\"the key\",b\nk,x\n")
                 .rows)
@@ -54,7 +54,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void filesPutTogetherCountNoHeadingsThoughEachBeginsWithAByteOrderMark() {
+  void skipsRepeatedHeadersWithByteOrderMarksInConcatenatedFiles() {
     String file = "\uFEFFkey,n\r\nk1,1\r\n";
 
     ReadRows read = ReadRows.of(csv(columns("key", null, null, null)), file + file);
@@ -64,7 +64,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void aQuoteThatIsNeverClosedCostsOneLine() {
+  void rejectsOnlyTheLineWithAnUnclosedQuote() {
     StringBuilder file = new StringBuilder("key,n\nk1,1\n\"k2,2\n");
     for (int i = 0; i < 3 * QuotedRows.MAX_LINES; i++) {
       file.append("k3,").append(i).append('\n');
@@ -77,7 +77,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void aQuoteThatAFarOneClosesCostsOnlyTheLinesWithQuotes() {
+  void keepsTheRowsBetweenTwoStrayQuotes() {
     String file = "key,n\n\"k1,1\nk2,2\nk3,\"3\nk4,4\n";
 
     ReadRows read = ReadRows.of(csv(columns("key", null, null, null)), file);
@@ -95,7 +95,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void rowsWithoutAColumnThatMattersOrWithMoreValuesThanNamesAreRejected() {
+  void rejectsRowsWithAMissingRequiredColumnOrExtraValues() {
     ReadRows read =
         ReadRows.of(
             csv(columns("key", null, null, "n")),
@@ -111,7 +111,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void withoutNamesTheFirstCompleteRowSetsTheNumberOfFields() {
+  void withoutAHeaderTheFirstCompleteRowSetsTheFieldCount() {
     RowReader reader = new DelimitedReader(columns("2", null, null, null), '\t', false, false);
 
     ReadRows read = ReadRows.of(reader, "short\na\tk1\nb\tk2\tx\nc\tk3\n");
@@ -123,7 +123,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void inATsvFileAQuoteIsACharacter() {
+  void aStrayQuoteInTsvIsLiteral() {
     RowReader reader = new DelimitedReader(columns("key", null, null, null), '\t', false, true);
 
     assertThat(ReadRows.of(reader, "key\tn\n\"open\t1\n").rows)
@@ -131,7 +131,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void rowsWithoutAnyTextAreSkippedAndEmptyFieldsAreNot() {
+  void skipsBlankRowsButKeepsRowsWithEmptyFields() {
     ReadRows read =
         ReadRows.of(
             csv(columns("key", "time", null, null)), "\nkey,time\n\n,\n ,\"\"\n,t\nk,t\n\n");
@@ -141,7 +141,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void aFileOfNothingHasNoRows() {
+  void anEmptyFileHasNoRows() {
     ReadRows read = ReadRows.of(csv(columns("key", null, null, null)), "");
 
     assertThat(read.rows).isEmpty();
@@ -149,7 +149,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void moreColumnsThanUsualAreCut() {
+  void splitsRowsWithManyColumns() {
     String names = "c,".repeat(40) + "key";
     String row = "x,".repeat(40) + "k";
 
@@ -158,7 +158,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void aColumnThatIsNotThereIsWrongUsageAndNamesThoseThatAre() {
+  void explainsAMissingOrAmbiguousColumn() {
     assertThatThrownBy(() -> ReadRows.of(csv(columns("product", null, null, null)), "key,time\n"))
         .isInstanceOf(CliException.class)
         .hasMessage("--key: product (expected: one of the columns key, time)");
@@ -189,7 +189,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void anEventIdIsAColumnLikeOthers() {
+  void readsAnEventIdColumn() {
     Columns columns =
         new Columns(
             new ColumnRef("--key", "k"),
@@ -206,7 +206,7 @@ final class DelimitedReaderTest {
   }
 
   @Test
-  void labelsAreColumnsLikeOthers() {
+  void readsLabelColumns() {
     Columns columns =
         new Columns(
             new ColumnRef("--key", "k"),

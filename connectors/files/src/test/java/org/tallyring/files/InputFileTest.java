@@ -22,7 +22,7 @@ final class InputFileTest {
   @TempDir Path directory;
 
   @Test
-  void aPackedFileIsUnpackedWhateverItsName() throws IOException {
+  void decompressesAFileRegardlessOfItsName() throws IOException {
     Path file = Files.write(directory.resolve("plain.csv"), gzip("packed"));
     AtomicLong stored = new AtomicLong();
 
@@ -34,7 +34,7 @@ final class InputFileTest {
   }
 
   @Test
-  void aPlainFileIsReadAsItIs() throws IOException {
+  void readsAnUncompressedFile() throws IOException {
     Path file = Files.writeString(directory.resolve("f"), "x");
 
     try (InputStream in = InputFile.of(file.toString(), InputStream.nullInputStream()).open()) {
@@ -43,18 +43,18 @@ final class InputFileTest {
   }
 
   @Test
-  void severalPackedPartsOnAPipeAreOneFile() throws IOException {
+  void readsConcatenatedGzipMembersFromASlowPipe() throws IOException {
     ByteArrayOutputStream parts = new ByteArrayOutputStream();
     parts.writeBytes(gzip("one "));
     parts.writeBytes(gzip("two"));
 
-    try (InputStream in = InputFile.of("-", new Trickle(parts.toByteArray())).open()) {
+    try (InputStream in = InputFile.of("-", new SlowPipe(parts.toByteArray())).open()) {
       assertThat(in.readAllBytes()).asString(StandardCharsets.UTF_8).isEqualTo("one two");
     }
   }
 
   @Test
-  void whatCannotBeOpenedIsAFailure() {
+  void rejectsAMissingFileAndADirectory() {
     InputStream none = InputStream.nullInputStream();
 
     assertThatThrownBy(() -> InputFile.of(directory.resolve("absent").toString(), none))
@@ -73,9 +73,9 @@ final class InputFileTest {
     return bytes.toByteArray();
   }
 
-  /** A pipe whose writer is slow: a byte at a time, and never anything available. */
-  private static final class Trickle extends FilterInputStream {
-    Trickle(byte[] bytes) {
+  /** A slow pipe, which returns one byte per read and never reports any as available. */
+  private static final class SlowPipe extends FilterInputStream {
+    SlowPipe(byte[] bytes) {
       super(new ByteArrayInputStream(bytes));
     }
 

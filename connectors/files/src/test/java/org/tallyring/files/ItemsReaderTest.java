@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 final class ItemsReaderTest {
 
   @Test
-  void everyIdIsARowAndSeparatorsAreNot() {
+  void emitsOneRowPerIdAndSkipsSeparators() {
     ReadRows read =
         ReadRows.of(new ItemsReader(), "82475 -1 84211 -1 82475\r\n\n55455\n 1  2\t-10 -1\n-1\n");
 

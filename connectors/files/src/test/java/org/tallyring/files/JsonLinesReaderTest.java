@@ -12,7 +12,7 @@ final class JsonLinesReaderTest {
       new JsonLinesReader(DelimitedReaderTest.columns("page", "time", "isNew", "delta"));
 
   @Test
-  void fieldsAreTakenByNameWhateverElseThereIs() {
+  void selectsFieldsByNameAndIgnoresOthers() {
     String line =
         "{\"time\":\"2015-09-11T00:46:58.771Z\",\"x\":{\"page\":1,\"y\":[{}]},\"isNew\":false,"
             + "\"page\":\"Talk:Ä \\\"q\\\" \\u00e9\",\"delta\":36,\"none\":null}";
@@ -22,7 +22,7 @@ final class JsonLinesReaderTest {
   }
 
   @Test
-  void numbersAreTakenAsTheyAreWritten() {
+  void keepsNumbersVerbatim() {
     RowReader ids = new JsonLinesReader(DelimitedReaderTest.columns("id", null, null, null));
 
     assertThat(ReadRows.of(ids, "{\"id\":-36434446443648449599}\n{\"id\":1.10}\n").rows)
@@ -30,7 +30,7 @@ final class JsonLinesReaderTest {
   }
 
   @Test
-  void aPathLeadsIntoObjects() {
+  void resolvesDottedPaths() {
     RowReader path = new JsonLinesReader(DelimitedReaderTest.columns("item.id", null, null, null));
 
     assertThat(ReadRows.of(path, "{\"item\":{\"id\":\"a\",\"z\":1}}\n{\"item.id\":\"b\"}\n").rows)
@@ -38,7 +38,7 @@ final class JsonLinesReaderTest {
   }
 
   @Test
-  void eachElementOfAListIsARowWithTheFieldsAroundIt() {
+  void emitsOneRowPerArrayElementWithTheEnclosingFields() {
     RowReader orders =
         new JsonLinesReader(
             DelimitedReaderTest.columns("orders.items.sku", "at", "orders.kind", "orders.items.n"));
@@ -56,7 +56,7 @@ final class JsonLinesReaderTest {
   }
 
   @Test
-  void aListOfValuesIsARowForEach() {
+  void emitsOneRowPerScalarInAnArray() {
     RowReader tags = new JsonLinesReader(DelimitedReaderTest.columns("tags", null, null, "n"));
 
     assertThat(ReadRows.of(tags, "{\"tags\":[\"a\",7],\"n\":2}\n").rows)
@@ -64,7 +64,7 @@ final class JsonLinesReaderTest {
   }
 
   @Test
-  void columnsOfTwoListsAndListsWithoutEndAreRejected() {
+  void rejectsColumnsFromTwoArraysAndOversizedArrays() {
     RowReader pairs = new JsonLinesReader(DelimitedReaderTest.columns("a.k", null, null, "b.n"));
     String many = "{\"k\":1},".repeat(JsonObjectReader.MAX_ELEMENTS);
 
@@ -93,7 +93,7 @@ final class JsonLinesReaderTest {
         "{\"page\":\"p\",\"time\":\"t\",\"isNew\":true,\"delta\":1} x",
         "{\"page\":\"p\",\"time\":\"t\",\"isNew\":true}",
       })
-  void whatIsNotOneObjectWithTheFieldsIsRejected(String line) {
+  void rejectsALineThatIsNotOneObjectWithTheRequiredFields(String line) {
     String good = "{\"page\":\"p\",\"time\":\"t\",\"isNew\":true,\"delta\":1}";
 
     ReadRows read = ReadRows.of(reader, good + "\n" + line + "\n" + good + "\n");
@@ -103,7 +103,7 @@ final class JsonLinesReaderTest {
   }
 
   @Test
-  void deepNestingIsRejectedAndNotFollowed() {
+  void rejectsDeepNesting() {
     String deep = "{\"page\":" + "[".repeat(100_000) + "]".repeat(100_000) + "}";
 
     assertThat(ReadRows.of(reader, deep + "\n").rejectedLines()).containsExactly(1);

@@ -26,18 +26,18 @@ final class KeyFileTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"UTF-8", "UTF-16LE", "windows-1252"})
-  void keysAreReadInTheUsualEncodingsAndWithoutBlanks(String encoding) throws IOException {
+  void detectsCommonEncodingsAndTrimsKeys(String encoding) throws IOException {
     assertThat(read("Café\r\n\r\n  \r\n lamp \r\n", encoding, false, null))
         .containsExactly("Café", "lamp");
   }
 
   @Test
-  void exactKeysKeepTheirBlanks() throws IOException {
+  void exactKeysKeepTheirWhitespace() throws IOException {
     assertThat(read("lamp \r lamp", "UTF-8", true, null)).containsExactly("lamp ", " lamp");
   }
 
   @Test
-  void anEncodingThatCannotBeToldIsAskedFor() throws IOException {
+  void requiresTheEncodingOptionIfDetectionFails() throws IOException {
     assertThatThrownBy(() -> read("стул\n", "windows-1251", false, null))
         .isInstanceOf(CliException.class)
         .hasMessageStartingWith("--encoding: not given");
@@ -46,7 +46,7 @@ final class KeyFileTest {
   }
 
   @Test
-  void anImageIsNotTakenForATextInAnotherEncoding() {
+  void reportsAnImageAsBinaryData() {
     String image =
         "\u0089PNG\r\n\u001A\n\0\0\0\rIHDR\0\0\u0001\u0081\0\0\0\u008D\b\u0006\0\0\0\u009D";
 

@@ -16,7 +16,7 @@ final class LineSourceTest {
   private final ReadRows handler = new ReadRows();
 
   @Test
-  void linesEndWithLfOrCrLfAndTheLastNeedsNoEnd() throws IOException {
+  void splitsAtLfAndCrLfAndReturnsAnUnterminatedLastLine() throws IOException {
     assertThat(read("a\nb\r\n\nc")).containsExactly("1:a", "2:b", "3:", "4:c");
   }
 
@@ -26,7 +26,7 @@ final class LineSourceTest {
   }
 
   @Test
-  void aLineEndOfTwoBytesIsOneWhereverReadsAreCut() throws IOException {
+  void handlesACrLfThatIsSplitAcrossReads() throws IOException {
     String line = "k".repeat(99) + "\r\n";
     byte[] bytes = line.repeat(2_000).getBytes(StandardCharsets.UTF_8);
 
@@ -48,7 +48,7 @@ final class LineSourceTest {
   }
 
   @Test
-  void whereALineEndsIsKnownAlsoWhenItComesAgain() throws IOException {
+  void aPushedBackLineKeepsItsSpan() throws IOException {
     try (LineSource lines = source("\uFEFFé\nb\n".getBytes(StandardCharsets.UTF_8))) {
       Line first = lines.next(handler);
       assertThat(lines.span().end()).isEqualTo(6);
@@ -67,7 +67,7 @@ final class LineSourceTest {
   }
 
   @Test
-  void aByteOrderMarkIsNotPartOfTheLineBehindIt() throws IOException {
+  void stripsAByteOrderMarkAtTheStartOfAnyLine() throws IOException {
     assertThat(read("\uFEFFa\n\uFEFFb\nc\uFEFF\n")).containsExactly("1:a", "2:b", "3:c\uFEFF");
   }
 
@@ -85,7 +85,7 @@ final class LineSourceTest {
   }
 
   @Test
-  void aLineThatIsTooLongIsRejectedWithoutBeingKept() throws IOException {
+  void rejectsOverlongLinesAndContinues() throws IOException {
     String longest = "k".repeat(LineSource.MAX_LINE_BYTES);
     String text = "a\n" + longest + "\n" + longest + longest + "x\nb\n" + longest + "y";
 
@@ -94,7 +94,7 @@ final class LineSourceTest {
   }
 
   @Test
-  void linesThatWerePutBackComeAgainInOrder() throws IOException {
+  void returnsPushedBackLinesInOrder() throws IOException {
     try (LineSource lines = source("a\nb\nc\n".getBytes(StandardCharsets.UTF_8))) {
       Line a = lines.next(handler);
       Line b = lines.next(handler);

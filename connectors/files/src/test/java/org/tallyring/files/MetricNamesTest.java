@@ -41,16 +41,16 @@ final class MetricNamesTest {
     "на мир, u43d_u430___u43c_u438_u440",
     "намир, u43d_u430_u43c_u438_u440",
   })
-  void aTextHasTheSameNameInEveryRun(String text, String name) {
+  void derivesADeterministicName(String text, String name) {
     MetricNames names = names();
 
-    assertThat(names.find(text)).isEqualTo(new MetricNames.Found(name, null));
-    assertThat(names.find(text)).isEqualTo(new MetricNames.Found(name, null));
+    assertThat(names.find(text)).isEqualTo(new MetricNames.Resolution(name, null));
+    assertThat(names.find(text)).isEqualTo(new MetricNames.Resolution(name, null));
     assertThat(notes).isEmpty();
   }
 
   @Test
-  void textsThatComeOutAlikeAreNotAddedUp() {
+  void rejectsAValueWhoseNameCollides() {
     MetricNames names = names("get_page");
 
     assertThat(names.find("Get page").violation()).isNull();
@@ -61,10 +61,10 @@ final class MetricNamesTest {
   }
 
   @Test
-  void aMetricThatIsThereByTheShorterNameGoesOnUnlessTwoTextsMeanIt() {
+  void reusesAnExistingLegacyNameUnlessTwoValuesCollide() {
     MetricNames names = names("gr__e", "react__");
 
-    assertThat(names.find("Größe")).isEqualTo(new MetricNames.Found("gr__e", null));
+    assertThat(names.find("Größe")).isEqualTo(new MetricNames.Resolution("gr__e", null));
     assertThat(notes)
         .containsExactly(
             "Größe counts as the existing metric gr__e; run `tally metric create gr_uf6_udf_e`"
@@ -75,7 +75,7 @@ final class MetricNamesTest {
   }
 
   @Test
-  void aMetricOfItsOwnIsPreferredAndOneMadeInTheSameRunIsNoOlderOne() {
+  void prefersTheDerivedNameAndNeverTreatsANewMetricAsLegacy() {
     assertThat(names("gr__e", "gr_uf6_udf_e").find("Größe").metric()).isEqualTo("gr_uf6_udf_e");
 
     MetricNames names = names();
@@ -84,7 +84,7 @@ final class MetricNamesTest {
   }
 
   @Test
-  void whatCannotBeANameIsRefusedByTheTextOfTheFile() {
+  void anInvalidNameErrorQuotesTheOriginalValue() {
     assertThat(names().find("+1").violation())
         .startsWith("metric: _1 (")
         .endsWith(", derived from +1");

@@ -19,12 +19,12 @@ final class NamespaceMetricsTest {
   private final List<String> created = new ArrayList<>();
 
   @Test
-  void whatIsThereCanBeUsed() {
+  void acceptsAnExistingMetric() {
     assertThat(new NamespaceMetrics(SHOP, List.of(), null).require("clicks")).isNull();
   }
 
   @Test
-  void whatIsMissingIsMadeOnceIfItMay() {
+  void createsAMissingMetricOnce() {
     Metrics metrics =
         new NamespaceMetrics(
             SHOP,
@@ -40,13 +40,13 @@ final class NamespaceMetricsTest {
   }
 
   @Test
-  void whatIsMissingIsNamedIfItMayNotBeMade() {
+  void rejectsAMissingMetricWithoutCreate() {
     assertThat(new NamespaceMetrics(SHOP, List.of(), null).require("carts"))
         .isEqualTo("metric: carts (expected: one of views, clicks; --create adds new metrics)");
   }
 
   @Test
-  void aNameThatBreaksTheRuleIsNeverMade() {
+  void neverCreatesAMetricWithAnInvalidName() {
     Metrics metrics =
         new NamespaceMetrics(
             SHOP,
@@ -63,7 +63,7 @@ final class NamespaceMetricsTest {
   }
 
   @Test
-  void theWrongColumnDoesNotMakeAMetricOfEveryKey() {
+  void limitsTheNumberOfCreatedMetrics() {
     Metrics metrics =
         new NamespaceMetrics(
             SHOP,

@@ -76,7 +76,7 @@ final class ParquetRowsTest {
   }
 
   @Test
-  void aFileIsDetectedOnStandardInputAndLocalTimestampsTakeTheZone() throws Exception {
+  void detectsParquetOnStandardInputAndAppliesTheZoneToLocalTimestamps() throws Exception {
     Path file =
         write(
             "SELECT 'a' AS k, TIMESTAMP '2024-03-01 08:00:00' AS t FROM range(1500)",

@@ -38,7 +38,7 @@ final class QuantityTest {
         "9223372036854775807 | 9223372036854775807",
         "-9223372036854775808 | -9223372036854775808",
       })
-  void aWholeNumberIsReadHoweverItIsWritten(String text, long expected) {
+  void parsesIntegersInCommonNotations(String text, long expected) {
     assertThat(Quantity.parse(text, 0)).hasValue(expected);
   }
 
@@ -63,7 +63,7 @@ final class QuantityTest {
         "3-",
         "0x10"
       })
-  void whatIsNoneOrCanBeTwoIsNotRead(String text) {
+  void rejectsInvalidAndAmbiguousNumbers(String text) {
     assertThat(Quantity.parse(text, 0)).isEmpty();
   }
 
@@ -76,7 +76,7 @@ final class QuantityTest {
         "''      | delta: empty (expected: a 64-bit integer)",
         "1.5   | delta: 1.5 (expected: a 64-bit integer; it needs a metric created with --scale 1)",
       })
-  void theReasonSaysWhatCanBeMeant(String text, String reason) {
+  void explainsWhyANumberIsRejected(String text, String reason) {
     assertThat(Quantity.violation(text, 0)).isEqualTo(reason);
   }
 
@@ -93,7 +93,7 @@ final class QuantityTest {
         "1,250 | 3 |",
         "0.125 | 2 |"
       })
-  void aDecimalIsReadInMinorUnitsOrNotAtAll(String text, int scale, @Nullable Long expected) {
+  void parsesDecimalsToMinorUnitsWithoutRounding(String text, int scale, @Nullable Long expected) {
     assertThat(Quantity.parse(text, scale))
         .isEqualTo(expected == null ? OptionalLong.empty() : OptionalLong.of(expected));
   }

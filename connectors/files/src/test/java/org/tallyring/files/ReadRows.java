@@ -10,8 +10,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a reader makes of a file: rows as {@code line|key|time|metric|delta} with {@code |event id},
- * {@code |user} and labels, and rejections.
+ * Collects a reader's rows and rejections. A row is {@code line|key|time|metric|delta}, followed by
+ * {@code |event id}, {@code |user} and labels if present.
  */
 final class ReadRows implements RowHandler {
 
@@ -28,7 +28,7 @@ final class ReadRows implements RowHandler {
     try (LineSource lines = new LineSource(new ByteArrayInputStream(bytes))) {
       reader.begin(lines, read);
       while (reader.readNext(lines, read)) {
-        // Everything is told to the handler.
+        // The handler collects the rows.
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -65,7 +65,7 @@ final class RowParserTest {
   }
 
   @Test
-  void whatIsNotGivenHasItsDefault() {
+  void appliesDefaultsToMissingFields() {
     parser.row(1, "k", null, null, null, null, null);
 
     assertThat(rows)
@@ -89,7 +89,7 @@ final class RowParserTest {
   }
 
   @Test
-  void anEventIdIsReadByTheRuleForItsText() {
+  void parsesHexAndStringEventIds() {
     parser.row(1, "k", null, null, null, "0x00ff", null);
     parser.row(2, "k", null, null, null, "order-17", null);
 
@@ -98,7 +98,7 @@ final class RowParserTest {
   }
 
   @Test
-  void everythingThatIsWrongIsRejectedWithItsLineAndReason() {
+  void rejectsInvalidRowsWithLineAndReason() {
     parser.row(1, "", "1", null, null, null, null);
     parser.row(2, "k".repeat(2049), "1", null, null, null, null);
     parser.row(3, "a\u0001b", "1", null, null, null, null);

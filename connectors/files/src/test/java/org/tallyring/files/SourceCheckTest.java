@@ -173,7 +173,7 @@ final class SourceCheckTest {
   }
 
   @Test
-  void linesThatRecurAreNoOverlap() throws IOException {
+  void recurringLinesAreNotAnOverlap() throws IOException {
     replay(HEADER + rows(0, 20).repeat(3));
 
     assertThat(replay(HEADER + rows(5, 20) + rows(0, 20).repeat(2))).isEqualTo(55);
@@ -299,7 +299,7 @@ final class SourceCheckTest {
     }
 
     @Override
-    public boolean isOfLog() {
+    public boolean tracksPositions() {
       return true;
     }
 

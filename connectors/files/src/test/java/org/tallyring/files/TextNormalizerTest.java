@@ -20,23 +20,23 @@ final class TextNormalizerTest {
         "caf\u00E9\u00A0table",
         "caf\u00E9\u202Ftab\u200Ble \u2060",
       })
-  void keysThatLookAlikeAreAlike(String key) {
+  void normalizesVisuallyIdenticalKeys(String key) {
     assertThat(new TextNormalizer(false).ofKey(key)).isEqualTo("caf\u00E9 table");
   }
 
   @Test
-  void onlyKeysThatWereChangedAreCounted() {
-    TextNormalizer plain = new TextNormalizer(false);
-    plain.ofKey("a b");
-    plain.ofKey("a ");
-    plain.ofKey("e\u0301");
-    plain.of("user ");
+  void countsOnlyChangedKeys() {
+    TextNormalizer normalizer = new TextNormalizer(false);
+    normalizer.ofKey("a b");
+    normalizer.ofKey("a ");
+    normalizer.ofKey("e\u0301");
+    normalizer.of("user ");
 
-    assertThat(plain.changed()).isEqualTo(2);
+    assertThat(normalizer.changed()).isEqualTo(2);
   }
 
   @Test
-  void exactKeysStayAsTheyAre() {
+  void leavesExactKeysUnchanged() {
     TextNormalizer exact = new TextNormalizer(true);
 
     assertThat(exact.ofKey(" e\u0301\u00A0")).isEqualTo(" e\u0301\u00A0");

@@ -7,11 +7,11 @@ import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a group commits for a partition. Besides the offset, it says from where to read again after
- * a snapshot has replaced the counts.
+ * A partition's committed offset, with the metadata needed to reread after a snapshot has replaced
+ * the counts.
  *
  * @param next the offset of the next record
- * @param leaderEpoch that of the record before it, by which Kafka detects a truncated log
+ * @param leaderEpoch the leader epoch of the previous record, by which Kafka detects log truncation
  * @param first the offset at which the group started
  * @param countsId {@link org.tallyring.client.SourceRecorder#countsId}, or {@link #UNKNOWN}
  * @param topicId null if the commit does not name its topic
@@ -24,16 +24,15 @@ record Checkpoint(
   private static final Pattern METADATA =
       Pattern.compile("counts=(\\d+) from=(\\d+)(?: topic=(\\S+))?");
 
-  /** Of a partition that is about to be read from an offset. */
   static Checkpoint startingAt(long offset, String topicId) {
     return new Checkpoint(offset, Optional.empty(), offset, UNKNOWN, topicId);
   }
 
   /**
-   * Reads a commit.
+   * Parses a commit.
    *
-   * @param fromBeginning where the group started, if the commit does not say: at the beginning, or
-   *     at the committed offset
+   * @param fromBeginning for a commit without metadata, whether the group started at offset 0
+   *     rather than at the committed offset
    */
   static Checkpoint of(OffsetAndMetadata commit, boolean fromBeginning) {
     Matcher metadata = METADATA.matcher(commit.metadata());
@@ -47,7 +46,7 @@ record Checkpoint(
             metadata.group(3));
       }
     } catch (NumberFormatException tooLarge) {
-      // Another program wrote it.
+      // Another application wrote this metadata.
     }
     return new Checkpoint(
         commit.offset(), commit.leaderEpoch(), fromBeginning ? 0 : commit.offset(), UNKNOWN, null);
@@ -64,19 +63,22 @@ record Checkpoint(
     return new Checkpoint(offset, epoch, Math.min(first, offset), countsId, topicId);
   }
 
-  Checkpoint ofTopic(String id) {
+  Checkpoint withTopicId(String id) {
     return new Checkpoint(next, leaderEpoch, first, countsId, id);
   }
 
-  /** Whether what was read up to here may be missing from some counts. */
-  boolean isOfOtherCountsThan(long present) {
-    return countsId != present && countsId != UNKNOWN;
+  /**
+   * Whether the counts were replaced since this checkpoint, so that records before it may be
+   * missing from them.
+   */
+  boolean isInvalidatedBy(long currentCountsId) {
+    return countsId != currentCountsId && countsId != UNKNOWN;
   }
 
-  /** Where to continue in some counts: here, or at the first offset if they are others. */
-  Checkpoint in(long present) {
-    return isOfOtherCountsThan(present)
-        ? new Checkpoint(first, Optional.empty(), first, present, topicId)
-        : new Checkpoint(next, leaderEpoch, first, present, topicId);
+  /** Adopts the current counts id, and rewinds to {@link #first} if the counts were replaced. */
+  Checkpoint forCounts(long currentCountsId) {
+    return isInvalidatedBy(currentCountsId)
+        ? new Checkpoint(first, Optional.empty(), first, currentCountsId, topicId)
+        : new Checkpoint(next, leaderEpoch, first, currentCountsId, topicId);
   }
 }

@@ -20,12 +20,12 @@ final class GroupStart {
   private final String topicId;
   private final boolean fromBeginning;
 
-  /** Where to start if the group turns out to be new. */
+  /** The start positions if the group turns out to be new. */
   private final Map<TopicPartition, Checkpoint> initial = new HashMap<>();
 
   private boolean overridden;
 
-  /** For a topic that was recreated under the reader, all of which is new. */
+  /** Reads from the beginning, for a topic that was recreated while the reader ran. */
   GroupStart(String topicId) {
     this.topicId = topicId;
     fromBeginning = true;
@@ -61,7 +61,7 @@ final class GroupStart {
             });
   }
 
-  /** Whether a commit differs from the configured start, and so takes its place. */
+  /** Whether a committed offset overrides the configured start with a different one. */
   boolean isOverridden() {
     return overridden;
   }
@@ -112,11 +112,11 @@ final class GroupStart {
     return checkpoints;
   }
 
-  /** A commit for a deleted topic of the same name says nothing about this one. */
+  /** Parses a commit. One for a deleted topic of the same name yields offset 0. */
   private Checkpoint read(OffsetAndMetadata commit) {
     Checkpoint checkpoint = Checkpoint.of(commit, fromBeginning);
     return checkpoint.topicId() == null || topicId.equals(checkpoint.topicId())
-        ? checkpoint.ofTopic(topicId)
+        ? checkpoint.withTopicId(topicId)
         : Checkpoint.startingAt(0, topicId);
   }
 }

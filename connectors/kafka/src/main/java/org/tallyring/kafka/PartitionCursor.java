@@ -6,7 +6,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far an assigned partition is read and counted.
+ * Tracks the read and counted offsets of an assigned partition.
  *
  * <p>A partition is one part of the source, named by its number. A truncated log reuses offsets, so
  * the records written after a truncation are another part, {@code NUMBER+EPOCH}, named by the
@@ -19,7 +19,7 @@ final class PartitionCursor {
 
   private final int partition;
 
-  /** Everything before it is counted. */
+  /** All records before this checkpoint are counted. */
   private Checkpoint settled;
 
   /**
@@ -31,7 +31,7 @@ final class PartitionCursor {
   private Checkpoint read;
   private boolean uncommitted;
 
-  /** The end of what has ever been read, which a restore does not move back. */
+  /** The offset after the highest one ever read. A restore does not rewind it. */
   private long highestRead;
 
   /** After a truncation, the last epoch of the old log, until a record of the new one is read. */
@@ -92,7 +92,7 @@ final class PartitionCursor {
     return part;
   }
 
-  /** Continues at an offset from which the log has other records than those that were read. */
+  /** Rewinds to the offset at which the truncated log diverges from the records that were read. */
   void truncateTo(long offset) {
     truncatedAfterEpoch = read.leaderEpoch().orElse(NO_EPOCH);
     read = read.at(offset, Optional.empty());
@@ -113,19 +113,22 @@ final class PartitionCursor {
     return unread;
   }
 
-  /** Returns whether the partition must be read again, because it was counted into other counts. */
-  boolean countInto(long countsId) {
-    boolean again = read.isOfOtherCountsThan(countsId);
+  /**
+   * Adopts the current counts id. Returns whether the partition must be reread, because the counts
+   * were replaced.
+   */
+  boolean adoptCountsId(long countsId) {
+    boolean mustReread = read.isInvalidatedBy(countsId);
     if (read.countsId() != countsId) {
-      read = read.in(countsId);
-      recorded = recorded.in(countsId);
-      settled = settled.in(countsId);
+      read = read.forCounts(countsId);
+      recorded = recorded.forCounts(countsId);
+      settled = settled.forCounts(countsId);
       uncommitted = true;
     }
-    return again;
+    return mustReread;
   }
 
-  /** Goes back to what is certainly counted. */
+  /** Rewinds to the last checkpoint that is known to be counted. */
   void rewind() {
     read = settled;
     recorded = settled;

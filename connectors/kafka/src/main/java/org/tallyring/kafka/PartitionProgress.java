@@ -1,10 +1,10 @@
 package org.tallyring.kafka;
 
 /**
- * How far a partition is read.
+ * The read position of a partition.
  *
- * @param partition the partition
+ * @param partition the partition number
  * @param position the offset of the next record to read
- * @param lag how many records come behind it; -1 if that is not known yet
+ * @param lag the consumer lag in records; -1 if it is not known yet
  */
 public record PartitionProgress(int partition, long position, long lag) {}

@@ -3,17 +3,17 @@ package org.tallyring.kafka;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a {@link TopicReader} cannot tell from its {@link RecordReading}.
+ * Settings that a {@link TopicReader} cannot derive from its {@link RecordReading}.
  *
- * @param assignedTimes whether event times are the timestamps of Kafka's records. A producer's
- *     retry has another timestamp, so the time is then not compared when an event id repeats
- * @param formerGroup the group that the reader used to be in. A new group takes over its offsets if
- *     the namespace has counted the metric from the topic. Null for none
+ * @param assignedTimes whether event times are Kafka record timestamps. A producer's retry has
+ *     another timestamp, so deduplication by event id then does not compare times
+ * @param formerGroup the reader's previous consumer group, or null. A new group inherits its
+ *     offsets if the namespace has counted the metric from the topic
  * @param metric the metric of all records; null if they have several
  */
 public record ReaderOptions(
     boolean assignedTimes, @Nullable String formerGroup, @Nullable String metric) {
 
-  /** Records have their own event times, and the reader was never in another group. */
+  /** Records carry their own event times, and there is no previous consumer group. */
   public static final ReaderOptions DEFAULT = new ReaderOptions(false, null, null);
 }

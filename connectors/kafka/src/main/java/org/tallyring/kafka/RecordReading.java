@@ -4,14 +4,14 @@ import org.apache.kafka.clients.consumer.ConsumerRecord;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.client.Increment;
 
-/** Makes increments of records. */
+/** Maps Kafka records to increments. */
 @FunctionalInterface
 public interface RecordReading {
 
   /**
-   * The increment that a record means; null if it means none, and is left out. A record is always
-   * read in the same way: whether it counts must not depend on when it is read. The group does not
-   * commit past the last record that meant an increment.
+   * Returns the increment for a record, or null to skip the record. The mapping must be
+   * deterministic, because a record may be read again. The group does not commit past the last
+   * record that yielded an increment.
    */
   @Nullable Increment read(ConsumerRecord<byte[], byte[]> message);
 }

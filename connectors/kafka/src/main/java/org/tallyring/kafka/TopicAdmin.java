@@ -19,7 +19,7 @@ import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.errors.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
-/** Queries the brokers about a topic, for what a consumer does not report. */
+/** Queries the brokers for topic and group metadata that a consumer does not expose. */
 final class TopicAdmin implements AutoCloseable {
 
   private final Properties connection;
@@ -28,7 +28,8 @@ final class TopicAdmin implements AutoCloseable {
 
   TopicAdmin(TopicSettings settings) {
     connection = settings.connection();
-    // Its own rebootstrap spins on a core while no broker answers. A new client is made instead.
+    // The admin client's rebootstrap busy-loops while no broker responds. The client is recreated
+    // after a timeout instead.
     connection.put(AdminClientConfig.METADATA_RECOVERY_STRATEGY_CONFIG, "none");
     topic = settings.topic();
   }

@@ -50,7 +50,7 @@ public final class TopicReader implements AutoCloseable {
 
   private static final Logger logger = LoggerFactory.getLogger(TopicReader.class);
 
-  private static final Duration POLL = Duration.ofMillis(200);
+  private static final Duration POLL_TIMEOUT = Duration.ofMillis(200);
   private static final Duration COMMIT_INTERVAL = Duration.ofSeconds(2);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration OPEN_TIMEOUT = Duration.ofSeconds(60);
@@ -143,15 +143,15 @@ public final class TopicReader implements AutoCloseable {
   /**
    * Reads until {@link #close} is called.
    *
-   * @throws TallyringException if the cluster rejects something that a retry would not change, for
-   *     example because the namespace does not exist
-   * @throws KafkaException if Kafka does
+   * @throws TallyringException on a non-retryable error from the cluster, for example if the
+   *     namespace does not exist
+   * @throws KafkaException on a non-retryable error from Kafka
    */
   public void run() {
     try (admin;
         consumer) {
       try {
-        consumer.subscribe(List.of(settings.topic()), new Rebalances());
+        consumer.subscribe(List.of(settings.topic()), new RebalanceListener());
         while (!stopped) {
           step();
         }
@@ -160,7 +160,7 @@ public final class TopicReader implements AutoCloseable {
           throw closed;
         }
       } catch (RuntimeException | Error failure) {
-        // Closing the consumer would commit them.
+        // Otherwise closing the consumer would commit the cursors' offsets.
         cursors.clear();
         throw failure;
       }
@@ -200,10 +200,10 @@ public final class TopicReader implements AutoCloseable {
       cursors.values().forEach(PartitionCursor::rewind);
       retry("cannot record to the cluster: " + failure.getMessage());
     }
-    noteProgress();
+    updateProgress();
   }
 
-  /** A namespace that disappears during a recovery is taken to be recreated. */
+  /** A namespace that disappears while the reader is retrying is assumed to be being recreated. */
   private boolean isTransient(TallyringException failure) {
     return failure.isRetryable()
         || failure.isInDoubt()
@@ -238,20 +238,20 @@ public final class TopicReader implements AutoCloseable {
         return;
       }
     }
-    if (placeNewPartitions() || (source.isOpen() && rewindIfReplaced()) || !record(messages)) {
+    if (positionNewPartitions() || (source.isOpen() && rewindIfReplaced()) || !record(messages)) {
       seekAll();
     }
   }
 
   private ConsumerRecords<byte[], byte[]> poll() {
     try {
-      return consumer.poll(POLL);
-    } catch (NoOffsetForPartitionException notPlacedYet) {
+      return consumer.poll(POLL_TIMEOUT);
+    } catch (NoOffsetForPartitionException notPositionedYet) {
       return ConsumerRecords.empty();
     }
   }
 
-  private boolean placeNewPartitions() {
+  private boolean positionNewPartitions() {
     Set<TopicPartition> added = new HashSet<>(consumer.assignment());
     added.removeAll(cursors.keySet());
     if (!added.isEmpty()) {
@@ -300,7 +300,7 @@ public final class TopicReader implements AutoCloseable {
     boolean replaced = false;
     if (countsId != Checkpoint.UNKNOWN) {
       for (PartitionCursor cursor : cursors.values()) {
-        replaced |= cursor.countInto(countsId);
+        replaced |= cursor.adoptCountsId(countsId);
       }
     }
     if (replaced) {
@@ -321,13 +321,13 @@ public final class TopicReader implements AutoCloseable {
     start = new GroupStart(topicId);
     cursors.clear();
     consumer.unsubscribe();
-    consumer.subscribe(List.of(settings.topic()), new Rebalances());
+    consumer.subscribe(List.of(settings.topic()), new RebalanceListener());
     return true;
   }
 
-  /** Handles offsets that retention has deleted, or that a truncation has taken back. */
+  /** Handles offsets that retention or log truncation has removed. */
   private void reposition(OffsetOutOfRangeException outOfRange) {
-    if (!placeNewPartitions()) {
+    if (!positionNewPartitions()) {
       Map<TopicPartition, Long> firsts = consumer.beginningOffsets(outOfRange.partitions());
       Map<TopicPartition, Long> ends = consumer.endOffsets(outOfRange.partitions());
       Map<TopicPartition, OffsetAndMetadata> divergent =
@@ -362,7 +362,7 @@ public final class TopicReader implements AutoCloseable {
     seekAll();
   }
 
-  private void noteProgress() {
+  private void updateProgress() {
     progress =
         cursors.entrySet().stream()
             .map(
@@ -429,20 +429,23 @@ public final class TopicReader implements AutoCloseable {
     return lost.sum();
   }
 
-  /** Why the reader makes no progress at the moment; empty if it does. */
+  /** The error that the reader is retrying; empty while it makes progress. */
   public Optional<String> problem() {
     return Optional.ofNullable(problem);
   }
 
-  /** Ends {@link #run} once what was read is counted. */
+  /** Stops {@link #run} once the records read so far are counted. */
   @Override
   public void close() {
     stopped = true;
     consumer.wakeup();
   }
 
-  /** Releases partitions. New ones are placed after the poll, where a failure can be retried. */
-  private final class Rebalances implements ConsumerRebalanceListener {
+  /**
+   * Drops the cursors of reassigned partitions. New ones are positioned after the poll, where a
+   * failure can be retried.
+   */
+  private final class RebalanceListener implements ConsumerRebalanceListener {
 
     @Override
     public void onPartitionsAssigned(Collection<TopicPartition> partitions) {

@@ -6,13 +6,13 @@ import java.util.Properties;
 import org.apache.kafka.clients.consumer.ConsumerConfig;
 
 /**
- * What to read.
+ * The topic to read and the consumer's configuration.
  *
- * @param bootstrap where to find the brokers, {@code host:port,…}
- * @param topic the topic
- * @param group the consumer group: its members share the partitions
- * @param start where a new group begins
- * @param properties other settings of Kafka's consumer, for example for TLS
+ * @param bootstrap the bootstrap servers, {@code host:port,…}
+ * @param topic the topic name
+ * @param group the consumer group, whose members share the partitions
+ * @param start where a new group starts
+ * @param properties additional Kafka consumer properties, for example for TLS
  */
 public record TopicSettings(
     String bootstrap,
@@ -26,7 +26,7 @@ public record TopicSettings(
     properties = Map.copyOf(properties);
   }
 
-  /** What both clients of Kafka need, the one that reads and the one that asks. */
+  /** The connection properties for the admin client. */
   Properties connection() {
     Properties connection = new Properties();
     connection.putAll(properties);
@@ -40,7 +40,7 @@ public record TopicSettings(
 
   Map<String, Object> consumer() {
     Map<String, Object> consumer = new HashMap<>();
-    // What a producer took back was never there.
+    // Records of aborted transactions must not count.
     consumer.put(ConsumerConfig.ISOLATION_LEVEL_CONFIG, "read_committed");
     // The partitions of a killed member wait this long; Kafka's default is 45 s. With the consumer
     // group protocol, the broker sets the timeout.
@@ -54,7 +54,7 @@ public record TopicSettings(
     consumer.put(ConsumerConfig.BOOTSTRAP_SERVERS_CONFIG, bootstrap);
     consumer.put(ConsumerConfig.GROUP_ID_CONFIG, group);
     consumer.put(ConsumerConfig.ENABLE_AUTO_COMMIT_CONFIG, false);
-    // An automatic reset would skip or repeat records without telling the reader.
+    // An automatic reset would silently skip or reread records.
     consumer.put(ConsumerConfig.AUTO_OFFSET_RESET_CONFIG, "none");
     return consumer;
   }

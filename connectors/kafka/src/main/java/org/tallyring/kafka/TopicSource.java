@@ -44,7 +44,7 @@ final class TopicSource {
     return topicId;
   }
 
-  /** Continues with a recreated topic, which is another source. */
+  /** Switches to a recreated topic, which is a different source. */
   void switchTo(String otherTopicId) {
     close();
     topicId = otherTopicId;

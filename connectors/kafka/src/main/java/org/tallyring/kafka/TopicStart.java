@@ -4,20 +4,20 @@ import java.time.Instant;
 import java.util.Optional;
 
 /**
- * Where a new group begins. Partitions that are added later are read from their beginning.
+ * Where a new consumer group starts. Partitions that are added later are read from their beginning.
  *
- * @param resetPolicy Kafka's word for it
- * @param time records of this time and later; empty for a place that does not depend on times
+ * @param resetPolicy {@code earliest} or {@code latest}, as in {@code auto.offset.reset}
+ * @param time the earliest record timestamp to read; empty to use only the reset policy
  */
 public record TopicStart(String resetPolicy, Optional<Instant> time) {
 
-  /** With the first record that is kept. */
+  /** Starts at the earliest retained record. */
   public static final TopicStart BEGINNING = new TopicStart("earliest", Optional.empty());
 
-  /** With the next record that is written. */
+  /** Starts at the next record that is produced. */
   public static final TopicStart END = new TopicStart("latest", Optional.empty());
 
-  /** With the first record of a time, or the next one if there is none. */
+  /** Starts at the first record at or after a time, or at the end of the log if there is none. */
   public static TopicStart at(Instant time) {
     return new TopicStart("latest", Optional.of(time));
   }

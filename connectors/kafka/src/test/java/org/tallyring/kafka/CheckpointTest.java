@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 final class CheckpointTest {
 
   @Test
-  void survivesACommit() {
+  void roundTripsThroughCommitMetadata() {
     Checkpoint checkpoint = new Checkpoint(2_000, Optional.of(3), 7, Long.MAX_VALUE, "a-b_c");
 
     assertThat(Checkpoint.of(checkpoint.toCommit(), false)).isEqualTo(checkpoint);
@@ -22,7 +22,7 @@ final class CheckpointTest {
   }
 
   @Test
-  void aForeignCommitStartsWhereTheSettingsSay() {
+  void aForeignCommitUsesTheConfiguredStart() {
     OffsetAndMetadata foreign = new OffsetAndMetadata(7, "counts=99999999999999999999 from=1");
 
     assertThat(Checkpoint.of(foreign, true).first()).isZero();

@@ -20,7 +20,6 @@ public final class BotDetector {
     static final Parser PARSER = new Parser();
   }
 
-  /** Creates a detector with an empty cache. */
   public BotDetector() {}
 
   /** Whether a user agent is that of a crawler. An empty one is not. */

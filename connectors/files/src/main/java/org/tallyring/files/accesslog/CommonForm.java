@@ -4,26 +4,28 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The form that Apache calls common or combined and nginx writes too: {@code host ident user [time]
- * "METHOD target HTTP/x" status bytes "referrer" "agent"}, perhaps with the name of the site before
- * it. Targets stay as they are logged, with Apache's escapes.
+ * Parses the common and combined log formats of Apache and nginx: {@code host ident user [time]
+ * "METHOD target HTTP/x" status bytes "referrer" "agent"}, optionally preceded by the virtual host.
+ * Targets keep Apache's escapes.
  */
 public final class CommonForm implements LogForm {
 
   private static final String RULE =
       " (expected: host ident user [time] \"METHOD target HTTP/x\" ...)";
 
-  /** Servers write this for connections that were closed before a request came. */
-  private static final String NOTHING = "-";
+  /**
+   * The placeholder for a missing value. As the request, it marks a connection that closed without
+   * one.
+   */
+  private static final String PLACEHOLDER = "-";
 
-  /** How many words stand before the time, without a site. */
+  /** The number of fields before the time, without a virtual host. */
   private static final int WORDS_BEFORE_TIME = 3;
 
   private static final Pattern DOMAIN = Pattern.compile("[\\w.-]+\\.[A-Za-z][\\w-]+(:\\d+)?");
   private static final Pattern ADDRESS =
       Pattern.compile("[0-9.]+|[0-9A-Fa-f.]*:[0-9A-Fa-f.]*:[0-9A-Fa-f:.]*");
 
-  /** Reads any line of this form. */
   public CommonForm() {}
 
   @Override
@@ -43,20 +45,20 @@ public final class CommonForm implements LogForm {
     if (requestEnd < 0) {
       return "request: not closed by a quote" + RULE;
     }
-    if (line.substring(requestStart, requestEnd).equals(NOTHING)) {
+    if (line.substring(requestStart, requestEnd).equals(PLACEHOLDER)) {
       return NO_REQUEST;
     }
 
     entry.set(LogField.TIME, line.substring(timeStart, timeEnd));
     readClient(line.substring(0, timeStart - 2), entry);
-    readOutcome(line, requestEnd + 1, entry);
+    readStatusAndHeaders(line, requestEnd + 1, entry);
     if (requestStart == requestEnd) {
       return "request: empty, because the client sent no HTTP request; --where 'method!=' skips such lines";
     }
     return readRequest(line, requestStart, requestEnd, entry) ? null : "request: malformed" + RULE;
   }
 
-  /** Reads {@code METHOD target HTTP/x}; returns false if it is written otherwise. */
+  /** Parses {@code METHOD target HTTP/x}. Returns false if it is malformed. */
   static boolean readRequest(String line, int start, int end, LogEntry entry) {
     int methodEnd = line.indexOf(' ', start);
     int targetEnd = line.lastIndexOf(' ', end - 1);
@@ -74,22 +76,24 @@ public final class CommonForm implements LogForm {
   }
 
   /**
-   * Reads what stands before the time. The second word is {@code -} in nearly every log, so that a
-   * third one {@code -} after another second word shows that there is one more in front. A user's
-   * name may have blanks.
+   * Parses the fields before the time. The ident field is {@code -} in nearly every log, so a
+   * {@code -} in the third field rather than the second indicates a leading virtual host. A user
+   * name may contain spaces.
    */
   private static void readClient(String text, LogEntry entry) {
     String[] words = text.split(" ", WORDS_BEFORE_TIME + 1);
-    boolean site =
-        words.length > WORDS_BEFORE_TIME && !words[1].equals(NOTHING) && words[2].equals(NOTHING);
-    int first = site ? 1 : 0;
-    if (site) {
+    boolean hasVirtualHost =
+        words.length > WORDS_BEFORE_TIME
+            && !words[1].equals(PLACEHOLDER)
+            && words[2].equals(PLACEHOLDER);
+    int first = hasVirtualHost ? 1 : 0;
+    if (hasVirtualHost) {
       entry.set(LogField.HOST, words[0]);
     } else if (words.length >= WORDS_BEFORE_TIME
-        && !words[1].equals(NOTHING)
+        && !words[1].equals(PLACEHOLDER)
         && DOMAIN.matcher(words[1]).matches()
         && ADDRESS.matcher(words[0]).matches()) {
-      // Shared hosts such as OVH log the site in place of the ident field.
+      // Shared hosting providers such as OVH log the virtual host in the ident field.
       entry.set(LogField.HOST, words[1]);
     }
     entry.set(LogField.ADDRESS, words[first]);
@@ -99,7 +103,7 @@ public final class CommonForm implements LogForm {
     }
   }
 
-  private static void readOutcome(String line, int start, LogEntry entry) {
+  private static void readStatusAndHeaders(String line, int start, LogEntry entry) {
     if (start + 1 >= line.length()) {
       return;
     }
@@ -118,7 +122,7 @@ public final class CommonForm implements LogForm {
     }
   }
 
-  /** Where a quoted text ends; Apache writes a quote inside it as {@code \"}. */
+  /** The index of the closing quote, or -1. Apache escapes an inner quote as {@code \"}. */
   static int endOfQuoted(String text, int start) {
     for (int i = start; i < text.length(); i++) {
       char c = text.charAt(i);

@@ -10,14 +10,17 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * A log whose lines are described by the server's own configuration: Apache's {@code LogFormat} or
+ * Parses a log by a format string from the server's configuration: Apache's {@code LogFormat} or
  * nginx's {@code log_format}.
  */
 public final class DescribedForm implements LogForm {
 
   private static final String OPTION = "--log-format";
 
-  /** What the parser calls our fields. What comes later wins where a log has both. */
+  /**
+   * Maps the parser's field names to {@link LogField}. If a line has several names for a field, the
+   * last one that the parser reports wins.
+   */
   private static final Map<String, LogField> NAMES =
       Map.ofEntries(
           Map.entry("HTTP.METHOD:request.firstline.method", LogField.METHOD),
@@ -39,11 +42,10 @@ public final class DescribedForm implements LogForm {
   private final Parser<Found> parser;
   private final Found found = new Found();
 
-  /** Takes what the parser finds. The parser calls it by reflection. */
+  /** Receives the parsed fields. The parser calls it by reflection. */
   public static final class Found {
     private @Nullable LogEntry entry;
 
-    /** Takes a field. */
     public void set(String name, String value) {
       LogField field = NAMES.get(name);
       if (entry != null && field != null && value != null) {
@@ -53,9 +55,9 @@ public final class DescribedForm implements LogForm {
   }
 
   /**
-   * The form that a configuration describes.
+   * Compiles a format string.
    *
-   * @throws CliException if it is no description, or has no request
+   * @throws CliException if it is invalid or has no request field
    */
   public DescribedForm(String format) {
     this.format = format;

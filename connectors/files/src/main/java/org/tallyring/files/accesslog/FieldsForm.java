@@ -9,14 +9,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The extended log format of the W3C, which IIS and CloudFront write: a line {@code #Fields: date
- * time c-ip cs-method ...} says what the following ones have.
+ * Parses the W3C extended log format, which IIS and CloudFront write. A line such as {@code
+ * #Fields: date time c-ip cs-method ...} declares the fields of the following lines.
  */
 public final class FieldsForm implements LogForm {
 
   private static final String FIELDS = "#fields:";
 
-  /** The names of fields as servers write them, in lower case. Later ones of a field win. */
+  /**
+   * Maps lower-case declared names to {@link LogField}. If a line has several for a field, the last
+   * one wins.
+   */
   private static final Map<String, LogField> NAMES =
       Map.ofEntries(
           Map.entry("cs-method", LogField.METHOD),
@@ -35,7 +38,6 @@ public final class FieldsForm implements LogForm {
 
   private List<String> fields = List.of();
 
-  /** Knows no fields yet. */
   public FieldsForm() {}
 
   @Override
@@ -43,7 +45,7 @@ public final class FieldsForm implements LogForm {
     return "access log with a #Fields line";
   }
 
-  /** Whether a line says what the fields of the following ones are. */
+  /** Whether a line is a {@code #Fields} directive. */
   public static boolean isFieldsLine(String line) {
     return line.regionMatches(true, 0, FIELDS, 0, FIELDS.length());
   }
@@ -57,7 +59,7 @@ public final class FieldsForm implements LogForm {
         .toList();
   }
 
-  /** The common field that a declared name stands for; null if there is none. */
+  /** The standard field for a declared name; null if there is none. */
   public static @Nullable LogField meaning(String name) {
     return NAMES.get(name);
   }

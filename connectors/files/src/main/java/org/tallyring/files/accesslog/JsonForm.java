@@ -12,11 +12,12 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Access logs with a JSON object a line, as Caddy, Traefik and most set-ups of nginx write them.
+ * Parses access logs with one JSON object per line, as written by Caddy, Traefik and most nginx
+ * configurations.
  */
 public final class JsonForm implements LogForm {
 
-  /** Where a field can be: names of Caddy, of Traefik, and those of nginx's variables. */
+  /** The candidate paths of each field, in priority order: those of Caddy, Traefik, then nginx. */
   private static final Map<LogField, List<String>> PATHS =
       Map.of(
           LogField.TARGET, List.of("request.uri", "RequestPath", "request_uri", "uri"),
@@ -40,8 +41,8 @@ public final class JsonForm implements LogForm {
                   "time",
                   "timestamp"));
 
-  /** A file in which none of these is set is not an access log. */
-  private static final List<String> CLIENTS =
+  /** The paths of the client address. A file with none of them is not an access log. */
+  private static final List<String> CLIENT_ADDRESS_PATHS =
       List.of(
           "request.remote_ip", "request.remote_addr", "ClientHost", "ClientAddr", "remote_addr");
 
@@ -50,7 +51,6 @@ public final class JsonForm implements LogForm {
   private final JsonFactory json = new JsonFactory();
   private final Map<String, String> values = new HashMap<>();
 
-  /** Reads any line of this form. */
   public JsonForm() {}
 
   @Override
@@ -64,7 +64,7 @@ public final class JsonForm implements LogForm {
     LogEntry entry = new LogEntry();
     return form.read(line, entry) == null
         && entry.get(LogField.METHOD) != null
-        && CLIENTS.stream().anyMatch(form.values::containsKey);
+        && CLIENT_ADDRESS_PATHS.stream().anyMatch(form.values::containsKey);
   }
 
   @Override
@@ -78,7 +78,7 @@ public final class JsonForm implements LogForm {
     } catch (JsonProcessingException e) {
       return "line: " + e.getOriginalMessage() + " (expected: one JSON object)";
     } catch (IOException e) {
-      // The text is in memory.
+      // Cannot happen, because the input is in memory.
       throw new UncheckedIOException(e);
     }
     PATHS.forEach((field, paths) -> entry.set(field, first(paths)));
@@ -99,13 +99,13 @@ public final class JsonForm implements LogForm {
     return null;
   }
 
-  /** Collects the values of an object that was begun, and of those in it, by their paths. */
+  /** Collects the remaining values of an object by path, recursively. */
   private void readObject(JsonParser parser, String prefix, int depth) throws IOException {
     while (parser.nextToken() == JsonToken.FIELD_NAME) {
       String path = prefix + parser.currentName();
       JsonToken token = parser.nextToken();
       if (token == JsonToken.START_ARRAY) {
-        // Headers are lists; the first value is the one that counts.
+        // Headers are arrays. Only the first value is used.
         token = parser.nextToken();
         if (token.isScalarValue()) {
           values.put(path, parser.getText());

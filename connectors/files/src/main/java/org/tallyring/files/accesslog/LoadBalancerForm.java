@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the access logs of AWS Application and Classic Load Balancers. Their requests have an
- * absolute URL, which is split into the site and the target.
+ * Parses the access logs of AWS Application and Classic Load Balancers. Their requests have an
+ * absolute URL, which is split into the host and the target.
  */
 public final class LoadBalancerForm implements LogForm {
 
@@ -21,7 +21,6 @@ public final class LoadBalancerForm implements LogForm {
 
   private static final Pattern URL = Pattern.compile("[a-z0-9]+://([^/?]*)(.*)");
 
-  /** Reads any line of this format. */
   public LoadBalancerForm() {}
 
   /** Whether a line is an entry of such a log. */

@@ -5,7 +5,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One request in a log. It is filled again for each line. Not thread-safe. */
+/**
+ * The fields of one request in an access log. The instance is reused for each line. Not
+ * thread-safe.
+ */
 public final class LogEntry {
 
   private final Map<LogField, String> values = new EnumMap<>(LogField.class);
@@ -13,16 +16,14 @@ public final class LogEntry {
   private List<String> declaredNames = List.of();
   private List<String> declaredValues = List.of();
 
-  /** An entry that says nothing. */
   public LogEntry() {}
 
-  /** Forgets everything. */
   public void clear() {
     values.clear();
     setDeclared(List.of(), List.of());
   }
 
-  /** Takes the fields of a log that declares their names. */
+  /** Sets the fields of a log that declares their names. */
   void setDeclared(List<String> names, List<String> fields) {
     declaredNames = names;
     declaredValues = fields;
@@ -42,7 +43,7 @@ public final class LogEntry {
     return host == null ? null : withoutPort(host);
   }
 
-  /** Takes what a field has; {@code -} is how servers write nothing. */
+  /** Sets a field. Null, the empty string and the placeholder {@code -} clear it. */
   public void set(LogField field, @Nullable String value) {
     if (value == null || value.isEmpty() || value.equals("-")) {
       values.remove(field);
@@ -51,7 +52,10 @@ public final class LogEntry {
     }
   }
 
-  /** What a field has; null if nothing. */
+  /**
+   * Returns a field, or null if it is absent. The path defaults to the target without its query
+   * string.
+   */
   public @Nullable String get(LogField field) {
     String value = values.get(field);
     if (value != null || field != LogField.PATH) {
@@ -63,8 +67,8 @@ public final class LogEntry {
   }
 
   /**
-   * What is counted if nobody says otherwise: the target, and before it the site if the log names
-   * one, since the home pages of two sites are two pages.
+   * The default key: the target, prefixed with the host if the log has one, so that equal paths on
+   * different hosts stay distinct.
    */
   public @Nullable String page() {
     String target = get(LogField.TARGET);

@@ -6,16 +6,16 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** What an access log says about a request, by names that are the same for every server. */
+/** The standard fields of a request, named independently of the web server. */
 public enum LogField {
-  /** What was asked for, with its query: {@code /desks?size=2}. */
+  /** The request target, with its query string: {@code /desks?size=2}. */
   TARGET("uri url request"),
-  /** The same without its query. */
+  /** The target without its query string. */
   PATH(""),
   METHOD("verb"),
-  /** The name of the site, where a server has several. */
+  /** The virtual host. */
   HOST("site vhost domain"),
-  /** Where the request came from. */
+  /** The client's address. */
   ADDRESS("ip client"),
   USER(""),
   STATUS("code"),
@@ -23,28 +23,29 @@ public enum LogField {
   AGENT("useragent browser"),
   TIME("");
 
-  /** What else people call it, with blanks between. */
+  /** Alternative names, separated by spaces. */
   private final String synonyms;
 
   LogField(String synonyms) {
     this.synonyms = synonyms;
   }
 
-  /** The field that a person means; null if there is none. */
+  /** Looks up a field by name or synonym. Returns null if there is none. */
   public static @Nullable LogField of(String name) {
     if (name.isBlank()) {
       return null;
     }
-    String plain = name.strip().toLowerCase(Locale.ROOT).replaceAll("[ _-]", "");
+    String normalized = name.strip().toLowerCase(Locale.ROOT).replaceAll("[ _-]", "");
     for (LogField field : values()) {
-      if (field.text().equals(plain) || List.of(field.synonyms.split(" ", -1)).contains(plain)) {
+      if (field.text().equals(normalized)
+          || List.of(field.synonyms.split(" ", -1)).contains(normalized)) {
         return field;
       }
     }
     return null;
   }
 
-  /** As the command line names it. */
+  /** The name on the command line. */
   public String text() {
     return name().toLowerCase(Locale.ROOT);
   }

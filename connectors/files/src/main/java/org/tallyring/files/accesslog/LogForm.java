@@ -2,21 +2,20 @@ package org.tallyring.files.accesslog;
 
 import org.jspecify.annotations.Nullable;
 
-/** Reads the lines of a log that is written in one form. Not thread-safe. */
+/** Parses the lines of one access log format. Not thread-safe. */
 public interface LogForm {
 
-  /** What {@link #read} answers for a line that is in order and tells of no request. */
+  /** The result of {@link #read} for a valid line without a request. */
   String NO_REQUEST = "";
 
   /**
-   * Reads a line.
+   * Parses a line.
    *
-   * @param entry takes what it says; it is empty before
-   * @return what is wrong with the line, or {@link #NO_REQUEST}; null if {@code entry} has a
-   *     request
+   * @param entry receives the fields; must be empty
+   * @return the violation, or {@link #NO_REQUEST}; null if {@code entry} holds a request
    */
   @Nullable String read(String line, LogEntry entry);
 
-  /** For a person. */
+  /** Describes the format for the user. */
   String name();
 }

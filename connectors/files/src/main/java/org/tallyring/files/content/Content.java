@@ -15,14 +15,17 @@ import java.util.Objects;
 import org.apache.commons.io.input.TeeInputStream;
 import org.jspecify.annotations.Nullable;
 
-/** What a file holds when it is unpacked. Not thread-safe. */
+/** The decompressed content of a file. Not thread-safe. */
 public final class Content implements Closeable {
 
-  /** How much of a file is looked at before anything of it is recorded. */
+  /** The size of the head, which is inspected before any row is recorded. */
   public static final int HEAD_BYTES = 1 << 16;
 
-  /** Whoever writes line by line has not got more ready; a program that copies a file has. */
-  private static final long WAIT_MILLIS = 100;
+  /**
+   * A pause this long ends the head of a live stream. It distinguishes a line-by-line writer from a
+   * bulk copy.
+   */
+  private static final long PAUSE_MILLIS = 100;
 
   private static final long POLL_MILLIS = 5;
 
@@ -43,10 +46,10 @@ public final class Content implements Closeable {
   private boolean whole;
 
   /**
-   * Content of which nothing has been read.
+   * Wraps an unread stream.
    *
-   * @param workbook where it can be read if it is an Excel workbook; null if it is none
-   * @param live whether somebody may still be writing it
+   * @param workbook the path of an Excel workbook; null for other content
+   * @param live whether the stream may still be being written
    */
   Content(InputStream in, @Nullable Path workbook, boolean live) {
     this(in, workbook, null, live);
@@ -66,24 +69,24 @@ public final class Content implements Closeable {
     this.live = live;
   }
 
-  /** All bytes from the first one on, whether or not the head was looked at. */
+  /** All bytes from the start, even if the head was read. */
   public InputStream in() {
     return in;
   }
 
-  /** The file of the workbook that it is; null if it is none. */
+  /** The path of the Excel workbook; null for other content. */
   public @Nullable Path workbook() {
     return workbook;
   }
 
-  /** The path of the Parquet file that it is; null if it is none. */
+  /** The path of the Parquet file; null for other content. */
   public @Nullable Path parquet() {
     return parquet;
   }
 
   /**
-   * The first {@link #HEAD_BYTES} bytes, or all if there are fewer. Of a pipe that somebody writes
-   * line by line it is what is there, but at least a line.
+   * The first {@link #HEAD_BYTES} bytes, or all if there are fewer. For a live stream, it ends at
+   * the first pause after a complete line.
    */
   public byte[] head() throws IOException {
     if (head == null) {
@@ -112,13 +115,13 @@ public final class Content implements Closeable {
       @Override
       public void close() throws IOException {
         out.close();
-        InputStream again = Files.newInputStream(spool, StandardOpenOption.DELETE_ON_CLOSE);
-        Content.this.in = new BufferedInputStream(new SequenceInputStream(again, rest));
+        InputStream spooledBytes = Files.newInputStream(spool, StandardOpenOption.DELETE_ON_CLOSE);
+        Content.this.in = new BufferedInputStream(new SequenceInputStream(spooledBytes, rest));
       }
     };
   }
 
-  /** Whether {@link #head()} is everything. */
+  /** Whether {@link #head()} is the entire content. */
   public boolean isWhole() throws IOException {
     head();
     return whole;
@@ -143,7 +146,7 @@ public final class Content implements Closeable {
   }
 
   private boolean isPausing() throws IOException {
-    long end = System.nanoTime() + WAIT_MILLIS * 1_000_000;
+    long end = System.nanoTime() + PAUSE_MILLIS * 1_000_000;
     while (in.available() == 0) {
       if (System.nanoTime() > end) {
         return true;

@@ -13,22 +13,22 @@ import org.apache.commons.compress.compressors.zstandard.ZstdCompressorInputStre
 import org.jspecify.annotations.Nullable;
 
 /**
- * Unpacks files. How they are packed is known by their first bytes and not by their names, and what
- * comes out may be packed again.
+ * Decompresses files, including nested compression. The format is detected from magic bytes, not
+ * from the file name.
  */
 public final class Decompression {
 
-  /** Nobody packs a file more often; a file made to be unpacked for ever is given up. */
+  /** Bounds nested compression, so that a recursive archive cannot loop forever. */
   private static final int MAX_LAYERS = 4;
 
   private Decompression() {}
 
   /**
-   * What a stream holds.
+   * Opens the decompressed content of a stream.
    *
-   * @param path where its bytes can be read again; null if they cannot
-   * @param live whether somebody may still be writing it
-   * @throws IOException with a message for a person if it is nothing that can be read
+   * @param path a file with the same bytes; null if there is none
+   * @param live whether the stream may still be being written
+   * @throws IOException with a message for the user if the format is unsupported
    */
   public static Content of(InputStream in, @Nullable Path path, boolean live) throws IOException {
     InputStream inner = in;
@@ -39,9 +39,9 @@ public final class Decompression {
       if (kind == null) {
         return new Content(peekable, null, live && layer == 0);
       }
-      String refusal = kind.refusal();
-      if (refusal != null) {
-        throw new IOException("it is " + refusal);
+      String unsupportedReason = kind.unsupportedReason();
+      if (unsupportedReason != null) {
+        throw new IOException("it is " + unsupportedReason);
       }
       if (kind == FileKind.PARQUET) {
         try (peekable) {
@@ -56,17 +56,17 @@ public final class Decompression {
         }
         inner = zip;
       } else {
-        inner = unpacked(kind, peekable);
+        inner = decompress(kind, peekable);
       }
       innerPath = null;
     }
     throw new IOException("it is compressed more than " + MAX_LAYERS + " times");
   }
 
-  private static InputStream unpacked(FileKind kind, Peekable in) throws IOException {
+  private static InputStream decompress(FileKind kind, Peekable in) throws IOException {
     return switch (kind) {
       case GZIP -> {
-        in.waits = true;
+        in.blocksInAvailable = true;
         yield new GZIPInputStream(in, 1 << 16);
       }
       case BZIP2 -> new BZip2CompressorInputStream(in, true);
@@ -89,13 +89,13 @@ public final class Decompression {
   }
 
   private static final class Peekable extends BufferedInputStream {
-    private boolean waits;
+    private boolean blocksInAvailable;
 
     Peekable(InputStream in) {
       super(in, 1 << 16);
     }
 
-    /** Does not wait for more bytes than it takes to tell. */
+    /** Detects the kind without consuming bytes, and without waiting for more than it needs. */
     synchronized @Nullable FileKind kind() throws IOException {
       byte[] head = new byte[FileKind.HEAD_BYTES];
       mark(head.length);
@@ -113,7 +113,7 @@ public final class Decompression {
       return kind;
     }
 
-    /** A line end comes before the first NUL in text; a tar archive has the NUL first. */
+    /** Text has a line ending before any NUL. A tar archive has a NUL first. */
     private static boolean isText(byte[] head, int length) {
       for (int i = 0; i < length && head[i] != 0; i++) {
         if (head[i] == '\n' || head[i] == '\r') {
@@ -124,12 +124,12 @@ public final class Decompression {
     }
 
     /**
-     * GZIPInputStream looks for a further gzip member only if something is available, and would end
-     * early on a pipe that has nothing ready; so for it this waits for the answer.
+     * Blocks for gzip input until a byte or the end arrives. GZIPInputStream looks for another gzip
+     * member only if bytes are available, and would otherwise end early on an idle pipe.
      */
     @Override
     public synchronized int available() throws IOException {
-      if (!waits) {
+      if (!blocksInAvailable) {
         return super.available();
       }
       mark(1);

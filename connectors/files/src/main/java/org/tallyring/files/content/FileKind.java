@@ -2,10 +2,10 @@ package org.tallyring.files.content;
 
 import org.jspecify.annotations.Nullable;
 
-/** Kinds of files that are known by the bytes at a fixed place, usually the first ones. */
+/** File types that are identified by magic bytes at a fixed offset. */
 enum FileKind {
   GZIP(0, "\u001F\u008B", null),
-  /** Its first bytes could be the name of a column; these follow. */
+  /** Matches the block magic, because the leading "BZh" could start a column name. */
   BZIP2(4, "1AY&SY", null),
   XZ(0, "\u00FD7zXZ\0", null),
   ZSTD(0, "(\u00B5/\u00FD", null),
@@ -24,28 +24,28 @@ enum FileKind {
   SQLITE(0, "SQLite format 3\0", "a SQLite database; write the table as CSV"),
   PDF(0, "%PDF-", "a PDF document; save the table as CSV");
 
-  /** How many bytes tell every kind. */
+  /** The number of bytes needed to identify every kind. */
   static final int HEAD_BYTES = 262;
 
   private final int offset;
 
-  /** Bytes as characters of ISO 8859-1. */
+  /** One ISO 8859-1 character per byte. */
   private final String magic;
 
-  private final @Nullable String refusal;
+  private final @Nullable String unsupportedReason;
 
-  FileKind(int offset, String magic, @Nullable String refusal) {
+  FileKind(int offset, String magic, @Nullable String unsupportedReason) {
     this.offset = offset;
     this.magic = magic;
-    this.refusal = refusal;
+    this.unsupportedReason = unsupportedReason;
   }
 
-  /** What a file of this kind is and what to do with it; null if it can be read. */
-  @Nullable String refusal() {
-    return refusal;
+  /** Describes an unsupported file and its remedy; null if the kind is supported. */
+  @Nullable String unsupportedReason() {
+    return unsupportedReason;
   }
 
-  /** The kind of a file that begins so; null if it is none of these, as all text. */
+  /** Identifies a file by its head. Returns null for any other kind, including text. */
   static @Nullable FileKind of(byte[] head, int length) {
     for (FileKind kind : values()) {
       if (kind.matches(head, length)) {

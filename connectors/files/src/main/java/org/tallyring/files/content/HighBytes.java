@@ -1,79 +1,85 @@
 package org.tallyring.files.content;
 
 /**
- * The bytes of a text that are not ASCII, in runs. In a Western language they are single letters
- * with an accent within words, and signs; in other code pages they are whole words, or stand where
- * no Western letter would.
+ * Classifies the runs of non-ASCII bytes in a file, to recognize windows-1252. In Western languages
+ * they are single accented letters inside words, or symbols. In other code pages they form whole
+ * words, or appear where no Western letter would.
  */
 final class HighBytes {
 
   private static final int MAX_WESTERN_RUN = 2;
 
-  /** Quotes, dashes, the euro and other signs stand beside letters too. */
-  private static final String SIGNS_OF_1252 =
+  /**
+   * The quotes, dashes, euro sign and other symbols of windows-1252, which may be next to letters.
+   */
+  private static final String CP1252_SYMBOLS =
       "\u0080\u0082\u0084\u0085\u0089\u008B\u0091\u0092\u0093\u0094\u0095\u0096\u0097\u0099\u009B";
 
-  private static final String CAPITALS_OF_1252 = "\u008A\u008C\u008E\u009F";
-  private static final String SMALL_OF_1252 = "\u009A\u009C\u009E";
+  private static final String CP1252_UPPER_CASE = "\u008A\u008C\u008E\u009F";
+  private static final String CP1252_LOWER_CASE = "\u009A\u009C\u009E";
 
   private final byte[] bytes;
   private final int end;
   private int lines;
-  private int damagedLines;
-  private int runs;
-  private int foreignRuns;
+  private int invalidLines;
+  private int nonUtf8Runs;
+  private int nonWesternRuns;
   private int utf8Runs;
 
   HighBytes(byte[] bytes, int end) {
     this.bytes = bytes;
     this.end = end;
-    boolean damaged = false;
+    boolean invalid = false;
     for (int i = 0; i < end; i++) {
       if (bytes[i] < 0) {
         int start = i;
         while (i + 1 < end && bytes[i + 1] < 0) {
           i++;
         }
-        damaged |= addRun(start, i + 1);
+        invalid |= addRun(start, i + 1);
       } else if (bytes[i] == '\n' || bytes[i] == '\r' || i == end - 1) {
         lines++;
-        damagedLines += damaged ? 1 : 0;
-        damaged = false;
+        invalidLines += invalid ? 1 : 0;
+        invalid = false;
       }
     }
-    damagedLines += damaged ? 1 : 0;
+    invalidLines += invalid ? 1 : 0;
   }
 
-  /** Returns whether the run is no UTF-8. */
+  /** Returns whether the run is invalid UTF-8. */
   private boolean addRun(int from, int to) {
     if (TextEncoding.isUtf8(bytes, from, to)) {
       utf8Runs++;
       return false;
     }
-    runs++;
+    nonUtf8Runs++;
     if (to - from > MAX_WESTERN_RUN || !isWestern(from, to)) {
-      foreignRuns++;
+      nonWesternRuns++;
     }
     return true;
   }
 
   private boolean isWestern(int from, int to) {
     boolean alone = (from == 0 || bytes[from - 1] <= ' ') && to < end && bytes[to] == ' ';
-    boolean beside = isLetter(from - 1) || isLetter(to) || alone;
+    boolean letterPlausible = isLetter(from - 1) || isLetter(to) || alone;
     for (int i = from; i < to; i++) {
       char c = (char) (bytes[i] & 0xFF);
-      boolean capital = (c >= 0xC0 && c <= 0xDE) || CAPITALS_OF_1252.indexOf(c) >= 0;
-      boolean small = c >= 0xDF || SMALL_OF_1252.indexOf(c) >= 0;
-      boolean afterSmall = i > 0 && bytes[i - 1] >= 'a' && bytes[i - 1] <= 'z';
-      if (capital ? afterSmall || !beside : small && !beside) {
+      boolean upperCase = (c >= 0xC0 && c <= 0xDE) || CP1252_UPPER_CASE.indexOf(c) >= 0;
+      boolean lowerCase = c >= 0xDF || CP1252_LOWER_CASE.indexOf(c) >= 0;
+      boolean afterLowerCase = i > 0 && bytes[i - 1] >= 'a' && bytes[i - 1] <= 'z';
+      if (upperCase ? afterLowerCase || !letterPlausible : lowerCase && !letterPlausible) {
         return false;
       }
-      if (!capital && !small && c < 0xA0 && SIGNS_OF_1252.indexOf(c) < 0) {
+      if (!upperCase && !lowerCase && c < 0xA0 && CP1252_SYMBOLS.indexOf(c) < 0) {
         return false;
       }
       boolean betweenLetters = isLetter(i - 1) && isLetter(i + 1);
-      // An apostrophe, a hyphen of a typesetter and the dot of Catalan may.
-      if (!capital && !small && betweenLetters && "\u0092\u0096\u00AD\u00B7\u00A0".indexOf(c) < 0) {
+      // Only an apostrophe, an en dash, a soft hyphen, the Catalan middle dot or a no-break space
+      // may appear between letters.
+      if (!upperCase
+          && !lowerCase
+          && betweenLetters
+          && "\u0092\u0096\u00AD\u00B7\u00A0".indexOf(c) < 0) {
         return false;
       }
     }
@@ -88,22 +94,22 @@ final class HighBytes {
     return bytes[at] > 0 && lower >= 'a' && lower <= 'z';
   }
 
-  /** Whether most of them are characters of UTF-8; a few are so by chance. */
+  /** Whether most runs are valid UTF-8. A few are valid by coincidence in other encodings. */
   boolean isMostlyUtf8() {
-    return utf8Runs > runs;
+    return utf8Runs > nonUtf8Runs;
   }
 
-  /** Whether nearly all of them are as in a text of a Western language. */
+  /** Whether at least 90% of the non-UTF-8 runs are plausible in a Western language. */
   boolean isWestern() {
-    return foreignRuns * 10 <= runs;
+    return nonWesternRuns * 10 <= nonUtf8Runs;
   }
 
   int lines() {
     return lines;
   }
 
-  /** How many lines have bytes that are no UTF-8. */
-  int damagedLines() {
-    return damagedLines;
+  /** The number of lines with invalid UTF-8. */
+  int invalidLines() {
+    return invalidLines;
   }
 }

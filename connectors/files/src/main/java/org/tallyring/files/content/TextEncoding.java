@@ -11,37 +11,37 @@ import java.nio.charset.StandardCharsets;
 import org.apache.commons.io.input.ReaderInputStream;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out in which encoding a text is written. */
+/** Detects the character encoding of a file. */
 public final class TextEncoding {
 
-  /** What Windows programs of Western countries mean by "CSV" or "ANSI". */
+  /** The encoding that Windows programs in Western locales use for "CSV" or "ANSI". */
   private static final Charset WESTERN = Charset.forName("windows-1252");
 
   private static final Charset UTF_32LE = Charset.forName("UTF-32LE");
 
-  /** In UTF-16 every second byte of digits, separators and Latin letters is 0. */
+  /** In UTF-16, every second byte of digits, separators and Latin letters is 0. */
   private static final int MIN_PERCENT_OF_ZEROS = 5;
 
-  /** Out of so many lines one may be damaged before the whole text is taken for something else. */
-  private static final int LINES_FOR_ONE_DAMAGED = 10;
+  /** A file is still read as UTF-8 if at most one in this many lines is invalid. */
+  private static final int MIN_LINES_PER_INVALID_LINE = 10;
 
   private TextEncoding() {}
 
   /**
-   * The encoding of a text that begins so; null if it is one that cannot be told from others.
+   * Detects the encoding from the head of a file. Returns null if it is ambiguous.
    *
-   * @param whole whether there is no more of it
+   * @param whole whether the head is the entire file
    */
   public static @Nullable Charset of(byte[] head, boolean whole) {
-    Charset marked = marked(head);
-    if (marked != null) {
-      return marked;
+    Charset declared = fromByteOrderMark(head);
+    if (declared != null) {
+      return declared;
     }
     Charset wide = wide(head);
     if (wide != null) {
       return wide;
     }
-    int end = whole ? head.length : withoutCutCharacter(head);
+    int end = whole ? head.length : lengthWithoutPartialCharacter(head);
     if (isUtf8(head, 0, end)) {
       return StandardCharsets.UTF_8;
     }
@@ -52,14 +52,14 @@ public final class TextEncoding {
     if (high.isWestern()) {
       return WESTERN;
     }
-    return high.damagedLines() * LINES_FOR_ONE_DAMAGED <= high.lines()
+    return high.invalidLines() * MIN_LINES_PER_INVALID_LINE <= high.lines()
         ? StandardCharsets.UTF_8
         : null;
   }
 
   /**
-   * The same text in an encoding in which a line end is one byte. What is damaged becomes NUL,
-   * which no key may hold.
+   * Transcodes to UTF-8, where a line ending is one byte. Malformed input becomes NUL, which is
+   * invalid in a key.
    */
   public static InputStream narrow(InputStream in, Charset charset) throws IOException {
     return ReaderInputStream.builder()
@@ -75,12 +75,12 @@ public final class TextEncoding {
         .get();
   }
 
-  /** Whether a line end is more than one byte. */
+  /** Whether the encoding is UTF-16 or UTF-32, where a line ending has several bytes. */
   public static boolean isWide(Charset charset) {
     return charset.name().startsWith("UTF-16") || charset.name().startsWith("UTF-32");
   }
 
-  private static @Nullable Charset marked(byte[] head) {
+  private static @Nullable Charset fromByteOrderMark(byte[] head) {
     if (startsWith(head, 0xEF, 0xBB, 0xBF)) {
       return StandardCharsets.UTF_8;
     }
@@ -112,17 +112,19 @@ public final class TextEncoding {
         zeros[i % 2]++;
       }
     }
-    int most = Math.max(zeros[0], zeros[1]);
+    int maxZeros = Math.max(zeros[0], zeros[1]);
     if (Math.min(zeros[0], zeros[1]) > 0
-        || most * 100L < (long) MIN_PERCENT_OF_ZEROS * head.length
-        || most < 2) {
+        || maxZeros * 100L < (long) MIN_PERCENT_OF_ZEROS * head.length
+        || maxZeros < 2) {
       return null;
     }
     return zeros[1] > 0 ? StandardCharsets.UTF_16LE : StandardCharsets.UTF_16BE;
   }
 
-  /** Where the last whole character ends, if the text is in UTF-8. */
-  private static int withoutCutCharacter(byte[] head) {
+  /**
+   * The length of the head without a trailing multi-byte UTF-8 character, which may be truncated.
+   */
+  private static int lengthWithoutPartialCharacter(byte[] head) {
     int start = head.length - 1;
     while (start > 0 && start > head.length - 4 && (head[start] & 0xC0) == 0x80) {
       start--;

@@ -12,7 +12,7 @@ import org.apache.commons.compress.archivers.zip.ZipArchiveEntry;
 import org.apache.commons.compress.archivers.zip.ZipFile;
 import org.jspecify.annotations.Nullable;
 
-/** The one file in a zip archive. Excel workbooks are zip archives too. */
+/** Streams the single file in a ZIP archive, or identifies the archive as an Excel workbook. */
 final class ZipContent extends FilterInputStream {
 
   private static final int NAMES_SHOWN = 5;
@@ -20,7 +20,7 @@ final class ZipContent extends FilterInputStream {
   private final ZipFile zip;
   private final boolean workbook;
 
-  /** The archive, if it was copied only to be read here; null if it is somebody's. */
+  /** The temporary copy to delete on close; null if there is none to delete. */
   private final @Nullable Path copy;
 
   private ZipContent(InputStream in, ZipFile zip, boolean workbook, @Nullable Path copy) {
@@ -33,9 +33,8 @@ final class ZipContent extends FilterInputStream {
   /**
    * Opens an archive.
    *
-   * @param copied whether to delete it when it is closed, unless it is a workbook, which is read
-   *     again
-   * @throws IOException with a message for a person if there is not exactly one file in it
+   * @param copied whether to delete it on close, unless it is a workbook, which is read again
+   * @throws IOException with a message for the user unless it is a workbook or has exactly one file
    */
   static ZipContent open(Path archive, boolean copied) throws IOException {
     ZipFile zip = ZipFile.builder().setPath(archive).get();
@@ -84,13 +83,13 @@ final class ZipContent extends FilterInputStream {
     }
   }
 
-  /** What macOS adds for itself is not what somebody packed. */
+  /** Excludes directories and macOS metadata. */
   private static boolean isFile(ZipArchiveEntry entry) {
     String name = entry.getName();
     return !entry.isDirectory() && !name.startsWith("__MACOSX/") && !name.endsWith(".DS_Store");
   }
 
-  /** Whether it is an Excel workbook; then there is nothing to read here. */
+  /** Whether the archive is an Excel workbook, in which case this stream is empty. */
   boolean isWorkbook() {
     return workbook;
   }

@@ -18,18 +18,18 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.files.content.Content;
 
 /**
- * A file that grows, as a stream that ends only when another file has taken its place and this one
- * is read to its end, when it was emptied, or when nobody wants more. Used by one thread.
+ * Streams a growing file, like {@code tail -f}. The stream ends when the file was rotated and is
+ * fully read, when it was truncated, or when the caller stops it. Not thread-safe.
  */
 public final class FollowedFile extends InputStream {
 
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /**
-   * A server goes on writing to a file that was renamed until it is told to open the new one. So a
-   * file that was replaced is read until nothing has come for so long.
+   * A server keeps writing to a renamed file until it is signaled to reopen its log. A replaced
+   * file is therefore read until it has been idle this long.
    */
-  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long IDLE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final int TAIL_BYTES = 4096;
 
@@ -54,11 +54,11 @@ public final class FollowedFile extends InputStream {
   }
 
   /**
-   * Opens a file, once it is there.
+   * Opens a file, waiting until it exists.
    *
    * @param stopped whether to stop reading
    * @param rotated whether earlier files of the log have changed, which ends an idle stream
-   * @return null if that is so before there is a file
+   * @return null if stopped before the file exists
    */
   public static @Nullable FollowedFile open(
       Path path, BooleanSupplier stopped, BooleanSupplier rotated) throws IOException {
@@ -66,14 +66,17 @@ public final class FollowedFile extends InputStream {
       try {
         return new FollowedFile(
             path, stopped, rotated, FileChannel.open(path, StandardOpenOption.READ));
-      } catch (NoSuchFileException notYet) {
+      } catch (NoSuchFileException notCreatedYet) {
         LockSupport.parkNanos(POLL_NANOS);
       }
     }
     return null;
   }
 
-  /** What tells a file from another of the same name; null if there is none. */
+  /**
+   * The file key (the inode), which distinguishes files of the same name; null if the file is
+   * missing.
+   */
   private static @Nullable Object identityOf(Path path) throws IOException {
     try {
       return Files.readAttributes(path, BasicFileAttributes.class).fileKey();
@@ -94,30 +97,30 @@ public final class FollowedFile extends InputStream {
       return 0;
     }
     ByteBuffer into = ByteBuffer.wrap(bytes, offset, length);
-    long begunAt = System.nanoTime();
+    long startedAt = System.nanoTime();
     while (true) {
-      // Looked at before the end is: what was written before the file was replaced is read still.
-      Object present = identityOf(path);
-      boolean replaced = present != null && !Objects.equals(present, identity);
+      // Checked before the read, so that bytes written before the replacement are not missed.
+      Object currentIdentity = identityOf(path);
+      boolean replaced = currentIdentity != null && !Objects.equals(currentIdentity, identity);
       long position = channel.position();
       int read = channel.read(into);
       // After the read: a file that was truncated and has grown again gives unrelated bytes.
-      if (!stillHas(tail, position - tail.length)) {
+      if (!matchesAt(tail, position - tail.length)) {
         return -1;
       }
       if (read > 0) {
-        remember(bytes, offset, read);
+        updateHeadAndTail(bytes, offset, read);
         return read;
       }
-      boolean silent = System.nanoTime() - begunAt >= SILENCE_NANOS;
-      if ((silent && (replaced || rotated.getAsBoolean())) || stopped.getAsBoolean()) {
+      boolean idle = System.nanoTime() - startedAt >= IDLE_TIMEOUT_NANOS;
+      if ((idle && (replaced || rotated.getAsBoolean())) || stopped.getAsBoolean()) {
         return -1;
       }
       LockSupport.parkNanos(POLL_NANOS);
     }
   }
 
-  private boolean stillHas(byte[] expected, long position) throws IOException {
+  private boolean matchesAt(byte[] expected, long position) throws IOException {
     ByteBuffer found = ByteBuffer.allocate(expected.length);
     while (found.hasRemaining()) {
       if (channel.read(found, position + found.position()) < 0) {
@@ -127,7 +130,7 @@ public final class FollowedFile extends InputStream {
     return Arrays.equals(found.array(), expected);
   }
 
-  private void remember(byte[] bytes, int offset, int length) {
+  private void updateHeadAndTail(byte[] bytes, int offset, int length) {
     int forHead = Math.min(length, Content.HEAD_BYTES - head.length);
     if (forHead > 0) {
       head = joined(head, head.length, bytes, offset, forHead);

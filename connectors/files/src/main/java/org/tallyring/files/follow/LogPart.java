@@ -9,9 +9,8 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Tells files of a log apart by how they begin: a log that has grown, was renamed or packed begins
- * as it did. The name of a part has the length and a hash of what it began with when it was first
- * read.
+ * Identifies the files of a log by their first bytes, which survive growth, renaming and
+ * compression. A part name has the length and the hash of the file's prefix when it was first read.
  */
 public final class LogPart {
 
@@ -20,9 +19,9 @@ public final class LogPart {
   private LogPart() {}
 
   /**
-   * The part that a file is, among those known.
+   * Finds the known part with the longest prefix that matches a file.
    *
-   * @param head the beginning of the file; at least as much as when it was first read
+   * @param head the start of the file; at least as long as when it was first read
    */
   public static Optional<String> find(Collection<String> known, byte[] head) {
     return known.stream()
@@ -30,7 +29,7 @@ public final class LogPart {
         .max(Comparator.comparingInt(LogPart::lengthOf));
   }
 
-  /** The name of a part that begins with these bytes. */
+  /** The part name for the first {@code length} bytes. */
   public static String name(byte[] head, int length) {
     try {
       MessageDigest sha256 = MessageDigest.getInstance("SHA-256");
@@ -42,8 +41,8 @@ public final class LogPart {
   }
 
   /**
-   * The name of a part by the whole lines of its head. If those end before the first row does, it
-   * covers all of the head, because a header alone would match every file of its kind.
+   * The part name for the complete lines of a head. If those end before the first row does, it
+   * covers the whole head, because a header alone would match every file of its kind.
    */
   public static String nameOfHead(byte[] head, long firstRowEnd) {
     int lines = wholeLines(head);
@@ -51,7 +50,7 @@ public final class LogPart {
     return name(head, lines == 0 || lines < firstRowEnd || wide ? head.length : lines);
   }
 
-  /** The length in a name; larger than any if it has none. */
+  /** The prefix length in a part name; {@link Integer#MAX_VALUE} if it has none. */
   public static int lengthOf(String part) {
     int dash = part.indexOf('-');
     try {
@@ -61,7 +60,7 @@ public final class LogPart {
     }
   }
 
-  /** How many bytes of a text are whole lines. */
+  /** The number of bytes up to and including the last line feed. */
   public static int wholeLines(byte[] text) {
     int end = text.length;
     while (end > 0 && text[end - 1] != '\n') {

@@ -14,11 +14,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Finds the earlier files of a log, which stand beside it under longer names. */
+/** Finds the rotated files of a log: those in its directory whose names extend its name. */
 public final class RotatedFiles {
 
   /**
-   * One version of an earlier file.
+   * One version of a rotated file.
    *
    * @param identity stays the same when the file is renamed
    */
@@ -29,14 +29,14 @@ public final class RotatedFiles {
 
   private RotatedFiles() {}
 
-  /** Whether a name ends in a number or a date, as those that logrotate gives do. */
+  /** Whether a name ends in a number or a date, as logrotate's names do. */
   public static boolean hasRotatedName(String name) {
     return ROTATED_NAME.matcher(name).matches();
   }
 
   /**
-   * Those of {@code access.log}, such as {@code access.log.1} and {@code access.log-1201.gz};
-   * oldest first.
+   * Lists the rotated files, oldest first. For {@code access.log}, examples are {@code
+   * access.log.1} and {@code access.log-1201.gz}.
    */
   public static Map<Version, Path> of(Path log) throws IOException {
     String name = String.valueOf(log.getFileName());

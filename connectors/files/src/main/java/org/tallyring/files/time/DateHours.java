@@ -21,10 +21,9 @@ public final class DateHours {
   private String firstWhere = "";
   private boolean refuted;
 
-  /** Creates a detector that has seen no value. */
   public DateHours() {}
 
-  /** Inspects one value. Values that are not numbers since 1970 are no evidence. */
+  /** Inspects one value. Values that are not plausible epoch times are ignored. */
   public void add(String text, String where) {
     String time = text.strip();
     if (refuted || EpochUnit.likely(time) == null) {

@@ -7,19 +7,19 @@ import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** In which order a date of three numbers has its day, month and year. */
+/** The order of day, month and year in a numeric date. */
 public enum DateOrder {
   /** 24/11/2026. */
   DMY,
   /** 11/24/2026. */
   MDY,
-  /** 26/11/24; a year of four digits needs no order. */
+  /** 26/11/24. A leading four-digit year is unambiguous and needs no order. */
   YMD;
 
-  /** Years of two digits from this one on are of the 20th century, as POSIX has it. */
-  private static final int FIRST_OF_1900 = 69;
+  /** Two-digit years from this one are in the 20th century, as in POSIX. */
+  private static final int CENTURY_PIVOT = 69;
 
-  /** The order that a format names; null if it names none. */
+  /** The order that a {@code --time-format} value names; null if it names none. */
   static @Nullable DateOrder ofFormat(String format) {
     for (DateOrder order : values()) {
       if (order.format().equals(format)) {
@@ -29,12 +29,12 @@ public enum DateOrder {
     return null;
   }
 
-  /** As {@code --time-format} names it. */
+  /** The value of {@code --time-format}. */
   String format() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** The date that three numbers are in this order; null if they are none. */
+  /** Interprets three numbers in this order. Returns null if they are not a valid date. */
   @Nullable LocalDate date(int[] numbers, int[] digits) {
     int year = this == YMD ? 0 : 2;
     int month = this == MDY ? 0 : 1;
@@ -46,7 +46,7 @@ public enum DateOrder {
   }
 
   static @Nullable LocalDate dateOf(int year, int yearDigits, int month, int day) {
-    int century = yearDigits > 2 ? 0 : year < FIRST_OF_1900 ? 2000 : 1900;
+    int century = yearDigits > 2 ? 0 : year < CENTURY_PIVOT ? 2000 : 1900;
     try {
       return LocalDate.of(century + year, month, day);
     } catch (DateTimeException e) {
@@ -54,7 +54,6 @@ public enum DateOrder {
     }
   }
 
-  /** All of them. */
   static Set<DateOrder> all() {
     return EnumSet.allOf(DateOrder.class);
   }

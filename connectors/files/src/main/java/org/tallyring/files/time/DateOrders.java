@@ -15,41 +15,41 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Finds out of a column of times whether its dates have the day or the month first: 24/11/2026
- * leaves one order, 03/04/2026 does not. Not thread-safe.
+ * Infers the order of day and month from a column of times: 24/11/2026 determines it, and
+ * 03/04/2026 does not. Not thread-safe.
  */
 public final class DateOrders {
 
-  private static final DateTimeFormatter READING =
+  private static final DateTimeFormatter DISPLAY_FORMAT =
       DateTimeFormatter.ofPattern("d MMMM yyyy", Locale.ENGLISH);
 
   private final Set<DateOrder> possible = DateOrder.all();
 
-  /** The first time that could be on several days, and where it stands. */
-  private @Nullable WrittenTime open;
+  /** The first ambiguous time. The next two fields hold its string and its location. */
+  private @Nullable WrittenTime ambiguous;
 
-  private String openText = "";
-  private String openWhere = "";
+  private String ambiguousText = "";
+  private String ambiguousWhere = "";
   private String lastText = "";
 
-  /** No event is of a later day, whatever order its date has. */
+  /** The latest plausible event date. */
   private final LocalDate latest;
 
   /**
-   * Nothing is known yet.
+   * Starts with all orders possible.
    *
-   * @param now an order that puts an event more than a year after it is not meant: so a day after
-   *     the 28th tells 28/02/26 from a date of 2028
+   * @param now an order that puts an event more than a year later is ruled out, so 28/02/26 is not
+   *     read as a date in 2028
    */
   public DateOrders(Instant now) {
     latest = LocalDate.ofInstant(now, ZoneOffset.UTC).plusYears(1);
   }
 
   /**
-   * Looks at one time; what is none is passed over.
+   * Inspects one value, and ignores it if it is not a time.
    *
-   * @param where it was read, for messages
-   * @throws CliException if it has another order than those before
+   * @param where its location, for messages
+   * @throws CliException if its order conflicts with that of earlier values
    */
   public void add(String text, String where) {
     if (text.equals(lastText) || PlainTime.millis(text, true) != PlainTime.OTHER) {
@@ -66,10 +66,10 @@ public final class DateOrders {
     if (dates.values().stream().anyMatch(date -> !date.isAfter(latest))) {
       dates.values().removeIf(date -> date.isAfter(latest));
     }
-    if (open == null && Set.copyOf(dates.values()).size() > 1) {
-      open = time;
-      openText = text.strip();
-      openWhere = where;
+    if (ambiguous == null && Set.copyOf(dates.values()).size() > 1) {
+      ambiguous = time;
+      ambiguousText = text.strip();
+      ambiguousWhere = where;
     }
     if (!possible.retainAll(dates.keySet()) || !possible.isEmpty()) {
       return;
@@ -82,7 +82,7 @@ public final class DateOrders {
             + " order with --time-format dmy or mdy)");
   }
 
-  /** Whether a text is a time, perhaps one with several meanings. */
+  /** Whether a string is a time, possibly an ambiguous one. */
   public static boolean isTime(String text) {
     String time = text.strip();
     if (PlainTime.millis(time, true) != PlainTime.OTHER || EpochUnit.likely(time) != null) {
@@ -96,9 +96,9 @@ public final class DateOrders {
     }
   }
 
-  /** Whether every time so far has one meaning. */
+  /** Whether all times so far are unambiguous. */
   public boolean isSettled() {
-    return readings().size() < 2;
+    return interpretations().size() < 2;
   }
 
   /** The only order that the column can have; null if there are several. */
@@ -107,39 +107,40 @@ public final class DateOrders {
   }
 
   /**
-   * Does nothing if every time has one meaning.
+   * Checks that all times are unambiguous.
    *
-   * @throws CliException with all meanings of the first one that has several
+   * @throws CliException listing the interpretations of the first ambiguous time
    */
   public void requireSettled() {
-    Map<LocalDate, DateOrder> readings = readings();
-    if (readings.size() < 2) {
+    Map<LocalDate, DateOrder> interpretations = interpretations();
+    if (interpretations.size() < 2) {
       return;
     }
     List<String> choices = new ArrayList<>();
-    readings.forEach(
+    interpretations.forEach(
         (date, order) ->
-            choices.add("--time-format " + order.format() + " for " + READING.format(date)));
+            choices.add("--time-format " + order.format() + " for " + DISPLAY_FORMAT.format(date)));
     throw CliException.usage(
-        openWhere
+        ambiguousWhere
             + ": "
-            + openText
+            + ambiguousText
             + " can be more than one date (expected: "
             + String.join(", ", choices)
             + ")");
   }
 
-  private Map<LocalDate, DateOrder> readings() {
-    Map<LocalDate, DateOrder> readings = new LinkedHashMap<>();
-    if (open != null) {
-      open.dates()
+  private Map<LocalDate, DateOrder> interpretations() {
+    Map<LocalDate, DateOrder> interpretations = new LinkedHashMap<>();
+    if (ambiguous != null) {
+      ambiguous
+          .dates()
           .forEach(
               (order, date) -> {
                 if (possible.contains(order)) {
-                  readings.putIfAbsent(date, order);
+                  interpretations.putIfAbsent(date, order);
                 }
               });
     }
-    return readings;
+    return interpretations;
   }
 }

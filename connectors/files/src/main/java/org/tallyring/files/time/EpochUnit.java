@@ -4,14 +4,14 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 import org.jspecify.annotations.Nullable;
 
-/** What a number that stands for a time counts since 1970-01-01T00:00:00Z. */
+/** The unit of a numeric time since 1970-01-01T00:00:00Z. */
 enum EpochUnit {
   SECONDS("epoch_s", 0),
   MILLISECONDS("epoch_ms", 3),
   MICROSECONDS("epoch_us", 6),
   NANOSECONDS("epoch_ns", 9);
 
-  /** 1990-01-01 and 2100-01-01: between them a number of today's size has one unit only. */
+  /** 1990-01-01 and 2100-01-01. A number falls in this range in at most one unit. */
   private static final long LIKELY_FROM_SECOND = 631_152_000;
 
   private static final long LIKELY_TO_SECOND = 4_102_444_800L;
@@ -28,12 +28,12 @@ enum EpochUnit {
     this.perSecond = BigDecimal.TEN.pow(digits).longValueExact();
   }
 
-  /** The name of the format that counts in this unit. */
+  /** The value of {@code --time-format}. */
   String format() {
     return format;
   }
 
-  /** The unit of a format; null if times are not written as numbers in it. */
+  /** The unit that a {@code --time-format} value names; null if it names none. */
   static @Nullable EpochUnit ofFormat(String format) {
     for (EpochUnit unit : values()) {
       if (unit.format.equals(format)) {
@@ -43,10 +43,10 @@ enum EpochUnit {
     return null;
   }
 
-  /** The unit in which a text is a time of 1990 to 2099; null if there is none. */
+  /** The unit in which a string is a time from 1990 to 2099; null if there is none. */
   static @Nullable EpochUnit likely(String text) {
     try {
-      return likely(text.indexOf('.') < 0 ? Long.parseLong(text) : whole(decimal(text)));
+      return likely(text.indexOf('.') < 0 ? Long.parseLong(text) : floor(decimal(text)));
     } catch (ArithmeticException | NumberFormatException e) {
       return null;
     }
@@ -63,17 +63,17 @@ enum EpochUnit {
   }
 
   /**
-   * Milliseconds since 1970; fractions are cut, towards the past.
+   * Parses to epoch milliseconds, rounding down.
    *
-   * @throws NumberFormatException if the text is no number, or one that is a time of our days in
-   *     another unit
+   * @throws NumberFormatException if the string is not a number, or is a plausible time in another
+   *     unit
    * @throws ArithmeticException if the number is too large
    */
   long millis(String text) {
     if (text.indexOf('.') >= 0) {
       BigDecimal number = decimal(text);
-      requireLikely(whole(number), text);
-      return whole(number.movePointRight(MILLIS_DIGITS - digits));
+      requireLikely(floor(number), text);
+      return floor(number.movePointRight(MILLIS_DIGITS - digits));
     }
     long number = Long.parseLong(text);
     requireLikely(number, text);
@@ -90,14 +90,14 @@ enum EpochUnit {
   }
 
   private static BigDecimal decimal(String text) {
-    // An exponent would let nine characters stand for a number with a billion digits.
+    // With an exponent, a short string could expand to a billion digits.
     if (text.length() > 40 || text.indexOf('e') >= 0 || text.indexOf('E') >= 0) {
       throw new NumberFormatException(text);
     }
     return new BigDecimal(text);
   }
 
-  private static long whole(BigDecimal number) {
+  private static long floor(BigDecimal number) {
     return number.setScale(0, RoundingMode.FLOOR).longValueExact();
   }
 }

@@ -7,9 +7,9 @@ import java.util.Set;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Finds patterns that are valid and read other times than their writer means: {@code dd/mm/yyyy}
- * takes the month for minutes, so that every event is of January. A letter's place tells what it is
- * meant for: what stands beside a day or a year is a month, what follows an hour is minutes.
+ * Detects valid time patterns that are probably mistakes: {@code dd/mm/yyyy} reads the month as
+ * minutes, which puts every event in January. The intent is inferred from a field's position: a
+ * field next to a day or a year is a month, and one after an hour is minutes.
  */
 final class PatternSpelling {
 
@@ -18,24 +18,24 @@ final class PatternSpelling {
   private static final String HOURS = "HhKk";
   private static final String TIMES = HOURS + "sSaBAnN";
 
-  /** Stands before the first field and after the last one. */
+  /** The letter returned for an index outside the fields. */
   private static final char NONE = ' ';
 
-  /** Letters of one kind in a row. */
+  /** A run of one pattern letter. */
   private record Field(int start, int end) {
     int length() {
       return end - start;
     }
   }
 
-  private final StringBuilder meant;
+  private final StringBuilder corrected;
   private final List<Field> fields = new ArrayList<>();
 
-  /** What has to be known to write the pattern as it is meant. */
+  /** The explanations of the corrections. */
   private final Set<String> reasons = new LinkedHashSet<>();
 
   private PatternSpelling(String pattern) {
-    meant = new StringBuilder(pattern);
+    corrected = new StringBuilder(pattern);
     boolean quoted = false;
     for (int i = 0; i < pattern.length(); i++) {
       char c = pattern.charAt(i);
@@ -51,22 +51,24 @@ final class PatternSpelling {
     }
   }
 
-  /** The letters of a pattern that stand for something, without quoted text. */
+  /** One letter per field of a pattern, without quoted literals. */
   static String lettersOf(String pattern) {
     return new PatternSpelling(pattern).letters();
   }
 
   /**
-   * Does nothing if a pattern says what it means, as far as can be told.
+   * Checks a pattern for likely mistakes.
    *
-   * @throws CliException if it does not; the message has the spelling that is probably meant
+   * @throws CliException if it has one; the message suggests the corrected pattern
    */
   static void check(String pattern) {
     PatternSpelling spelling = new PatternSpelling(pattern);
     spelling.correct();
     if (!spelling.reasons.isEmpty()) {
       throw CliException.usage(
-          "--time-format", pattern, spelling.meant + "; " + String.join(", ", spelling.reasons));
+          "--time-format",
+          pattern,
+          spelling.corrected + "; " + String.join(", ", spelling.reasons));
     }
     spelling.requireMonth(pattern);
   }
@@ -75,35 +77,35 @@ final class PatternSpelling {
     for (int i = 0; i < fields.size(); i++) {
       boolean amongDates = isAny(i - 1, DAYS_AND_YEARS) || isAny(i + 1, DAYS_AND_YEARS);
       boolean amongTimes = isAny(i - 1, TIMES) || isAny(i + 1, TIMES);
-      if (isAny(i, "m") && amongDates && !amongTimes && !hasMonthBeside(i)) {
-        write(i, 'M', "MM is the month and mm the minute");
+      if (isAny(i, "m") && amongDates && !amongTimes && !hasOtherMonthField(i)) {
+        replace(i, 'M', "MM is the month and mm the minute");
       }
     }
     for (int i = 0; i < fields.size(); i++) {
-      boolean endsTime = !isAny(i + 1, DAYS_AND_YEARS) || hasMonthBeside(i);
+      boolean endsTime = !isAny(i + 1, DAYS_AND_YEARS) || hasOtherMonthField(i);
       if (isAny(i, MONTHS) && ((isAny(i - 1, HOURS) && endsTime) || isAny(i + 1, "sS"))) {
-        write(i, 'm', "MM is the month and mm the minute");
+        replace(i, 'm', "MM is the month and mm the minute");
       }
     }
     boolean hasMonth = containsAny(MONTHS);
     boolean hasWeek = containsAny("wW");
-    boolean hasHalfOfDay = containsAny("aB");
+    boolean hasAmPm = containsAny("aB");
     boolean hasSecond = containsAny("s");
     for (int i = 0; i < fields.size(); i++) {
       if (isAny(i, "Y") && !hasWeek) {
-        write(i, 'y', "YYYY is the week-based year");
+        replace(i, 'y', "YYYY is the week-based year");
       } else if (isAny(i, "D") && hasMonth && fields.get(i).length() <= 2) {
-        write(i, 'd', "DD is the day of the year");
-      } else if (isAny(i, "hK") && !hasHalfOfDay) {
-        write(i, 'H', at(i) + " is a 12-hour clock and needs an a for AM or PM");
+        replace(i, 'd', "DD is the day of the year");
+      } else if (isAny(i, "hK") && !hasAmPm) {
+        replace(i, 'H', letterAt(i) + " is a 12-hour clock and needs an a for AM or PM");
       } else if (isAny(i, "S") && isAny(i - 1, "m") && !hasSecond && fields.get(i).length() <= 2) {
-        write(i, 's', "SS is a fraction of a second");
+        replace(i, 's', "SS is a fraction of a second");
       }
     }
   }
 
-  /** Whether another field than this one is a month by its letter and by its place. */
-  private boolean hasMonthBeside(int field) {
+  /** Whether another field is a month by both its letter and its position. */
+  private boolean hasOtherMonthField(int field) {
     for (int i = 0; i < fields.size(); i++) {
       if (i != field && isAny(i, MONTHS) && !isAny(i - 1, HOURS)) {
         return true;
@@ -121,19 +123,19 @@ final class PatternSpelling {
     }
   }
 
-  private void write(int field, char letter, String reason) {
+  private void replace(int field, char letter, String reason) {
     for (int i = fields.get(field).start(); i < fields.get(field).end(); i++) {
-      meant.setCharAt(i, letter);
+      corrected.setCharAt(i, letter);
     }
     reasons.add(reason);
   }
 
-  private char at(int field) {
-    return field < 0 || field >= fields.size() ? NONE : meant.charAt(fields.get(field).start());
+  private char letterAt(int field) {
+    return field < 0 || field >= fields.size() ? NONE : corrected.charAt(fields.get(field).start());
   }
 
   private boolean isAny(int field, String letters) {
-    return letters.indexOf(at(field)) >= 0;
+    return letters.indexOf(letterAt(field)) >= 0;
   }
 
   private boolean containsAny(String letters) {
@@ -143,7 +145,7 @@ final class PatternSpelling {
   private String letters() {
     StringBuilder letters = new StringBuilder();
     for (int i = 0; i < fields.size(); i++) {
-      letters.append(at(i));
+      letters.append(letterAt(i));
     }
     return letters.toString();
   }

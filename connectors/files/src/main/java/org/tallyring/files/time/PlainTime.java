@@ -4,12 +4,12 @@ import java.time.LocalDate;
 import java.time.YearMonth;
 
 /**
- * Reads the spelling that most files have, {@code 2026-11-24T05:10:00.250Z}, without a formatter,
- * which would take longer than all the rest of a row.
+ * A fast path for the most common format, {@code 2026-11-24T05:10:00.250Z}. A formatter would take
+ * longer than the rest of the row.
  */
 final class PlainTime {
 
-  /** No time of a file: the year is far before year 1. */
+  /** The sentinel for input that this parser does not handle. It is far before the year 1. */
   static final long OTHER = Long.MIN_VALUE;
 
   private static final int DATE_LENGTH = 10;
@@ -20,9 +20,9 @@ final class PlainTime {
   private PlainTime() {}
 
   /**
-   * Milliseconds since 1970 of {@code yyyy-MM-dd}, or that with {@code T} or a blank, {@code
-   * HH:mm:ss}, perhaps a fraction, and {@code Z}. {@link #OTHER} if the text is written in any
-   * other way, is no time, or has no zone and {@code utc} is false.
+   * Parses {@code yyyy-MM-dd} to epoch milliseconds, optionally followed by {@code T} or a space,
+   * {@code HH:mm:ss}, an optional fraction and an optional {@code Z}. Returns {@link #OTHER} if the
+   * string has another format, is invalid, or has no zone while {@code utc} is false.
    *
    * @param utc whether a time without a zone is in UTC
    */
@@ -81,7 +81,7 @@ final class PlainTime {
     return complete ? midnight + ((hour * 60L + minute) * 60 + second) * 1_000 + fraction : OTHER;
   }
 
-  /** The number in a part of a text, or -1 if there is another character than a digit. */
+  /** Parses a substring of digits. Returns -1 if it has any other character. */
   private static int number(String text, int from, int to) {
     int number = 0;
     for (int i = from; i < to; i++) {

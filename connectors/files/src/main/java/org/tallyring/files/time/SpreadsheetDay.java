@@ -8,15 +8,15 @@ import java.time.LocalTime;
 import java.time.ZoneId;
 
 /**
- * Times as spreadsheets keep them: days since the end of 1899, with the time of day as a fraction.
- * They come into a text file when a cell is not formatted as a date.
+ * Parses spreadsheet serial dates: days since the end of 1899, with the time of day as the
+ * fraction. They appear in text files when a cell is not formatted as a date.
  */
 final class SpreadsheetDay {
 
-  /** As {@code --time-format} names it. */
+  /** The value of {@code --time-format}. */
   static final String FORMAT = "excel";
 
-  /** Day 1 is 1 January 1900, and 29 February 1900, which never was, is counted. */
+  /** Excel counts 1 January 1900 as day 1, and includes the nonexistent 29 February 1900. */
   private static final LocalDate DAY_0 = LocalDate.of(1899, 12, 30);
 
   /** 1990 to 2099. */
@@ -25,11 +25,11 @@ final class SpreadsheetDay {
   private static final int LIKELY_TO = 73_050;
 
   private static final int MAX_LENGTH = 25;
-  private static final BigDecimal MILLIS_A_DAY = BigDecimal.valueOf(86_400_000);
+  private static final BigDecimal MILLIS_PER_DAY = BigDecimal.valueOf(86_400_000);
 
   private SpreadsheetDay() {}
 
-  /** Whether a text is a day of our time in this form, and not in a more usual one. */
+  /** Whether a string is a plausible serial date, from 1990 to 2099. */
   static boolean isLikely(String text) {
     try {
       int day = number(text).intValue();
@@ -40,17 +40,17 @@ final class SpreadsheetDay {
   }
 
   /**
-   * Milliseconds since 1970-01-01T00:00:00Z.
+   * Parses to epoch milliseconds.
    *
-   * @throws NumberFormatException if the text is no number
+   * @throws NumberFormatException if the string is not a number
    * @throws java.time.DateTimeException if it is too large
    */
   static long millis(String text, ZoneId local) {
     BigDecimal number = number(text);
     BigDecimal day = number.setScale(0, RoundingMode.FLOOR);
-    // Half past five is no finite fraction of a day, so it is a little off in the last digits.
+    // Round, because a time such as 05:30 is not a finite decimal fraction of a day.
     long millis =
-        number.subtract(day).multiply(MILLIS_A_DAY).setScale(0, RoundingMode.HALF_UP).longValue();
+        number.subtract(day).multiply(MILLIS_PER_DAY).setScale(0, RoundingMode.HALF_UP).longValue();
     return LocalDateTime.of(DAY_0.plusDays(day.longValueExact()), LocalTime.MIDNIGHT)
         .plusNanos(millis * 1_000_000)
         .atZone(local)

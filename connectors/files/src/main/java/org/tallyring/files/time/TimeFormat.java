@@ -18,14 +18,14 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.console.failure.CliException;
 
 /**
- * How a file writes times. Not thread-safe.
+ * Parses the times of a file. Not thread-safe.
  *
- * <p>Dates are checked strictly, so {@code 02-30} is an error, and so is {@code 02-29} without a
- * year, because 1970 had none.
+ * <p>Dates are checked strictly, so {@code 02-30} is an error. So is {@code 02-29} without a year,
+ * because the default year, 1970, is not a leap year.
  */
 public final class TimeFormat {
 
-  /** The rule, for messages. */
+  /** The valid values of {@code --time-format}, for messages. */
   static final String RULE =
       "epoch_s, epoch_ms, epoch_us, epoch_ns, iso, dmy, mdy, ymd, excel, or a pattern of java.time"
           + " such as 'yyyy-MM-dd HH:mm:ss'";
@@ -57,7 +57,9 @@ public final class TimeFormat {
   private final String rule;
   private final Parser parser;
 
-  /** Rows near each other often have the same time; a pattern costs about a microsecond. */
+  /**
+   * Caches the last time. Adjacent rows often share it, and a pattern takes about 1 µs to parse.
+   */
   private @Nullable String lastText;
 
   private long lastMillis;
@@ -68,19 +70,19 @@ public final class TimeFormat {
   }
 
   /**
-   * The format that the command line asks for, with times without a zone in UTC.
+   * Parses a {@code --time-format} value, with UTC for times without a zone.
    *
-   * @throws CliException if it is none
+   * @throws CliException if it is invalid
    */
   static TimeFormat of(String text) {
     return of(text, ZoneOffset.UTC);
   }
 
   /**
-   * The format that the command line asks for.
+   * Parses a {@code --time-format} value.
    *
-   * @param local the zone of times that do not have one
-   * @throws CliException if it is none
+   * @param local the zone of times that have none
+   * @throws CliException if it is invalid
    */
   public static TimeFormat of(String text, ZoneId local) {
     EpochUnit unit = EpochUnit.ofFormat(text);
@@ -92,39 +94,41 @@ public final class TimeFormat {
     }
     DateOrder order = DateOrder.ofFormat(text);
     if (order != null) {
-      return new TimeFormat(text, time -> written(time, local, order));
+      return new TimeFormat(text, time -> parseFreeForm(time, local, order));
     }
     DateTimeFormatter formatter = text.equals("iso") ? ISO : TimePattern.formatter(text);
     boolean utc = local.equals(ZoneOffset.UTC);
     return new TimeFormat(
         text,
         time -> {
-          long plain = formatter == ISO ? PlainTime.millis(time, utc) : PlainTime.OTHER;
-          return plain == PlainTime.OTHER ? millis(formatter, time, local) : plain;
+          long fastPathMillis = formatter == ISO ? PlainTime.millis(time, utc) : PlainTime.OTHER;
+          return fastPathMillis == PlainTime.OTHER
+              ? millis(formatter, time, local)
+              : fastPathMillis;
         });
   }
 
   /**
-   * Every spelling that has one meaning.
+   * Accepts any unambiguous notation.
    *
-   * @param local the zone of times that do not have one
-   * @param order the order of day and month in dates of three numbers; null if that is not known
+   * @param local the zone of times that have none
+   * @param order the order of day and month in numeric dates; null if it is unknown
    */
   public static TimeFormat any(ZoneId local, @Nullable DateOrder order) {
     boolean utc = local.equals(ZoneOffset.UTC);
     return new TimeFormat(
         ANY_RULE,
         time -> {
-          long plain = PlainTime.millis(time, utc);
-          if (plain != PlainTime.OTHER) {
-            return plain;
+          long fastPathMillis = PlainTime.millis(time, utc);
+          if (fastPathMillis != PlainTime.OTHER) {
+            return fastPathMillis;
           }
           EpochUnit unit = EpochUnit.likely(time);
-          return unit == null ? written(time, local, order) : unit.millis(time);
+          return unit == null ? parseFreeForm(time, local, order) : unit.millis(time);
         });
   }
 
-  /** The same for a workbook, whose cells can be dates by themselves, whatever they look like. */
+  /** Also accepts ISO 8601, which typed date cells yield regardless of how they are displayed. */
   public TimeFormat orDate(ZoneId local) {
     boolean utc = local.equals(ZoneOffset.UTC);
     return new TimeFormat(
@@ -133,15 +137,18 @@ public final class TimeFormat {
           if (PlainTime.millis(time, true) == PlainTime.OTHER) {
             return parser.millis(time);
           }
-          long plain = PlainTime.millis(time, utc);
-          return plain == PlainTime.OTHER ? written(time, local, null) : plain;
+          long fastPathMillis = PlainTime.millis(time, utc);
+          return fastPathMillis == PlainTime.OTHER
+              ? parseFreeForm(time, local, null)
+              : fastPathMillis;
         });
   }
 
   /**
-   * Whether a file whose first time is this one is probably written in this format.
+   * Checks the first time of a file against this format.
    *
-   * @throws CliException if it is not; the message has the format that it is written in
+   * @throws CliException if the time probably has another format, which the message names, or needs
+   *     {@code --time-zone}
    */
   public void checkFirst(String text, String where) {
     try {
@@ -161,9 +168,9 @@ public final class TimeFormat {
   }
 
   /**
-   * Milliseconds since 1970-01-01T00:00:00Z.
+   * Parses to epoch milliseconds.
    *
-   * @throws DateTimeException if the text is not such a time; its message says so
+   * @throws DateTimeException with a message for the user if the string does not match
    */
   public long millis(String text) {
     if (text.equals(lastText)) {
@@ -195,7 +202,7 @@ public final class TimeFormat {
         : SpreadsheetDay.isLikely(text) ? SpreadsheetDay.FORMAT : null;
   }
 
-  private static long written(String text, ZoneId local, @Nullable DateOrder order) {
+  private static long parseFreeForm(String text, ZoneId local, @Nullable DateOrder order) {
     WrittenTime time = WrittenTime.of(text);
     Map<DateOrder, LocalDate> dates = time.dates();
     if (order == null) {
@@ -221,7 +228,7 @@ public final class TimeFormat {
         .toEpochMilli();
   }
 
-  /** A date of three numbers that can be several days. */
+  /** Thrown for a numeric date with several interpretations. */
   private static final class AmbiguousDateException extends DateTimeException {
     private static final long serialVersionUID = 1L;
 

@@ -8,8 +8,8 @@ import java.util.Locale;
 import org.tallyring.console.failure.CliException;
 
 /**
- * Patterns of java.time, as the command line takes them. What a pattern lacks is the earliest: the
- * year 1970, January, the first day, midnight.
+ * Compiles the java.time patterns of {@code --time-format}. Missing fields default to
+ * 1970-01-01T00:00.
  */
 final class TimePattern {
 
@@ -19,9 +19,9 @@ final class TimePattern {
   private TimePattern() {}
 
   /**
-   * What reads times that are written so; upper and lower case are the same to it.
+   * Returns a strict, case-insensitive formatter.
    *
-   * @throws CliException if it is no pattern, or one that would read other times than are meant
+   * @throws CliException if the pattern is invalid, or is probably a mistake
    */
   static DateTimeFormatter formatter(String pattern) {
     DateTimeFormatterBuilder builder = new DateTimeFormatterBuilder().parseCaseInsensitive();
@@ -40,7 +40,7 @@ final class TimePattern {
       builder.parseDefaulting(ChronoField.YEAR, 1970);
     }
     if (containsAny(letters, "y") && !containsAny(letters, "G")) {
-      // "yyyy" is the year of an era, which a strict resolver wants to know.
+      // "yyyy" is the year of an era, and the strict resolver requires the era.
       builder.parseDefaulting(ChronoField.ERA, 1);
     }
     if (!containsAny(letters, "MLDwWQqg")) {

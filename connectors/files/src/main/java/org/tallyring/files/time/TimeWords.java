@@ -3,7 +3,10 @@ package org.tallyring.files.time;
 import java.util.List;
 import java.util.Locale;
 
-/** English words in times, in lower case. Names may be cut off behind the third letter. */
+/**
+ * Recognizes the English words in times, given in lower case. Names may be abbreviated to three or
+ * more letters.
+ */
 final class TimeWords {
 
   private static final int SHORTEST_NAME = 3;
@@ -27,14 +30,14 @@ final class TimeWords {
   private static final List<String> WEEKDAYS =
       List.of("monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday");
 
-  /** They say nothing more: {@code 24th of November at 5:10}. */
+  /** Words that carry no information, as in {@code 24th of November at 5:10}. */
   private static final List<String> FILLERS = List.of("t", "st", "nd", "rd", "th", "at", "of");
 
   private static final List<String> UTC = List.of("z", "utc", "gmt", "ut");
 
   private TimeWords() {}
 
-  /** The month from 1 that a word names; 0 if it names none. */
+  /** The 1-based month that a word names; 0 if it names none. */
   static int month(String word) {
     for (int i = 0; i < MONTHS.size(); i++) {
       if (isShortFor(word, MONTHS.get(i))) {
@@ -48,7 +51,7 @@ final class TimeWords {
     return UTC.contains(word);
   }
 
-  /** Whether a word as it is written can be the short name of a zone, such as CET. */
+  /** Whether a word, in its original case, can be a zone abbreviation such as CET. */
   static boolean isZoneName(String word) {
     return word.length() >= SHORTEST_NAME
         && word.length() <= LONGEST_ZONE_NAME
@@ -56,7 +59,7 @@ final class TimeWords {
         && !isFiller(word.toLowerCase(Locale.ROOT));
   }
 
-  /** Whether a time is the same without the word; days of the week follow from the date. */
+  /** Whether a word can be ignored. That includes weekdays, which follow from the date. */
   static boolean isFiller(String word) {
     return FILLERS.contains(word) || WEEKDAYS.stream().anyMatch(day -> isShortFor(word, day));
   }

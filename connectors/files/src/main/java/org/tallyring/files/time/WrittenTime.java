@@ -15,16 +15,15 @@ import java.util.TimeZone;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A time as people, spreadsheets and servers write it: numbers and names of months around a time of
- * day with colons, in any order that leaves one meaning. Where a date of three numbers has several,
- * it keeps them all.
+ * Parses a free-form time: numbers and month names around a time of day with colons, in any
+ * unambiguous order. For an ambiguous numeric date, it keeps all interpretations.
  */
 final class WrittenTime {
 
   private static final int NONE = -1;
 
   private final String text;
-  private int at;
+  private int position;
 
   /** The numbers of the date, at most three, and how many digits each has. */
   private final int[] numbers = new int[3];
@@ -38,11 +37,11 @@ final class WrittenTime {
   private int second;
   private int nano;
   private int clockEnd = NONE;
-  private int halfOfDay = NONE;
+  private int amPmHours = NONE;
   private @Nullable ZoneId zone;
 
   /**
-   * A name such as CST, which means a zone only in a region: it is used in America and in China.
+   * An abbreviation such as CST, which needs a region to resolve: both America and China use it.
    */
   private @Nullable String zoneName;
 
@@ -51,9 +50,9 @@ final class WrittenTime {
   }
 
   /**
-   * Reads a text.
+   * Parses a string.
    *
-   * @throws DateTimeException if it is no time with a date
+   * @throws DateTimeException if it is not a date with an optional time
    */
   static WrittenTime of(String text) {
     WrittenTime time = new WrittenTime(text);
@@ -64,12 +63,12 @@ final class WrittenTime {
     return time;
   }
 
-  /** The dates that it can be, by the order that makes it so; one date may have several orders. */
+  /** The date under each valid order. Several orders may give the same date. */
   Map<DateOrder, LocalDate> dates() {
     Map<DateOrder, LocalDate> dates = new EnumMap<>(DateOrder.class);
     LocalDate fixed = fixedDate();
     for (DateOrder order : DateOrder.values()) {
-      LocalDate date = isOpen() ? order.date(numbers, digits) : fixed;
+      LocalDate date = dependsOnOrder() ? order.date(numbers, digits) : fixed;
       if (date != null) {
         dates.put(order, date);
       }
@@ -78,15 +77,15 @@ final class WrittenTime {
   }
 
   /**
-   * Milliseconds since 1970 with this date.
+   * The epoch milliseconds of this time on a date.
    *
-   * @param local the zone if the text has none, or only a short name that this zone has
-   * @throws ZoneNameException if this zone did not have that name then
+   * @param local the zone to use if the string has none, or only an abbreviation
+   * @throws ZoneNameException if {@code local} did not use that abbreviation at that time
    */
   long millis(LocalDate date, ZoneId local) {
     int hourOfDay = Math.max(hour, 0);
-    if (halfOfDay != NONE) {
-      hourOfDay = hourOfDay % 12 + halfOfDay;
+    if (amPmHours != NONE) {
+      hourOfDay = hourOfDay % 12 + amPmHours;
     }
     // ISO 8601 lets a day end at 24:00.
     boolean midnight = hourOfDay == 24 && minute == 0 && second == 0;
@@ -101,22 +100,25 @@ final class WrittenTime {
     return zoned.toInstant().toEpochMilli();
   }
 
-  /** The time that has the name: in the hour that comes twice only the name tells which it is. */
+  /**
+   * Resolves a zone abbreviation, which also disambiguates the repeated hour when daylight saving
+   * time ends.
+   */
   private static ZonedDateTime named(String name, ZonedDateTime time) {
     ZoneId region = time.getZone();
     TimeZone names = TimeZone.getTimeZone(region);
     for (ZonedDateTime each :
         List.of(time.withEarlierOffsetAtOverlap(), time.withLaterOffsetAtOverlap())) {
-      boolean summer = region.getRules().isDaylightSavings(each.toInstant());
-      if (name.equals(names.getDisplayName(summer, TimeZone.SHORT, Locale.ENGLISH))) {
+      boolean daylightSaving = region.getRules().isDaylightSavings(each.toInstant());
+      if (name.equals(names.getDisplayName(daylightSaving, TimeZone.SHORT, Locale.ENGLISH))) {
         return each;
       }
     }
     throw new ZoneNameException(name, region);
   }
 
-  /** Whether only the order tells which number is the day. */
-  private boolean isOpen() {
+  /** Whether the date depends on the order of day, month and year. */
+  private boolean dependsOnOrder() {
     return month == NONE && count == 3 && digits[0] != 4;
   }
 
@@ -125,7 +127,7 @@ final class WrittenTime {
       if (count == 3) {
         return digits[0] == 4 ? DateOrder.dateOf(numbers[0], 4, numbers[1], numbers[2]) : null;
       }
-      // 2026-11 and 11/2026, but no fraction such as 2026.5.
+      // Accept 2026-11 and 11/2026, but not a decimal such as 2026.5.
       if (count == 2 && text.indexOf('.') < 0 && digits[0] + digits[1] == 6) {
         int year = digits[0] == 4 ? 0 : 1;
         return DateOrder.dateOf(numbers[year], digits[year], numbers[1 - year], 1);
@@ -145,8 +147,8 @@ final class WrittenTime {
   }
 
   private void scan() {
-    while (at < text.length()) {
-      char c = text.charAt(at);
+    while (position < text.length()) {
+      char c = text.charAt(position);
       if (PlainTime.isDigit(c)) {
         number();
       } else if (Character.isLetter(c)) {
@@ -154,34 +156,34 @@ final class WrittenTime {
       } else if (startsOffset(c)) {
         offset();
       } else if (c == '(' && hour != NONE) {
-        // The name of the zone, behind its offset, as browsers write it.
-        at = text.length();
+        // Browsers append the zone name in parentheses after the offset.
+        position = text.length();
       } else if (" ,./-:[]'".indexOf(c) >= 0 || Character.isSpaceChar(c)) {
-        at++;
+        position++;
       } else {
         throw new DateTimeException(text);
       }
     }
-    if (halfOfDay != NONE && (hour < 1 || hour > 12)) {
+    if (amPmHours != NONE && (hour < 1 || hour > 12)) {
       throw new DateTimeException(text);
     }
   }
 
   private void number() {
-    int start = at;
+    int start = position;
     int value = digits(9);
-    int length = at - start;
-    if (hour == NONE && length <= 2 && (isDigitAfter(':') || isBeforeHalfOfDay())) {
+    int length = position - start;
+    if (hour == NONE && length <= 2 && (isDigitAfter(':') || isBeforeAmPm())) {
       hour = value;
       clock();
     } else if (count == 0 && month == NONE && (length == 8 || length == 12 || length == 14)) {
-      at = start;
+      position = start;
       compactDate(length);
     } else if (hour == NONE
         && (length == 6 || length == 4)
         && count == 3
         && "Tt".indexOf(text.charAt(start - 1)) >= 0) {
-      at = start;
+      position = start;
       compactClock(length);
     } else if (hour == NONE
         && length <= 2
@@ -190,7 +192,7 @@ final class WrittenTime {
         && "Tt ".indexOf(text.charAt(start - 1)) >= 0) {
       // Hourly reports have no minutes: 2026-11-24T05.
       hour = value;
-      clockEnd = at;
+      clockEnd = position;
     } else if (count < 3 && length <= 4) {
       numbers[count] = value;
       digits[count++] = length;
@@ -214,120 +216,125 @@ final class WrittenTime {
     hour = digits(2);
     minute = digits(2);
     second = length == 6 ? Math.min(59, digits(2)) : 0;
-    clockEnd = at;
+    clockEnd = position;
   }
 
-  /** Reads on behind the hour. */
+  /** Parses the minutes, seconds and fraction after the hour. */
   private void clock() {
     if (isDigitAfter(':')) {
       minute = twoDigitsAfterColon();
       if (isDigitAfter(':')) {
-        // A leap second belongs to the minute that it ends.
+        // A leap second stays in the minute that it ends.
         int read = twoDigitsAfterColon();
         second = read == 60 ? 59 : read;
         if (isDigitAfter('.') || isDigitAfter(',')) {
-          at++;
-          int start = at;
+          position++;
+          int start = position;
           int fraction = digits(9);
-          for (int i = at - start; i < 9; i++) {
+          for (int i = position - start; i < 9; i++) {
             fraction *= 10;
           }
           nano = fraction;
         }
       }
     }
-    clockEnd = at;
+    clockEnd = position;
   }
 
   private int twoDigitsAfterColon() {
-    at++;
-    int start = at;
+    position++;
+    int start = position;
     int value = digits(2);
-    if (at - start != 2 || (at < text.length() && PlainTime.isDigit(text.charAt(at)))) {
+    if (position - start != 2
+        || (position < text.length() && PlainTime.isDigit(text.charAt(position)))) {
       throw new DateTimeException(text);
     }
     return value;
   }
 
-  private int digits(int most) {
+  private int digits(int maxDigits) {
     int value = 0;
-    int end = Math.min(text.length(), at + (most == 9 ? text.length() : most));
-    int start = at;
-    while (at < end && PlainTime.isDigit(text.charAt(at))) {
-      if (at - start < most) {
-        value = 10 * value + text.charAt(at) - '0';
+    int end = Math.min(text.length(), position + (maxDigits == 9 ? text.length() : maxDigits));
+    int start = position;
+    while (position < end && PlainTime.isDigit(text.charAt(position))) {
+      if (position - start < maxDigits) {
+        value = 10 * value + text.charAt(position) - '0';
       }
-      at++;
+      position++;
     }
     return value;
   }
 
   private boolean isDigitAfter(char mark) {
-    return at + 1 < text.length()
-        && text.charAt(at) == mark
-        && PlainTime.isDigit(text.charAt(at + 1));
+    return position + 1 < text.length()
+        && text.charAt(position) == mark
+        && PlainTime.isDigit(text.charAt(position + 1));
   }
 
-  private boolean isBeforeHalfOfDay() {
-    String rest = text.substring(at).strip().toLowerCase(Locale.ROOT);
+  private boolean isBeforeAmPm() {
+    String rest = text.substring(position).strip().toLowerCase(Locale.ROOT);
     return rest.startsWith("am") || rest.startsWith("pm");
   }
 
   private void word() {
-    int start = at;
-    while (at < text.length() && (Character.isLetter(text.charAt(at)) || isInRegion(start))) {
-      at++;
+    int start = position;
+    while (position < text.length()
+        && (Character.isLetter(text.charAt(position)) || isInRegion(start))) {
+      position++;
     }
-    String word = text.substring(start, at).toLowerCase(Locale.ROOT);
+    String word = text.substring(start, position).toLowerCase(Locale.ROOT);
     int named = TimeWords.month(word);
     if (named > 0 && month == NONE) {
       month = named;
-    } else if ((word.equals("a") || word.equals("p")) && text.startsWith(".", at)) {
-      halfOfDay = word.equals("a") ? 0 : 12;
-      at = Math.min(text.length(), at + 3);
+    } else if ((word.equals("a") || word.equals("p")) && text.startsWith(".", position)) {
+      amPmHours = word.equals("a") ? 0 : 12;
+      position = Math.min(text.length(), position + 3);
     } else if (word.equals("am") || word.equals("pm")) {
-      halfOfDay = word.equals("am") ? 0 : 12;
+      amPmHours = word.equals("am") ? 0 : 12;
     } else if (TimeWords.isUtc(word) && hour != NONE) {
       zone = ZoneOffset.UTC;
     } else if (word.indexOf('/') > 0 && hour != NONE) {
-      // An offset before it says the same, and more in the hour that comes twice.
-      ZoneId region = ZoneId.of(text.substring(start, at));
+      // A preceding offset wins, because it is unambiguous when daylight saving time ends.
+      ZoneId region = ZoneId.of(text.substring(start, position));
       zone = zone == null ? region : zone;
-    } else if (hour != NONE && TimeWords.isZoneName(text.substring(start, at))) {
-      zoneName = text.substring(start, at);
+    } else if (hour != NONE && TimeWords.isZoneName(text.substring(start, position))) {
+      zoneName = text.substring(start, position);
     } else if (!TimeWords.isFiller(word)) {
       throw new DateTimeException(text);
     }
   }
 
-  /** Whether the next character goes on with a name such as {@code America/New_York}. */
+  /** Whether the next character continues a region id such as {@code America/New_York}. */
   private boolean isInRegion(int start) {
-    char c = text.charAt(at);
-    boolean letterFollows = at + 1 < text.length() && Character.isLetter(text.charAt(at + 1));
-    return hour != NONE && at > start && letterFollows && (c == '/' || c == '_');
+    char c = text.charAt(position);
+    boolean letterFollows =
+        position + 1 < text.length() && Character.isLetter(text.charAt(position + 1));
+    return hour != NONE && position > start && letterFollows && (c == '/' || c == '_');
   }
 
-  /** A minus is the sign of an offset behind the time of day, and elsewhere part of a date. */
+  /**
+   * A sign starts an offset only after the time of day. Elsewhere a minus separates date fields.
+   */
   private boolean startsOffset(char c) {
-    boolean behindClock =
-        hour != NONE && (at == clockEnd || !PlainTime.isDigit(text.charAt(at - 1)));
+    boolean afterClock =
+        hour != NONE && (position == clockEnd || !PlainTime.isDigit(text.charAt(position - 1)));
     return (c == '+' || c == '-')
-        && behindClock
-        && at + 1 < text.length()
-        && PlainTime.isDigit(text.charAt(at + 1));
+        && afterClock
+        && position + 1 < text.length()
+        && PlainTime.isDigit(text.charAt(position + 1));
   }
 
   private void offset() {
-    int sign = text.charAt(at) == '-' ? -1 : 1;
-    at++;
+    int sign = text.charAt(position) == '-' ? -1 : 1;
+    position++;
     int hours = digits(2);
-    if (at < text.length() && text.charAt(at) == ':') {
-      at++;
+    if (position < text.length() && text.charAt(position) == ':') {
+      position++;
     }
     int minutes = digits(2);
-    boolean more = at < text.length() && PlainTime.isDigit(text.charAt(at));
-    boolean again = zone != null && !zone.equals(ZoneOffset.UTC);
-    if (more || again) {
+    boolean extraDigit = position < text.length() && PlainTime.isDigit(text.charAt(position));
+    boolean secondOffset = zone != null && !zone.equals(ZoneOffset.UTC);
+    if (extraDigit || secondOffset) {
       throw new DateTimeException(text);
     }
     zone = ZoneOffset.ofHoursMinutes(sign * hours, sign * minutes);

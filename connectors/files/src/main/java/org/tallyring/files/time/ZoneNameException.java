@@ -4,7 +4,7 @@ import java.time.DateTimeException;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 
-/** A time whose zone has only a short name, which the zone at hand did not have then. */
+/** Thrown for a zone abbreviation that the configured zone did not use at that time. */
 final class ZoneNameException extends DateTimeException {
   private static final long serialVersionUID = 1L;
 
@@ -18,7 +18,7 @@ final class ZoneNameException extends DateTimeException {
     regionGiven = !local.equals(ZoneOffset.UTC);
   }
 
-  /** Whether there is a zone in which other times of the file may be right. */
+  /** Whether a zone other than UTC is configured, in which other times of the file may be valid. */
   boolean isRegionGiven() {
     return regionGiven;
   }

@@ -10,10 +10,15 @@ import org.dhatim.fastexcel.reader.Cell;
 import org.dhatim.fastexcel.reader.CellType;
 import org.jspecify.annotations.Nullable;
 
-/** What a cell says. Numbers lose the form they are shown in, and dates get that of ISO 8601. */
+/**
+ * Converts Excel cells to strings. Numbers lose their display format, and dates become ISO 8601.
+ */
 final class CellText {
 
-  /** Day 0, where dates matter: those before March 1900 are a day off, as Excel has them. */
+  /**
+   * The epoch of serial dates. Dates before March 1900 are off by one day, because Excel treats
+   * 1900 as a leap year.
+   */
   private static final LocalDate DAY_0 = LocalDate.of(1899, 12, 30);
 
   private static final LocalDate DAY_0_OF_1904 = LocalDate.of(1904, 1, 1);
@@ -24,14 +29,14 @@ final class CellText {
   private static final DateTimeFormatter CLOCK =
       DateTimeFormatter.ofPattern("HH:mm:ss", Locale.ROOT);
 
-  private static final BigDecimal SECONDS_A_DAY = BigDecimal.valueOf(86_400);
+  private static final BigDecimal SECONDS_PER_DAY = BigDecimal.valueOf(86_400);
 
   private final LocalDate day0;
 
   /**
-   * Reads the cells of a workbook.
+   * Creates a converter for one workbook.
    *
-   * @param from1904 whether its days are counted from 1904, as old versions for the Mac did
+   * @param from1904 whether it uses the 1904 date system of old Mac versions
    */
   CellText(boolean from1904) {
     this.day0 = from1904 ? DAY_0_OF_1904 : DAY_0;
@@ -48,7 +53,7 @@ final class CellText {
     }
     BigDecimal number = number(raw);
     if (number == null) {
-      // A formula that gives a text.
+      // A formula with a string result.
       return raw;
     }
     if (isDate(cell)) {
@@ -72,16 +77,16 @@ final class CellText {
 
   private String date(BigDecimal number) {
     BigDecimal day = number.setScale(0, RoundingMode.FLOOR);
-    BigDecimal ofDay = number.subtract(day).multiply(SECONDS_A_DAY);
-    // A time of day is no finite fraction of a day, so it may be a little off.
+    BigDecimal secondOfDay = number.subtract(day).multiply(SECONDS_PER_DAY);
+    // Round, because a time of day is rarely a finite decimal fraction of a day.
     LocalDateTime time =
         day0.plusDays(day.longValue())
             .atStartOfDay()
-            .plusSeconds(ofDay.setScale(0, RoundingMode.HALF_UP).longValue());
+            .plusSeconds(secondOfDay.setScale(0, RoundingMode.HALF_UP).longValue());
     return (day.signum() == 0 ? CLOCK : TIME).format(time);
   }
 
-  /** Whether the number of a cell is shown as a date or a time of day. */
+  /** Whether a cell's number format is a date or a time of day. */
   private static boolean isDate(Cell cell) {
     Integer id = cell.getDataFormatId();
     if (id != null
@@ -92,7 +97,7 @@ final class CellText {
     if (format == null) {
       return false;
     }
-    // Without colours and units in brackets, texts in quotes and single characters.
+    // Strip bracketed colors and units, quoted literals and escaped characters.
     String letters =
         format.toLowerCase(Locale.ROOT).replaceAll("\\[[^\\]]*]|\"[^\"]*\"|\\\\.|general", "");
     return letters.matches(".*[ydhms].*") && !letters.contains("0.") && !letters.contains("#");

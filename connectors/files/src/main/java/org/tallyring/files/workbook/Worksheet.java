@@ -23,7 +23,7 @@ import org.dhatim.fastexcel.reader.Sheet;
 import org.dhatim.fastexcel.reader.SheetVisibility;
 import org.jspecify.annotations.Nullable;
 
-/** The rows of one sheet, one at a time. Not thread-safe. */
+/** Streams the rows of one sheet. Not thread-safe. */
 public final class Worksheet implements Closeable {
 
   private static final Pattern FROM_1904 = Pattern.compile("date1904\\s*=\\s*[\"'](1|true)[\"']");
@@ -46,8 +46,8 @@ public final class Worksheet implements Closeable {
   /**
    * Opens a sheet.
    *
-   * @param name null for the first that is not hidden
-   * @throws IOException with a message for a person if there is none
+   * @param name null for the first visible sheet
+   * @throws IOException with a message for the user if there is no such sheet
    */
   public static Worksheet open(Path file, @Nullable String name) throws IOException {
     ReadableWorkbook workbook = open(file);
@@ -83,7 +83,10 @@ public final class Worksheet implements Closeable {
     }
   }
 
-  /** The library knows "true" for it, and Excel writes "1". */
+  /**
+   * Reads the date1904 flag directly, because the library recognizes only "true" and Excel writes
+   * "1".
+   */
   private static boolean isFrom1904(Path file) throws IOException {
     try (ZipFile zip = new ZipFile(file.toFile());
         InputStream in = zip.getInputStream(zip.getEntry("xl/workbook.xml"))) {
@@ -95,16 +98,16 @@ public final class Worksheet implements Closeable {
     try {
       return new ReadableWorkbook(file.toFile(), new ReadingOptions(true, false));
     } catch (ExcelReaderException e) {
-      // Programs that write no dates leave out the formats of cells.
+      // Retry without cell formats, which programs that write no dates may omit.
       try {
         return new ReadableWorkbook(file.toFile());
-      } catch (ExcelReaderException again) {
-        throw new IOException("it is a damaged Excel workbook: " + again.getMessage(), again);
+      } catch (ExcelReaderException retryFailure) {
+        throw new IOException(
+            "it is a damaged Excel workbook: " + retryFailure.getMessage(), retryFailure);
       }
     }
   }
 
-  /** Its name. */
   public String name() {
     return name;
   }
@@ -131,7 +134,7 @@ public final class Worksheet implements Closeable {
     }
   }
 
-  /** The number of the row that was read last, as Excel shows it. */
+  /** The 1-based number of the last row read, as Excel shows it. */
   public int number() {
     return number;
   }

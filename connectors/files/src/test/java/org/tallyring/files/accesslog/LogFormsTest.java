@@ -28,18 +28,18 @@ final class LogFormsTest {
         "shop.example:443 192.0.2.7 - ann | host shop.example:443, address 192.0.2.7, user ann | shop.example/a?b=1",
         "shop.example 2001:db8::7 - -     | host shop.example, address 2001:db8::7         | shop.example/a?b=1",
       })
-  void everyFieldOfACommonLineHasItsName(String client, String fields, String page) {
+  void parsesAllFieldsOfACombinedLogLine(String client, String fields, String page) {
     assertThat(new CommonForm().read(client + " " + REQUEST, entry)).isNull();
 
-    assertThat(told(LogField.HOST, LogField.ADDRESS, LogField.USER)).isEqualTo(fields);
-    assertThat(told(LogField.PATH, LogField.METHOD, LogField.STATUS, LogField.REFERRER))
+    assertThat(describe(LogField.HOST, LogField.ADDRESS, LogField.USER)).isEqualTo(fields);
+    assertThat(describe(LogField.PATH, LogField.METHOD, LogField.STATUS, LogField.REFERRER))
         .isEqualTo("path /a, method GET, status 200, referrer http://r/");
     assertThat(entry.get(LogField.AGENT)).isEqualTo("Fox/1 \\\"x\\\"");
     assertThat(entry.page()).isEqualTo(page);
   }
 
   @Test
-  void aConnectionWithoutARequestIsNone() {
+  void reportsAConnectionWithoutARequest() {
     assertThat(
             new CommonForm()
                 .read("192.0.2.7 - - [24/Nov/2026:05:10:00 +0000] \"-\" 408 0 \"-\" \"-\"", entry))
@@ -47,7 +47,7 @@ final class LogFormsTest {
   }
 
   @Test
-  void aFieldsLineNamesWhatFollows() {
+  void parsesLinesByTheFieldsDirective() {
     FieldsForm form = new FieldsForm();
 
     assertThat(form.read("#Version: 1.0", entry)).isEqualTo(LogForm.NO_REQUEST);
@@ -58,7 +58,8 @@ final class LogFormsTest {
         .isEqualTo(LogForm.NO_REQUEST);
     assertThat(form.read("2026-11-24 05:10:00 GET /a b=1 192.0.2.7 Fox/1+(x) 200", entry)).isNull();
     assertThat(
-            told(LogField.TIME, LogField.TARGET, LogField.PATH, LogField.ADDRESS, LogField.AGENT))
+            describe(
+                LogField.TIME, LogField.TARGET, LogField.PATH, LogField.ADDRESS, LogField.AGENT))
         .isEqualTo(
             "time 2026-11-24 05:10:00, target /a?b=1, path /a, address 192.0.2.7, agent Fox/1+(x)");
     assertThat(form.read("2026-11-24 05:10:00 GET", entry)).startsWith("fields: 3 (expected: 8");
@@ -78,18 +79,18 @@ final class LogFormsTest {
             + "\"a.example\",\"request\":\"GET /a?b=1 HTTP/1.1\",\"status\":\"200\","
             + "\"http_user_agent\":\"Fox/1\"}",
       })
-  void jsonOfTheUsualServersIsKnown(String line) {
+  void parsesJsonLogsOfCaddyTraefikAndNginx(String line) {
     assertThat(JsonForm.isEntry(line)).isTrue();
     assertThat(new JsonForm().read(line, entry)).isNull();
 
     assertThat(entry.page()).isEqualTo("a.example/a?b=1");
-    assertThat(told(LogField.METHOD, LogField.ADDRESS, LogField.STATUS, LogField.AGENT))
+    assertThat(describe(LogField.METHOD, LogField.ADDRESS, LogField.STATUS, LogField.AGENT))
         .isEqualTo("method GET, address 192.0.2.7, status 200, agent Fox/1");
     assertThat(entry.get(LogField.TIME)).isNotNull();
   }
 
   @Test
-  void otherJsonIsNoLog() {
+  void doesNotDetectOtherJsonAsALog() {
     assertThat(JsonForm.isEntry("{\"uri\":\"/a\",\"time\":\"2026-11-24\"}")).isFalse();
     assertThat(JsonForm.isEntry("{\"method\":\"card\",\"status\":\"paid\"}")).isFalse();
   }
@@ -102,18 +103,18 @@ final class LogFormsTest {
         "%v %h %t \"%r\" %>s | a.example 192.0.2.7 [24/Nov/2026:05:10:00 +0000] \"GET /a?b=1 HTTP/1.1\" 200",
         "$host $remote_addr [$time_local] \"$request\" $status | a.example 192.0.2.7 [24/Nov/2026:05:10:00 +0000] \"GET /a?b=1 HTTP/1.1\" 200",
       })
-  void aLineOfTheServersConfigurationDescribesALog(String format, String line) {
+  void parsesByApacheAndNginxFormatStrings(String format, String line) {
     assertThat(new DescribedForm(format).read(line, entry)).isNull();
 
     assertThat(
-            told(
+            describe(
                 LogField.TARGET, LogField.METHOD, LogField.HOST, LogField.ADDRESS, LogField.STATUS))
         .isEqualTo("target /a?b=1, method GET, host a.example, address 192.0.2.7, status 200");
     assertThat(entry.get(LogField.TIME)).isEqualTo("1795497000000");
   }
 
   @Test
-  void whatDescribesNoRequestIsWrongUsage() {
+  void rejectsAFormatWithoutARequestAndAMismatchedLine() {
     assertThatThrownBy(() -> new DescribedForm("%h %t"))
         .isInstanceOf(CliException.class)
         .hasMessageStartingWith("--log-format: %h %t (expected: ");
@@ -121,7 +122,7 @@ final class LogFormsTest {
         .startsWith("line: does not match --log-format");
   }
 
-  private String told(LogField... fields) {
+  private String describe(LogField... fields) {
     return Arrays.stream(fields)
         .filter(field -> entry.get(field) != null)
         .map(field -> field.text() + " " + value(field))

@@ -23,22 +23,22 @@ final class DecompressionTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"gz", "bzip2", "xz", "zstd"})
-  void aPackedFileIsUnpackedAndSoIsOneInAnArchive(String packing) throws Exception {
-    byte[] packed = pack(packing, TEXT);
+  void decompressesAFileAloneAndInsideAZipArchive(String codec) throws Exception {
+    byte[] compressed = compress(codec, TEXT);
 
-    assertThat(unpack(packed)).isEqualTo(TEXT);
-    assertThat(unpack(zip("a.csv." + packing, packed))).isEqualTo(TEXT);
+    assertThat(decompress(compressed)).isEqualTo(TEXT);
+    assertThat(decompress(zip("a.csv." + codec, compressed))).isEqualTo(TEXT);
   }
 
   @Test
-  void whatMacOsAddsToAnArchiveIsNoFileOfIts() throws IOException {
-    assertThat(unpack(zip("a/b.csv", TEXT, "__MACOSX/a/._b.csv", TEXT, "a/.DS_Store", TEXT)))
+  void ignoresMacOsMetadataInAnArchive() throws IOException {
+    assertThat(decompress(zip("a/b.csv", TEXT, "__MACOSX/a/._b.csv", TEXT, "a/.DS_Store", TEXT)))
         .isEqualTo(TEXT);
   }
 
   @Test
-  void anArchiveOfSeveralFilesIsRefusedWithTheirNames() {
-    assertThatThrownBy(() -> unpack(zip("a.csv", TEXT, "b.csv", TEXT)))
+  void rejectsAnArchiveOfSeveralFilesAndListsThem() {
+    assertThatThrownBy(() -> decompress(zip("a.csv", TEXT, "b.csv", TEXT)))
         .isInstanceOf(IOException.class)
         .hasMessage(
             "it is a zip archive of 2 files (a.csv, b.csv); extract it and import the files you need");
@@ -51,53 +51,55 @@ final class DecompressionTest {
         "\u00D0\u00CF\u0011\u00E0\u00A1\u00B1 | save it as .xlsx",
         "%PDF-1.7                            | a PDF document",
       })
-  void whatCannotBeReadIsRefusedByItsName(String start, String reason) {
-    assertThatThrownBy(() -> unpack(start.getBytes(StandardCharsets.ISO_8859_1)))
+  void rejectsAnUnsupportedFormatAndNamesIt(String start, String reason) {
+    assertThatThrownBy(() -> decompress(start.getBytes(StandardCharsets.ISO_8859_1)))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(reason);
   }
 
   @Test
-  void aTarArchiveIsRefusedAlsoWhenItIsPacked() throws Exception {
+  void rejectsACompressedTarArchive() throws Exception {
     byte[] tar = new byte[1024];
     System.arraycopy("a.csv".getBytes(StandardCharsets.US_ASCII), 0, tar, 0, 5);
     System.arraycopy("ustar".getBytes(StandardCharsets.US_ASCII), 0, tar, 257, 5);
-    byte[] packed = pack("gz", tar);
+    byte[] compressed = compress("gz", tar);
 
-    assertThatThrownBy(() -> unpack(packed)).hasMessageContaining("a tar archive; extract it");
+    assertThatThrownBy(() -> decompress(compressed))
+        .hasMessageContaining("a tar archive; extract it");
   }
 
   @Test
-  void theHeadCanBeLookedAtAndIsReadAgain() throws IOException {
+  void readingTheHeadDoesNotConsumeIt() throws IOException {
     try (Content content = Decompression.of(new ByteArrayInputStream(TEXT), null, true)) {
       assertThat(content.head()).isEqualTo(TEXT);
       assertThat(content.in().readAllBytes()).isEqualTo(TEXT);
     }
   }
 
-  private static byte[] unpack(byte[] bytes) throws IOException {
+  private static byte[] decompress(byte[] bytes) throws IOException {
     try (Content content = Decompression.of(new ByteArrayInputStream(bytes), null, false)) {
       return content.in().readAllBytes();
     }
   }
 
-  private static byte[] pack(String packing, byte[] bytes) throws IOException, CompressorException {
-    ByteArrayOutputStream packed = new ByteArrayOutputStream();
+  private static byte[] compress(String codec, byte[] bytes)
+      throws IOException, CompressorException {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
     try (OutputStream out =
-        new CompressorStreamFactory().createCompressorOutputStream(packing, packed)) {
+        new CompressorStreamFactory().createCompressorOutputStream(codec, compressed)) {
       out.write(bytes);
     }
-    return packed.toByteArray();
+    return compressed.toByteArray();
   }
 
   private static byte[] zip(Object... namesAndFiles) throws IOException {
-    ByteArrayOutputStream packed = new ByteArrayOutputStream();
-    try (ZipOutputStream zip = new ZipOutputStream(packed)) {
+    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
+    try (ZipOutputStream zip = new ZipOutputStream(compressed)) {
       for (int i = 0; i < namesAndFiles.length; i += 2) {
         zip.putNextEntry(new ZipEntry((String) namesAndFiles[i]));
         zip.write((byte[]) namesAndFiles[i + 1]);
       }
     }
-    return packed.toByteArray();
+    return compressed.toByteArray();
   }
 }

@@ -29,14 +29,14 @@ final class TextEncodingTest {
         "x-MacRoman   |              | Bürostuhl,3 Café-Tisch",
         "IBM850       |              | Bürostuhl,3",
       })
-  void anEncodingIsFoundUnlessItCouldBeAnother(String written, Charset found, String text) {
+  void detectsAnEncodingUnlessItIsAmbiguous(String written, Charset found, String text) {
     byte[] bytes = text.strip().getBytes(Charset.forName(written));
 
     assertThat(TextEncoding.of(bytes, true)).isEqualTo(found);
   }
 
   @Test
-  void aMarkAtTheStartDecides() {
+  void aByteOrderMarkDeterminesTheEncoding() {
     assertThat(TextEncoding.of(new byte[] {(byte) 0xFF, (byte) 0xFE, 'a', 0}, true))
         .isEqualTo(StandardCharsets.UTF_16LE);
     assertThat(TextEncoding.of(new byte[] {(byte) 0xFE, (byte) 0xFF, 0, 'a'}, true))
@@ -44,7 +44,7 @@ final class TextEncodingTest {
   }
 
   @Test
-  void aCharacterThatIsCutOffAtTheEndOfTheHeadIsNoDamage() {
+  void toleratesATruncatedCharacterAtTheEndOfTheHead() {
     byte[] whole = "größe".repeat(3).getBytes(StandardCharsets.UTF_8);
     byte[] cut = java.util.Arrays.copyOf(whole, 3);
 
@@ -52,14 +52,14 @@ final class TextEncodingTest {
   }
 
   @Test
-  void oneDamagedLineAmongManyDoesNotMakeAnotherEncoding() {
+  void detectsUtf8DespiteOneInvalidLine() {
     byte[] bytes = ("k,1\n".repeat(20) + "\u00C3(,1\n").getBytes(StandardCharsets.ISO_8859_1);
 
     assertThat(TextEncoding.of(bytes, true)).isEqualTo(StandardCharsets.UTF_8);
   }
 
   @Test
-  void wideTextBecomesUtf8AndWhatIsDamagedInItNul() throws IOException {
+  void transcodesUtf16ToUtf8AndReplacesMalformedInputWithNul() throws IOException {
     byte[] wide = "aé\n".getBytes(StandardCharsets.UTF_16LE);
     byte[] damaged = java.util.Arrays.copyOf(wide, wide.length + 4);
     damaged[wide.length + 1] = (byte) 0xDC;

@@ -16,15 +16,15 @@ import org.junit.jupiter.api.io.TempDir;
 final class FollowedFileTest {
 
   @Test
-  void whatAServerStillWritesToARenamedFileIsRead(@TempDir Path folder) throws IOException {
-    Path log = Files.writeString(folder.resolve("access.log"), "first\n");
-    Path renamed = folder.resolve("access.log.1");
+  void readsLateWritesToARenamedFile(@TempDir Path directory) throws IOException {
+    Path log = Files.writeString(directory.resolve("access.log"), "first\n");
+    Path renamed = directory.resolve("access.log.1");
     AtomicBoolean written = new AtomicBoolean();
     try (FollowedFile file =
         FollowedFile.open(
             log,
             () -> {
-              // Asked again at the end of the file, by which time it was replaced.
+              // The stream polls this again at the end of the file, after the rotation.
               if (Files.exists(renamed) && written.compareAndSet(false, true)) {
                 append(renamed, "late\n");
               }
@@ -39,9 +39,9 @@ final class FollowedFileTest {
   }
 
   @Test
-  void endsWhenTheFileWasTruncatedAndHasGrownPastItsOldLength(@TempDir Path folder)
+  void endsWhenTheFileWasTruncatedAndHasGrownPastItsOldLength(@TempDir Path directory)
       throws IOException {
-    Path log = Files.writeString(folder.resolve("access.log"), "first\n");
+    Path log = Files.writeString(directory.resolve("access.log"), "first\n");
 
     try (FollowedFile file =
         Objects.requireNonNull(FollowedFile.open(log, () -> false, () -> false))) {

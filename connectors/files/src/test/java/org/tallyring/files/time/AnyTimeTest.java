@@ -12,7 +12,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Times whose format nobody has given. */
+/** Tests parsing without {@code --time-format}. */
 final class AnyTimeTest {
 
   private final TimeFormat any = TimeFormat.any(ZoneOffset.UTC, null);
@@ -70,7 +70,7 @@ final class AnyTimeTest {
         "1795497000123456                         | 2026-11-24T05:10:00.123Z",
         "1795497000123456789                      | 2026-11-24T05:10:00.123Z",
       })
-  void aSpellingWithOneMeaningIsRead(String text, Instant expected) {
+  void parsesUnambiguousNotations(String text, Instant expected) {
     assertThat(Instant.ofEpochMilli(any.millis(text))).isEqualTo(expected);
   }
 
@@ -97,7 +97,7 @@ final class AnyTimeTest {
         "2026-W48-2",
         "-1",
       })
-  void whatIsNoTimeOrHasNoDateIsSaid(String text) {
+  void rejectsInvalidTimesAndTimesWithoutADate(String text) {
     assertThatThrownBy(() -> any.millis(text))
         .isInstanceOf(DateTimeException.class)
         .hasMessageStartingWith("time: " + text + " (expected: a date");
@@ -105,7 +105,7 @@ final class AnyTimeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"03/04/2026", "3.4.2026 05:10", "24/11/26", "03-04-26"})
-  void aDateWithSeveralMeaningsIsReadOnlyInAGivenOrder(String text) {
+  void rejectsAnAmbiguousDateWithoutAnOrder(String text) {
     assertThatThrownBy(() -> any.millis(text))
         .isInstanceOf(DateTimeException.class)
         .hasMessageContaining("--time-format dmy, mdy or ymd");
@@ -121,7 +121,7 @@ final class AnyTimeTest {
     "excel, 46350, 2026-11-24T00:00:00Z",
     "excel, 46350.2152777778, 2026-11-24T05:10:00Z",
   })
-  void anOrderOrDaysOfASpreadsheetCanBeAskedFor(String format, String text, Instant expected) {
+  void parsesWithAnExplicitDateOrderOrExcelFormat(String format, String text, Instant expected) {
     assertThat(Instant.ofEpochMilli(TimeFormat.of(format).millis(text))).isEqualTo(expected);
   }
 
@@ -135,7 +135,7 @@ final class AnyTimeTest {
     "Asia/Shanghai, 2026-11-24 05:10 CST, 2026-11-23T21:10:00Z",
     "America/Chicago, 2026-11-24 05:10 CST, 2026-11-24T11:10:00Z",
   })
-  void theShortNameOfAZoneIsThatOfTheOneGiven(ZoneId zone, String text, Instant expected) {
+  void resolvesZoneAbbreviationsInTheGivenZone(ZoneId zone, String text, Instant expected) {
     assertThat(Instant.ofEpochMilli(TimeFormat.any(zone, null).millis(text))).isEqualTo(expected);
   }
 
@@ -145,7 +145,7 @@ final class AnyTimeTest {
     "Europe/Berlin, 2026-11-24 05:10:00 PST, PST",
     "America/New_York, 2026-07-01 05:10:00 EST, EST",
   })
-  void aShortNameThatTheZoneDidNotHaveIsToldAsTheCause(ZoneId zone, String text, String name) {
+  void rejectsAnAbbreviationThatTheZoneDidNotUse(ZoneId zone, String text, String name) {
     assertThatThrownBy(() -> TimeFormat.any(zone, null).millis(text))
         .isInstanceOf(DateTimeException.class)
         .hasMessage(
@@ -155,7 +155,7 @@ final class AnyTimeTest {
   }
 
   @Test
-  void timesWithoutAZoneAreInTheOneGiven() {
+  void appliesTheGivenZoneToTimesWithoutOne() {
     TimeFormat berlin = TimeFormat.any(ZoneId.of("Europe/Berlin"), null);
 
     assertThat(Instant.ofEpochMilli(berlin.millis("2026-07-01 12:00:00")))

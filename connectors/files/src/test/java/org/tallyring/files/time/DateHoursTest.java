@@ -13,7 +13,7 @@ final class DateHoursTest {
   private final DateHours column = new DateHours();
 
   @Test
-  void oneValueThatIsNoDateMakesTheColumnSeconds() {
+  void oneInvalidDateMakesTheColumnEpochSeconds() {
     column.add("2024030108", "f:2");
     column.add("", "f:3");
     assertThat(column.isDetected(NOW)).isTrue();
@@ -23,7 +23,7 @@ final class DateHoursTest {
   }
 
   @Test
-  void twoPossibleReadingsAreAnError() {
+  void rejectsAnAmbiguousColumn() {
     column.add("2024030108", "f:2");
 
     assertThatThrownBy(() -> column.isDetected(Instant.parse("2035-01-01T00:00:00Z")))

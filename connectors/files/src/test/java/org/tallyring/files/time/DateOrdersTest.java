@@ -12,7 +12,7 @@ final class DateOrdersTest {
   private final DateOrders orders = new DateOrders(Instant.parse("2026-12-21T00:00:00Z"));
 
   @Test
-  void aDayAfterThe12thSettlesTheWholeColumn() {
+  void aDayAfterThe12thDeterminesTheOrder() {
     orders.add("03/04/2026", "f:2");
     assertThat(orders.isSettled()).isFalse();
 
@@ -24,7 +24,7 @@ final class DateOrdersTest {
   }
 
   @Test
-  void aColumnThatDoesNotSettleItIsRefusedWithEveryReading() {
+  void rejectsAnAmbiguousColumnAndListsTheInterpretations() {
     orders.add("2026-01-01", "f:2");
     orders.add("03/04/2026 05:10", "f:3");
 
@@ -36,7 +36,7 @@ final class DateOrdersTest {
   }
 
   @Test
-  void anOrderThatPutsAnEventIntoTheFutureIsNotMeant() {
+  void rulesOutAnOrderThatPutsAnEventFarInTheFuture() {
     orders.add("24/11/26", "f:2");
     assertThat(orders.isSettled()).isFalse();
 
@@ -46,7 +46,7 @@ final class DateOrdersTest {
   }
 
   @Test
-  void datesInTwoOrdersAreRefused() {
+  void rejectsDatesInConflictingOrders() {
     orders.add("24/11/2026", "f:2");
 
     assertThatThrownBy(() -> orders.add("11/25/2026", "f:9"))
@@ -55,7 +55,7 @@ final class DateOrdersTest {
   }
 
   @Test
-  void datesWithOneMeaningNeedNoOrder() {
+  void unambiguousDatesNeedNoOrder() {
     orders.add("2026-04-03", "f:2");
     orders.add("3 April 2026", "f:3");
     orders.add("05/05/2026", "f:4");

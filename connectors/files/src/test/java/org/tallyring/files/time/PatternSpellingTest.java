@@ -31,15 +31,15 @@ final class PatternSpellingTest {
     "yyyy-MM-dd HH:mm:SS, yyyy-MM-dd HH:mm:ss",
     "yyyy-MM-dd'T'hh:mm, yyyy-MM-dd'T'HH:mm",
   })
-  void aPatternThatReadsOtherTimesIsRefusedWithWhatIsMeant(String pattern, String meant) {
+  void rejectsAMistakenPatternAndSuggestsTheCorrection(String pattern, String corrected) {
     assertThatThrownBy(() -> PatternSpelling.check(pattern))
         .isInstanceOf(CliException.class)
-        .hasMessageStartingWith("--time-format: " + pattern + " (expected: " + meant + "; ");
+        .hasMessageStartingWith("--time-format: " + pattern + " (expected: " + corrected + "; ");
   }
 
   @ParameterizedTest
   @ValueSource(strings = {"dd HH:mm", "yyyy HH:mm", "yyyy dd", "dd"})
-  void aDayOrATimeOfAYearWithoutAMonthIsRefused(String pattern) {
+  void rejectsAPatternThatLacksTheMonth(String pattern) {
     assertThatThrownBy(() -> PatternSpelling.check(pattern))
         .isInstanceOf(CliException.class)
         .hasMessageContaining("(expected: a month too");
@@ -65,7 +65,7 @@ final class PatternSpellingTest {
         "yyyy-MM-dd HH:mm:ss.SSS",
         "yyyy-MM-dd 'um' HH'h'mm",
       })
-  void aPatternThatSaysWhatItMeansIsNot(String pattern) {
+  void acceptsCorrectPatterns(String pattern) {
     assertThatCode(() -> PatternSpelling.check(pattern)).doesNotThrowAnyException();
   }
 }

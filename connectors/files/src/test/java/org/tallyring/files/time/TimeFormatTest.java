@@ -45,7 +45,7 @@ final class TimeFormatTest {
     "'day' yyyy-DDD, day 2012-060, 2012-02-29T00:00:00Z",
     "HH:mm, 07:30, 1970-01-01T07:30:00Z",
   })
-  void aTimeIsReadAsItIsWritten(String format, String text, Instant expected) {
+  void parsesTimesInTheGivenFormat(String format, String text, Instant expected) {
     assertThat(Instant.ofEpochMilli(TimeFormat.of(format).millis(text))).isEqualTo(expected);
   }
 
@@ -68,7 +68,7 @@ final class TimeFormatTest {
     "M-d, 13-1",
     "yyyy-MM-dd, 2012-07-04 12:00",
   })
-  void whatIsNoSuchTimeIsSaid(String format, String text) {
+  void rejectsATimeThatDoesNotMatchTheFormat(String format, String text) {
     TimeFormat time = TimeFormat.of(format);
 
     assertThatThrownBy(() -> time.millis(text))
@@ -87,14 +87,14 @@ final class TimeFormatTest {
     "epoch_ns, 1795497000, epoch_s",
     "iso, 1795497000, epoch_s",
   })
-  void aNumberThatIsATimeInAnotherUnitIsRefusedWithIt(String format, String text, String unit) {
+  void rejectsAnEpochTimeInAnotherUnitAndSuggestsThatUnit(String format, String text, String unit) {
     assertThatThrownBy(() -> TimeFormat.of(format).millis(text))
         .isInstanceOf(DateTimeException.class)
         .hasMessage("time: " + text + " (expected: " + format + "; it looks like " + unit + ")");
   }
 
   @Test
-  void aTimeReadTwiceIsTheSameAndAFailureIsNotRemembered() {
+  void repeatsResultsAndDoesNotCacheFailures() {
     TimeFormat time = TimeFormat.of("iso");
 
     assertThat(time.millis("2012-07-04")).isEqualTo(time.millis("2012-07-04"));
@@ -104,7 +104,7 @@ final class TimeFormatTest {
 
   @ParameterizedTest
   @CsvSource({"epoch", "''", "jjj", "'''quoted'''", "%Y-%m-%d", "yyyy-MM-ddTHH:mm"})
-  void whatIsNoFormatIsWrongUsage(String format) {
+  void rejectsAnInvalidFormat(String format) {
     assertThatThrownBy(() -> TimeFormat.of(format)).isInstanceOf(CliException.class);
   }
 }

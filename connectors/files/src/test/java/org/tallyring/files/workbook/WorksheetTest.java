@@ -22,7 +22,7 @@ final class WorksheetTest {
   @TempDir Path directory;
 
   @Test
-  void cellsAreTextAndDatesAreTimes() throws IOException {
+  void readsCellsAsStringsAndDatesAsIso8601() throws IOException {
     Path file = directory.resolve("book");
     try (OutputStream out = Files.newOutputStream(file);
         Workbook workbook = new Workbook(out, "test", null)) {
@@ -59,7 +59,7 @@ final class WorksheetTest {
   }
 
   @Test
-  void daysMayCountFrom1904() throws IOException {
+  void supportsThe1904DateSystem() throws IOException {
     Path file = directory.resolve("mac.xlsx");
     try (OutputStream out = Files.newOutputStream(file);
         Workbook workbook = new Workbook(out, "test", null)) {
