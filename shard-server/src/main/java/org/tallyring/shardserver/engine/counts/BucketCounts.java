@@ -346,7 +346,7 @@ public final class BucketCounts {
         }
       }
       if (counts instanceof PagedCounts pages) {
-        pages.resetCandidates();
+        pages.keysDeleted(slots);
       }
     }
   }

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
+import java.util.BitSet;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyTable;
@@ -110,9 +111,14 @@ final class PagedCounts implements ExactCounts {
     return candidates;
   }
 
-  /** Required when slots are reassigned, because candidates are ordered by key. */
-  void resetCandidates() {
-    candidates = null;
+  /**
+   * Reports deleted keys, whose counts must be 0. Ties at the candidates' floor are decided by one
+   * key, so only its deletion forces a rescan.
+   */
+  void keysDeleted(BitSet slots) {
+    if (candidates != null && candidates.isFloorAmong(slots)) {
+      candidates = null;
+    }
   }
 
   /** A page, or null if none of its slots was ever written. */

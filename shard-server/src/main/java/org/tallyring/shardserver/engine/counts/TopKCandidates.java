@@ -102,6 +102,10 @@ final class TopKCandidates {
     return floor;
   }
 
+  boolean isFloorAmong(BitSet slots) {
+    return floorSlot != EVERY_SLOT && slots.get(floorSlot);
+  }
+
   /** Adds a slot whose count has risen to or from the floor. */
   void promote(int slot, PagedCounts counts) {
     if (isMember.get(slot)) {

@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.engine.counts;
 
+import java.util.BitSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.counts.RankingHeap.NO_FLOOR;
 
@@ -60,6 +61,45 @@ class TopKCandidatesTest {
         assertThat(counts.frozen().get(slots[0])).isEqualTo(counts.get(slots[0]));
       }
     }
+  }
+
+  @Property(tries = 200)
+  void topKEqualsAFullScanWhileSlotsAreReassigned(@ForAll long seed) {
+    Random random = new Random(seed);
+    for (int round = 0; round < 300; round++) {
+      int slot = random.nextInt(20);
+      if (random.nextInt(3) == 0) {
+        delete(slot);
+        byte[] key = Batches.bytes(random.nextInt() + "/" + round);
+        assertThat(keys.slotOfAdded(key, 0, key.length)).isEqualTo(slot);
+      }
+      counts.add(slot, 1 + random.nextInt(2) - counts.get(slot));
+      assertThat(counts.best(keys, 2, NO_FLOOR, 0))
+          .isEqualTo(RankingHeap.rank(keys, counts, 0, 2, NO_FLOOR, NO_FLOOR));
+    }
+  }
+
+  @Test
+  void deletingAKeyForcesNoRescan() {
+    for (int slot = 0; slot < 100; slot++) {
+      counts.add(slot, 10 + slot);
+    }
+    counts.best(keys, 3, NO_FLOOR, 0);
+    TopKCandidates before = counts.candidates();
+
+    delete(5);
+    delete(99);
+
+    assertThat(counts.best(keys, 3, NO_FLOOR, 0).key(0)).isEqualTo(keys.key(98));
+    assertThat(counts.candidates()).isNotNull().isSameAs(before);
+  }
+
+  private void delete(int slot) {
+    BitSet slots = new BitSet();
+    slots.set(slot);
+    counts.add(slot, -counts.get(slot));
+    counts.keysDeleted(slots);
+    keys.remove(slots, /* reserve= */ false);
   }
 
   @Test
