@@ -158,9 +158,12 @@ public final class RangeEngine {
       case BATCHES -> entry.getBatches().getBatchesList().forEach(this::apply);
       case NAMESPACE_DELETED -> {
         long uid = entry.getNamespaceDeleted().getNamespaceUid();
-        state.namespaces.remove(uid);
         state.restores.drop(uid);
+        NamespaceCounts deleted = state.namespaces.remove(uid);
         state.deletedNamespaceUids.add(uid);
+        if (deleted != null && state.history.isAtLeast(StorageFormat.V4)) {
+          eraseEvents(deleted.name());
+        }
       }
       case NAMESPACE_DEFINED -> define(entry.getNamespaceDefined().getDefinition());
       case NAMESPACE_RESTORED -> {
@@ -185,6 +188,13 @@ public final class RangeEngine {
           HistoryDiscards.apply(state, entry.getHistoryDiscarded(), ++batches);
       case CONTENT_NOT_SET ->
           throw new IllegalStateException("the journal has an entry of an unknown type");
+    }
+  }
+
+  /** Events name their namespace, so those of a successor with the same name must stay. */
+  private void eraseEvents(String namespace) {
+    if (state.namespaces.values().stream().noneMatch(other -> other.name().equals(namespace))) {
+      state.events.removeThresholdEvents(namespace, key -> true);
     }
   }
 

@@ -1,5 +1,9 @@
 package org.tallyring.shardserver.engine;
 
+import org.tallyring.proto.internal.v1.NamespaceDeleted;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.v1.Window;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.Batches.NOON;
 import static org.tallyring.shardserver.engine.Batches.UID;
@@ -75,6 +79,30 @@ class FormatRulesTest {
     cluster.record(0, sale("recent", 0, ""));
 
     assertThat(cluster.restored(2, definition, NOON).holds("recent")).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3, true", "4, false"})
+  void deletingANamespaceErasesTheKeysInItsThresholdEvents(int format, boolean stored) {
+    definition
+        .addRulesBuilder()
+        .setName("sold")
+        .setMetric("sales")
+        .setWindow(Window.WINDOW_ALL)
+        .setLimit(1);
+    ModelCluster cluster = started(format);
+    cluster.record(0, sale("lamp", 0, ""));
+
+    cluster.applyEverywhere(
+        JournalEntry.newBuilder()
+            .setNamespaceDeleted(NamespaceDeleted.newBuilder().setNamespaceUid(UID))
+            .build(),
+        NOON);
+
+    assertThat(
+            cluster.owner(0).engine.snapshot(1 << 20).stream()
+                .anyMatch(chunk -> new String(chunk, ISO_8859_1).contains("lamp")))
+        .isEqualTo(stored);
   }
 
   @ParameterizedTest
