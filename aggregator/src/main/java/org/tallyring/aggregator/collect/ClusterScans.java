@@ -71,7 +71,7 @@ public final class ClusterScans {
    * shard are omitted.
    *
    * @param abandoned completes when the result is no longer needed, which cancels the calls
-   * @return fails if a shard rejects the request, and with NO_SESSION if all shards are
+   * @return fails if a shard rejects the request or cannot read its history, and with NO_SESSION if all shards are
    *     disconnected from ZooKeeper
    */
   public CompletableFuture<Result> run(ScanRequest request, CompletableFuture<?> abandoned) {
@@ -179,6 +179,7 @@ public final class ClusterScans {
         Map.Entry<String, String> shard, Throwable failure, Queue<Throwable> disconnected) {
       if (abandoned.isDone()
           || Status.fromThrowable(failure).getCode() == Status.Code.OUT_OF_RANGE
+          || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE
           || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_BAD_STRATEGY) {
         throw new CompletionException(failure);
       }

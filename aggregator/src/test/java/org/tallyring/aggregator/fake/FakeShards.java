@@ -140,6 +140,9 @@ public final class FakeShards {
   /** The shard that responds to scans without a version, as those of earlier releases do. */
   public volatile String outdatedShard = "";
 
+  /** The shard that cannot read its history files. */
+  public volatile String damagedShard = "";
+
   /** How many scans without a response were cancelled. */
   public final AtomicLong scansCancelled = new AtomicLong();
 
@@ -373,6 +376,12 @@ public final class FakeShards {
       try {
         if (withoutSession) {
           throw outOfTouch();
+        }
+        if (shardId.equals(damagedShard)) {
+          throw Errors.of(
+              Status.Code.UNAVAILABLE,
+              ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE,
+              "history file 7 is unreadable");
         }
         ScanResponse response = scan(request);
         call.onNext(

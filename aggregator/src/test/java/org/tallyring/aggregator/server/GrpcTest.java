@@ -400,6 +400,17 @@ final class GrpcTest {
   }
 
   @Test
+  void unreadableHistoryFailsAQueryWithItsCause() {
+    running.shards.damagedShard = "shard-2";
+    QueryRequest keys = QueryRequest.newBuilder().setCountKeys(true).build();
+
+    assertThatThrownBy(() -> QueryServiceGrpc.newBlockingStub(running.channel).query(keys))
+        .hasMessageContaining("history file 7")
+        .extracting(Errors::reasonOf)
+        .isEqualTo(ErrorReason.ERROR_REASON_HISTORY_UNAVAILABLE);
+  }
+
+  @Test
   void zerosFailWhileAShardIgnoresThem() {
     running.shards.outdatedShard = "shard-2";
     QueryServiceGrpc.QueryServiceBlockingStub queries =
