@@ -1,5 +1,6 @@
 package org.tallyring.shardserver.grpc;
 
+import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -108,6 +109,19 @@ class ThresholdRulesTest {
   private CompletableFuture<NamespaceDefinition> setFiltered(String metric, String where) {
     return editor.setRule(
         "shop", rule("a").setMetric(metric).addAllWhere(FilterText.parse(where)).build());
+  }
+
+  @Test
+  void aDefinitionStaysValidWhenAWebhookNamesADeletedRule() {
+    NamespaceDefinition.Builder news = NamespaceDefinition.newBuilder().setName("news");
+    news.addWebhooksBuilder().setName("pager").setUrl("http://127.0.0.1:1/").addRules("a");
+    assertThat(failureOf(() -> editor.create(news.build()))).hasMessageContaining("webhook.rules");
+    editor.create(news.addRules(rule("a")).build()).join();
+
+    NamespaceDefinition stored = editor.deleteRule("news", "a").join();
+
+    assertThat(stored.getWebhooks(0).getRulesList()).containsExactly("a");
+    assertThatCode(() -> NamespaceEditor.check(stored)).doesNotThrowAnyException();
   }
 
   @Test

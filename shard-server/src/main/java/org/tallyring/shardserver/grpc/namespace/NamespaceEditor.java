@@ -57,6 +57,7 @@ public final class NamespaceEditor {
       definition.setEventIdHorizonMillis(Namespaces.NEW_EVENT_ID_HORIZON_MILLIS);
     }
     check(definition.build());
+    wanted.getWebhooksList().forEach(webhook -> WebhookChecks.checkRules(webhook, wanted));
     LimitChecks.checkMetricLimit(definition.build());
     formats.check(NamespaceDefinition.getDefaultInstance(), definition.build());
     return Calls.reaching(store.compareAndSet(Versioned.ABSENT, definition.build()))

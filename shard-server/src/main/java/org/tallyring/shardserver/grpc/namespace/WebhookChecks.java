@@ -40,14 +40,19 @@ final class WebhookChecks {
       if (webhook.getFormat() == WebhookFormat.UNRECOGNIZED) {
         throw bad("webhook.format", Integer.toString(webhook.getFormatValue()), "a WebhookFormat");
       }
-      for (String rule : webhook.getRulesList()) {
-        if (definition.getRulesList().stream().noneMatch(each -> each.getName().equals(rule))) {
-          throw bad("webhook.rules", rule, "names of threshold rules of the namespace");
-        }
-      }
+      
     }
     if (names.size() > MAX_WEBHOOKS) {
       throw bad("webhooks", Integer.toString(names.size()), "at most " + MAX_WEBHOOKS);
+    }
+  }
+
+  /** Only for a webhook that is being set: a stored one may name a rule that was deleted since. */
+  static void checkRules(Webhook webhook, NamespaceDefinition definition) {
+    for (String rule : webhook.getRulesList()) {
+      if (definition.getRulesList().stream().noneMatch(each -> each.getName().equals(rule))) {
+        throw bad("webhook.rules", rule, "names of threshold rules of the namespace");
+      }
     }
   }
 
