@@ -3,7 +3,7 @@ package org.tallyring.export;
 import com.fasterxml.jackson.core.JacksonException;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
-import java.nio.ByteBuffer;
+import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -113,7 +113,7 @@ final class Manifest {
             StandardOpenOption.CREATE,
             StandardOpenOption.TRUNCATE_EXISTING,
             StandardOpenOption.WRITE)) {
-      out.write(ByteBuffer.wrap(JSON.writeValueAsBytes(new Content(subject, named))));
+      Channels.newOutputStream(out).write(JSON.writeValueAsBytes(new Content(subject, named)));
       out.force(true);
     }
     Files.move(part, file, StandardCopyOption.ATOMIC_MOVE);
