@@ -71,8 +71,8 @@ public final class ClusterScans {
    * shard are omitted.
    *
    * @param abandoned completes when the result is no longer needed, which cancels the calls
-   * @return fails if a shard rejects the request or cannot read its history, and with NO_SESSION if all shards are
-   *     disconnected from ZooKeeper
+   * @return fails if a shard rejects the request or cannot read its history, and with NO_SESSION if
+   *     all shards are disconnected from ZooKeeper
    */
   public CompletableFuture<Result> run(ScanRequest request, CompletableFuture<?> abandoned) {
     ScatterGather scan = new ScatterGather(request, abandoned);

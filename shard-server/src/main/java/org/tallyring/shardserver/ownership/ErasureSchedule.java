@@ -39,7 +39,10 @@ final class ErasureSchedule {
 
   private int snapshotsLeft;
 
-  /** Even a deletion that matches no key leaves the key in the journal. After a discard, the retained snapshots still need the damaged file. */
+  /**
+   * Even a deletion that matches no key leaves the key in the journal. After a discard, the
+   * retained snapshots still need the damaged file.
+   */
   private static boolean deletes(JournalEntry entry) {
     return entry.hasKeysDeleted()
         || entry.hasNamespaceDeleted()

@@ -1,8 +1,5 @@
 package org.tallyring.shardserver.engine;
 
-import org.tallyring.proto.internal.v1.NamespaceDeleted;
-import org.tallyring.proto.internal.v1.JournalEntry;
-import org.tallyring.proto.v1.Window;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.Batches.NOON;
@@ -13,10 +10,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.tallyring.proto.internal.v1.AcceptedBatch;
+import org.tallyring.proto.internal.v1.JournalEntry;
+import org.tallyring.proto.internal.v1.NamespaceDeleted;
 import org.tallyring.proto.v1.HeavyHitters;
 import org.tallyring.proto.v1.MetricDefinition;
 import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.SlidingWindow;
+import org.tallyring.proto.v1.Window;
 import org.tallyring.shardserver.history.StorageFormat;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;

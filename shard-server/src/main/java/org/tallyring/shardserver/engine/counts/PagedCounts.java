@@ -1,7 +1,7 @@
 package org.tallyring.shardserver.engine.counts;
 
-import java.util.BitSet;
 import java.util.Arrays;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.key.KeyTable;
 

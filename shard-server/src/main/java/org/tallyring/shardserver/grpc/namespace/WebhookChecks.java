@@ -40,7 +40,6 @@ final class WebhookChecks {
       if (webhook.getFormat() == WebhookFormat.UNRECOGNIZED) {
         throw bad("webhook.format", Integer.toString(webhook.getFormatValue()), "a WebhookFormat");
       }
-      
     }
     if (names.size() > MAX_WEBHOOKS) {
       throw bad("webhooks", Integer.toString(names.size()), "at most " + MAX_WEBHOOKS);

@@ -60,7 +60,7 @@ public final class WebhookEditor {
                 changed.setWebhooks(index, next);
               }
               WebhookChecks.check(changed.build());
-WebhookChecks.checkRules(next, stored);
+              WebhookChecks.checkRules(next, stored);
               return changed.build();
             })
         .thenCombine(

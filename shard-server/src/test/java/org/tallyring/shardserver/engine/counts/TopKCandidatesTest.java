@@ -1,9 +1,9 @@
 package org.tallyring.shardserver.engine.counts;
 
-import java.util.BitSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.tallyring.shardserver.engine.counts.RankingHeap.NO_FLOOR;
 
+import java.util.BitSet;
 import java.util.Objects;
 import java.util.Random;
 import net.jqwik.api.ForAll;
