@@ -9,18 +9,21 @@ import java.util.stream.Stream;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.topology.window.Resolved;
 
-/** What operators see of the answers. Thread-safe. */
+/**
+ * Records query latency by window state and outcome. Thread-safe.
+ */
 public final class AnswerMetrics {
 
-  /** Upper bounds of the histogram. */
-  private static final Duration[] BOUNDS =
+  /**
+   * Upper bounds of the histogram buckets.
+   */
+  private static final Duration[] LATENCY_BUCKETS =
       Stream.of(1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 5000)
           .map(Duration::ofMillis)
           .toArray(Duration[]::new);
 
   private final MeterRegistry registry;
 
-  /** Meters of a registry. */
   public AnswerMetrics(MeterRegistry registry) {
     this.registry = registry;
   }
@@ -29,7 +32,9 @@ public final class AnswerMetrics {
     return new Sample(Timer.start(registry));
   }
 
-  /** A question being answered. */
+  /**
+   * Times one query in progress.
+   */
   final class Sample {
 
     private final Timer.Sample started;
@@ -57,7 +62,7 @@ public final class AnswerMetrics {
               .description("Latency of queries")
               .tag("kind", kind)
               .tag("outcome", outcome)
-              .serviceLevelObjectives(BOUNDS)
+              .serviceLevelObjectives(LATENCY_BUCKETS)
               .register(registry));
     }
   }

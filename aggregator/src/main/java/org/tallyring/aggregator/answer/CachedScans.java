@@ -24,8 +24,8 @@ final class CachedScans {
   private static final Duration FINAL_LIFETIME = Duration.ofHours(1);
 
   /**
-   * An increment that was accepted just in time is no late correction, but may still be in flight
-   * when its window becomes final here. This is longer than that and than clock skew.
+   * An increment accepted just before its window closes is not a late correction, but may still be
+   * in flight when the window becomes final here. This margin exceeds that delay and clock skew.
    */
   private static final long SETTLING_MILLIS = 5_000;
 
@@ -44,9 +44,8 @@ final class CachedScans {
   }
 
   /**
-   * Runs a scan. Those of named keys, ranks and pages are never cached: a count has everything that
-   * was acknowledged before it was requested.
-   *
+   * Runs a scan. Scans for named keys, ranks and pages are never cached, so that a count includes
+   * every write acknowledged before the request.
    * @param endMillis the end of the last bucket that is read
    * @return fails with {@link ExpiredBucketsException} if a range lacks buckets
    */

@@ -11,24 +11,29 @@ import org.tallyring.query.plan.QueryPlan;
 import org.tallyring.topology.window.KeptBuckets;
 
 /**
- * From when on all ranges keep the buckets of metrics, as far as they have said so, which they do
- * when they are asked for something older. Thread-safe.
+ * Caches the retention cutoffs that ranges report when a scan requests expired buckets.
+ * Thread-safe.
  *
- * <p>It saves questions that cannot be answered; where it lags behind, a question costs a second
- * one. What ranges keep only shrinks as long as metrics count in the same way. A metric that is
- * swapped may have older buckets again, and each range swaps at its own time, so that what is
- * learned just after a swap can still be of before: everything is forgotten after a while. It holds
- * an entry of some 100 bytes for each group of metrics of which anything retired was asked for, at
+ * <p>The cache avoids scans that would fail; a stale entry costs one extra scan. Cutoffs only
+ * advance while a metric's strategy is unchanged. A swap can bring older buckets back, and each
+ * range swaps at its own time, so a cutoff reported just after a swap may predate it. Entries
+ * therefore expire.
+ *
+ * <p>Holds one entry of about 100 bytes per set of metrics whose expired buckets were requested, at
  * most {@value #MAX_ENTRIES}.
  */
 final class KnownRetention {
 
-  /** How long something is known. */
+  /**
+   * Time to live of an entry.
+   */
   static final Duration LIFETIME = Duration.ofSeconds(10);
 
   private static final long MAX_ENTRIES = 10_000;
 
-  /** What ranges retain depends on the strategies of the metrics. */
+  /**
+   * The cache key. It holds whole definitions because retention depends on the strategy.
+   */
   private record Metrics(long namespaceUid, List<MetricDefinition> definitions) {
     Metrics(QueryPlan plan) {
       this(plan.namespace().getUid(), plan.metrics());
@@ -38,8 +43,7 @@ final class KnownRetention {
   private final Cache<Metrics, KeptBuckets> known;
 
   /**
-   * Nothing known.
-   *
+   * Creates an empty cache.
    * @param ticker a monotonic clock, in nanoseconds
    */
   KnownRetention(Ticker ticker) {
@@ -52,13 +56,17 @@ final class KnownRetention {
             .build();
   }
 
-  /** What is known to be kept. */
+  /**
+   * Returns the cached retention of the plan's metrics; assumes full retention on a miss.
+   */
   KeptBuckets of(QueryPlan plan) {
     @Nullable KeptBuckets kept = known.getIfPresent(new Metrics(plan));
     return kept == null ? KeptBuckets.EVERYTHING : kept;
   }
 
-  /** Takes in what ranges have said. */
+  /**
+   * Merges cutoffs reported by ranges into the cache.
+   */
   void learn(QueryPlan plan, KeptBuckets kept) {
     known.asMap().merge(new Metrics(plan), kept, KeptBuckets::and);
   }

@@ -24,8 +24,8 @@ import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.WindowKey;
 
 /**
- * The fast plan for the plain top keys or total of an open window: they are collected and merged
- * already. Thread-safe.
+ * Serves the plain top keys or total of an open window from the rankings that are already collected
+ * and merged, without a scan. Thread-safe.
  */
 final class OpenWindowPlan {
 
@@ -35,7 +35,10 @@ final class OpenWindowPlan {
 
   private final OpenRankings rankings;
 
-  /** The rows that were requested last. Between two collections, most readers get the same. */
+  /**
+   * The rows last built for each ranking. Between two collections, most readers request the same
+   * rows.
+   */
   private final Cache<MergedTopK, Root> roots =
       Caffeine.newBuilder().weakKeys().maximumSize(64).build();
 

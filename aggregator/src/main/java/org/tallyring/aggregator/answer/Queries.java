@@ -35,8 +35,8 @@ import org.tallyring.topology.window.KeptBuckets;
 public final class Queries {
 
   /**
-   * How often buckets are chosen. Ranges report what they retain only when a scan needs more, and
-   * each such report may rule out one more level.
+   * Maximum attempts to choose buckets. Ranges report their retention only when a scan needs
+   * expired buckets, and each report may rule out one more level.
    */
   private static final int MAX_ROUNDS = 6;
 
@@ -53,8 +53,7 @@ public final class Queries {
   private final SecureRandom random = new SecureRandom();
 
   /**
-   * Queries of a cluster.
-   *
+   * Creates the query executor.
    * @param clock decides which windows are open and which are final
    */
   public Queries(
@@ -82,7 +81,7 @@ public final class Queries {
    */
   public <R> CompletableFuture<R> run(QueryRequest request, Function<QueryResponse, R> conversion) {
     AnswerMetrics.Sample sample = metrics.begin();
-    // The released histogram is of rankings, whose latency alerts rely on.
+    // The released histogram covers only rankings, because alerts rely on their latency.
     boolean measured =
         request.getRankKeys()
             && request.getByCount() == 0
@@ -114,7 +113,9 @@ public final class Queries {
     return run(request, metrics.begin(), new CompletableFuture<>());
   }
 
-  /** The definition of a namespace that was queried, as it is known now. */
+  /**
+   * Returns the cached definition of a namespace that has been queried.
+   */
   NamespaceDefinition namespace(String name) {
     return namespaces.known(name);
   }

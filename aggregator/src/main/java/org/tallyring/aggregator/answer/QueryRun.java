@@ -244,8 +244,8 @@ final class QueryRun {
   }
 
   /**
-   * A ranking is gone for good if a shard serves its range and does not have it. Otherwise its
-   * shard may come back.
+   * Fails a page that lacks ranges. The cursor has expired if a shard serves a missing range
+   * without its pinned ranking. Otherwise the error is retryable, because the shard may come back.
    */
   private CompletableFuture<ClusterScans.Result> failPage(
       List<Integer> wanted, ClusterScans.Result found) {
@@ -420,7 +420,9 @@ final class QueryRun {
                     .setEqualTies(plan.hasEqualTies())));
   }
 
-  /** The error of a result that would lack something, but not for long. */
+  /**
+   * Returns the retryable error for a temporarily incomplete result.
+   */
   static RuntimeException incomplete(String message) {
     return Errors.retryable(
         Status.Code.UNAVAILABLE, ErrorReason.ERROR_REASON_INCOMPLETE, message, RETRY_DELAY);

@@ -1,4 +1,4 @@
-package org.tallyring.aggregator.answer;
+package org.tallyring.aggregator.result;
 
 import io.grpc.Status;
 import java.time.Duration;
@@ -24,33 +24,47 @@ import org.tallyring.proto.v1.QueryResponse;
  */
 public final class QueryWatches {
 
-  /** How often a query is run: as often as the shards are collected from. */
+  /**
+   * The polling interval of a query, equal to the interval of ranking collection.
+   */
   static final Duration PERIOD = Duration.ofMillis(250);
 
-  /** How many may watch at once. */
+  /**
+   * Maximum number of concurrent watchers.
+   */
   static final int MAX_WATCHERS = 10_000;
 
   /**
-   * How many are told of an answer; those after them are told of the next. Each costs as much as a
-   * reading.
+   * Maximum number of watchers notified of one result; the others get a later one, round-robin. A
+   * notification costs as much as a read.
    */
-  static final int TOLD_OF_ANSWER = 1_000;
+  static final int MAX_NOTIFIED_PER_RESULT = 1_000;
 
-  /** Who asks for a ranking, of whatever namespace, waits for what is sent at once. */
-  private static final int TOLD_AT_ONCE = 100;
+  /**
+   * Watchers are notified in batches because a batch delays ranking queries of all namespaces.
+   */
+  private static final int NOTIFY_BATCH_SIZE = 100;
 
-  /** So much later the next are told, so that an answer has gone out before there is another. */
-  private static final Duration BETWEEN = PERIOD.dividedBy(TOLD_OF_ANSWER / TOLD_AT_ONCE + 1);
+  /**
+   * The delay between batches, short enough to deliver a result before the next one arrives.
+   */
+  private static final Duration NOTIFY_BATCH_DELAY = PERIOD.dividedBy(MAX_NOTIFIED_PER_RESULT / NOTIFY_BATCH_SIZE + 1);
 
   private static final Duration FULL_RETRY_DELAY = Duration.ofSeconds(5);
 
-  /** Whoever watches is called on threads that others need too, and must not wait there. */
+  /**
+   * Receives query results. Callbacks run on shared threads and must not block.
+   */
   public interface Watcher {
 
-    /** The answer of this moment, which may be the same as before. */
-    void answered(QueryResponse answer);
+    /**
+     * Receives the current result, which may equal the previous one.
+     */
+    void answered(QueryResponse result);
 
-    /** There is none at this moment. */
+    /**
+     * Reports that the latest run of the query failed.
+     */
     void failed(Throwable failure);
   }
 
@@ -60,17 +74,15 @@ public final class QueryWatches {
   private final Map<String, Integer> byNamespace = new HashMap<>();
   private int watchers;
 
-  /** Nobody watches yet. */
   public QueryWatches(Queries queries, EventLoop loop) {
     this.queries = queries;
     this.loop = loop;
   }
 
   /**
-   * Begins to watch.
-   *
-   * @throws io.grpc.StatusRuntimeException RESOURCE_EXHAUSTED, if too many do, or too many of the
-   *     namespace
+   * Subscribes a watcher to a query.
+   * @throws io.grpc.StatusRuntimeException RESOURCE_EXHAUSTED if the aggregator or the namespace
+   * has reached its watcher limit
    */
   public synchronized void begin(QueryRequest request, Watcher watcher) {
     if (watchers >= MAX_WATCHERS) {
@@ -81,23 +93,25 @@ public final class QueryWatches {
           FULL_RETRY_DELAY);
     }
     NamespaceDefinition namespace = queries.namespace(request.getNamespace());
-    int ofNamespace = byNamespace.getOrDefault(namespace.getName(), 0);
+    int namespaceWatchers = byNamespace.getOrDefault(namespace.getName(), 0);
     if (namespace.getLimits().hasMaxWatchers()
-        && ofNamespace >= namespace.getLimits().getMaxWatchers()) {
+        && namespaceWatchers >= namespace.getLimits().getMaxWatchers()) {
       throw LimitErrors.busy(namespace, NamespaceLimit.MAX_WATCHERS, FULL_RETRY_DELAY);
     }
-    byNamespace.put(namespace.getName(), ofNamespace + 1);
+    byNamespace.put(namespace.getName(), namespaceWatchers + 1);
     watchers++;
     Subscription subscription = subscriptions.get(request);
     if (subscription == null) {
       subscription = new Subscription(request);
       subscriptions.put(request, subscription);
-      loop.schedule(subscription::ask, PERIOD);
+      loop.schedule(subscription::poll, PERIOD);
     }
     subscription.watchers.add(watcher);
   }
 
-  /** Watches no more. */
+  /**
+   * Unsubscribes a watcher; does nothing if it is not subscribed.
+   */
   public synchronized void end(QueryRequest request, Watcher watcher) {
     Subscription subscription = subscriptions.get(request);
     if (subscription != null && subscription.watchers.remove(watcher)) {
@@ -108,7 +122,9 @@ public final class QueryWatches {
     }
   }
 
-  /** What shards say of a namespace's use, with those who watch its rankings here. */
+  /**
+   * Adds this aggregator's watchers to the namespace usage that the shards reported.
+   */
   public synchronized GetNamespaceUseResponse added(
       String namespace, GetNamespaceUseResponse used) {
     int here = byNamespace.getOrDefault(queries.namespace(namespace).getName(), 0);
@@ -128,41 +144,43 @@ public final class QueryWatches {
     private final QueryRequest request;
     private final Set<Watcher> watchers = ConcurrentHashMap.newKeySet();
 
-    /** Who is told next. */
+    /**
+     * The round-robin position among the watchers.
+     */
     private Iterator<Watcher> next = Collections.emptyIterator();
 
     Subscription(QueryRequest request) {
       this.request = request;
     }
 
-    void ask() {
+    void poll() {
       if (!isWatched(this)) {
         return;
       }
       queries
           .rerun(request)
           .whenComplete(
-              (answer, failure) -> {
-                loop.schedule(this::ask, PERIOD);
+              (result, failure) -> {
+                loop.schedule(this::poll, PERIOD);
                 if (failure == null) {
-                  tell(answer, Math.min(watchers.size(), TOLD_OF_ANSWER));
+                  notifyWatchers(result, Math.min(watchers.size(), MAX_NOTIFIED_PER_RESULT));
                 } else {
                   watchers.forEach(watcher -> watcher.failed(failure));
                 }
               });
     }
 
-    private synchronized void tell(QueryResponse answer, int number) {
-      for (int i = Math.min(number, TOLD_AT_ONCE); i > 0; i--) {
+    private synchronized void notifyWatchers(QueryResponse result, int number) {
+      for (int i = Math.min(number, NOTIFY_BATCH_SIZE); i > 0; i--) {
         if (!next.hasNext()) {
           next = watchers.iterator();
         }
         if (next.hasNext()) {
-          next.next().answered(answer);
+          next.next().answered(result);
         }
       }
-      if (number > TOLD_AT_ONCE) {
-        loop.schedule(() -> tell(answer, number - TOLD_AT_ONCE), BETWEEN);
+      if (number > NOTIFY_BATCH_SIZE) {
+        loop.schedule(() -> notifyWatchers(result, number - NOTIFY_BATCH_SIZE), NOTIFY_BATCH_DELAY);
       }
     }
   }

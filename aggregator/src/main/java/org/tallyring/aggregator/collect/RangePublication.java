@@ -16,16 +16,15 @@ import org.tallyring.topology.window.WindowKey;
 
 /**
  * The open windows of one range, as its owner published them. Immutable.
- *
- * @param shardId the owner that published it; empty once that is the owner no more
- * @param version the range, the owner's epoch and its publication
- * @param publishedAtMillis when it was published, in milliseconds since 1970-01-01T00:00:00Z
- * @param confirmedAtNanos when the owner last said that this is its newest publication, on our own
- *     monotonic clock
- * @param completeAtNanos when the owner last sent all of it and not only what changed
+ * @param shardId the publishing owner; empty once that shard no longer owns the range
+ * @param version the range id, the owner's epoch and the publication number
+ * @param publishedAtMillis the publication time, in epoch milliseconds
+ * @param confirmedAtNanos when the owner last confirmed this as its latest publication, on the
+ * local monotonic clock
+ * @param completeAtNanos when the owner last sent a full publication rather than a delta
  * @param rankings the rankings of the open windows
- * @param nothing what stands for a window without a ranking, in which nothing was counted
- * @param lateCorrections how often final windows were corrected
+ * @param nothing the empty part returned for a window without counts
+ * @param lateCorrections the number of corrections to final windows, by metric
  */
 record RangePublication(
     String shardId,
@@ -37,10 +36,11 @@ record RangePublication(
     RangePart nothing,
     Map<Metric, Long> lateCorrections) {
 
-  /** A metric of a namespace. */
   record Metric(long namespaceUid, String name) {}
 
-  /** What a range looks like from an answer that holds all of it. */
+  /**
+   * Creates a publication from a full collection response.
+   */
   static RangePublication complete(String shardId, CollectedRange collected, long nowNanos) {
     return new RangePublication(
         shardId,
@@ -59,7 +59,9 @@ record RangePublication(
         corrections(collected));
   }
 
-  /** This, with what the same owner says has changed since. */
+  /**
+   * Returns a copy with a delta from the same owner applied.
+   */
   RangePublication changed(CollectedRange collected, long nowNanos) {
     return new RangePublication(
         shardId,
@@ -72,7 +74,9 @@ record RangePublication(
         corrections(collected));
   }
 
-  /** This, when its owner has given the range away. */
+  /**
+   * Returns a copy marking that the publishing shard no longer owns the range.
+   */
   RangePublication leftBehind() {
     return new RangePublication(
         "",
@@ -120,9 +124,8 @@ record RangePublication(
   }
 
   /**
-   * What a range contributes, as received.
-   *
-   * @throws IllegalArgumentException if the ranking's columns are damaged
+   * Decodes a received ranking.
+   * @throws IllegalArgumentException if the ranking's columns are corrupt
    */
   private static RangePart part(int rangeId, long epoch, RangeRanking received) {
     return new RangePart(
@@ -143,7 +146,10 @@ record RangePublication(
     return ranking.with(QualityMessages.of(received.getQuality()));
   }
 
-  /** Every publication has all counters. That of a deleted metric must not outlive it. */
+  /**
+   * Every publication carries all counters. They are replaced, not merged, so that a deleted
+   * metric's counter is dropped.
+   */
   private static Map<Metric, Long> corrections(CollectedRange collected) {
     return collected.getLateCorrectionsList().stream()
         .collect(

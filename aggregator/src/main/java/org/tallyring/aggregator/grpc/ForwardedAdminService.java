@@ -86,8 +86,9 @@ import org.tallyring.proto.v1.WatchEventsRequest;
 import org.tallyring.proto.v1.WatchEventsResponse;
 
 /**
- * Hands calls on to a live shard; any of them takes any call, and all calls may be repeated. What
- * they change is taken into the directory, so that the caller's next question knows of it.
+ * Forwards admin calls to a live shard. Any shard accepts any call, and all calls are safe to
+ * retry. Changed definitions are applied to the namespace directory, so that the caller's next
+ * query sees them.
  */
 public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceImplBase {
 
@@ -96,7 +97,6 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
   private final DefinitionChanges changes;
   private final QueryWatches watches;
 
-  /** A service in front of the shards of a cluster. */
   public ForwardedAdminService(
       Cluster cluster, ShardCalls calls, DefinitionChanges changes, QueryWatches watches) {
     this.cluster = cluster;
@@ -264,34 +264,36 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
     UnaryReply.of(forward(AdminServiceGrpc.getListWebhooksMethod(), request), observer);
   }
 
-  /** A watch that its shard ends goes on at another one, with the watcher's resume token. */
+  /**
+   * If the shard ends the watch, the watcher can continue on another shard with its resume token.
+   */
   @Override
   public void watchEvents(
       WatchEventsRequest request, StreamObserver<WatchEventsResponse> observer) {
-    answers(observer, (shard, answers) -> shard.watchEvents(request, answers));
+    responses(observer, (shard, responses) -> shard.watchEvents(request, responses));
   }
 
   @Override
   public void verifyRanges(
       VerifyRangesRequest request, StreamObserver<VerifyRangesResponse> observer) {
-    answers(observer, (shard, answers) -> shard.verifyRanges(request, answers));
+    responses(observer, (shard, responses) -> shard.verifyRanges(request, responses));
   }
 
   @Override
   public void repairHistory(
       RepairHistoryRequest request, StreamObserver<RepairHistoryResponse> observer) {
-    answers(observer, (shard, answers) -> shard.repairHistory(request, answers));
+    responses(observer, (shard, responses) -> shard.repairHistory(request, responses));
   }
 
   @Override
   public void readLog(ReadLogRequest request, StreamObserver<ReadLogResponse> observer) {
-    answers(observer, (shard, answers) -> shard.readLog(request, answers));
+    responses(observer, (shard, responses) -> shard.readLog(request, responses));
   }
 
   @Override
   public void createSnapshot(
       CreateSnapshotRequest request, StreamObserver<CreateSnapshotResponse> observer) {
-    answers(observer, (shard, answers) -> shard.createSnapshot(request, answers));
+    responses(observer, (shard, responses) -> shard.createSnapshot(request, responses));
   }
 
   @Override
@@ -306,17 +308,19 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
     UnaryReply.of(forward(AdminServiceGrpc.getDeleteSnapshotMethod(), request), observer);
   }
 
-  /** The namespace is another one when it is done, which the directory has to read anew. */
+  /**
+   * A restore replaces the namespace, so the directory must reload it.
+   */
   @Override
   public void restoreSnapshot(
       RestoreSnapshotRequest request, StreamObserver<RestoreSnapshotResponse> observer) {
-    answers(
+    responses(
         observer,
-        (shard, answers) ->
+        (shard, responses) ->
             shard.restoreSnapshot(
                 request,
                 new ResponseInspector<>(
-                    answers,
+                    responses,
                     response -> {
                       if (!response.getNamespace().isEmpty()) {
                         changes.restored(response.getNamespace());
@@ -327,7 +331,7 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
   @Override
   public void exportSnapshot(
       ExportSnapshotRequest request, StreamObserver<ExportSnapshotResponse> observer) {
-    answers(observer, (shard, answers) -> shard.exportSnapshot(request, answers));
+    responses(observer, (shard, responses) -> shard.exportSnapshot(request, responses));
   }
 
   @Override
@@ -339,8 +343,10 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
     return stream.producerSide();
   }
 
-  /** Hands on a call that is answered by many messages. */
-  private <Q, R> void answers(
+  /**
+   * Forwards a server-streaming call.
+   */
+  private <Q, R> void responses(
       StreamObserver<R> observer, BiConsumer<AdminServiceStub, ClientResponseObserver<Q, R>> call) {
     ForwardedStream<Q, R> stream =
         ForwardedStream.ofAnswers((ServerCallStreamObserver<R>) observer);
@@ -350,7 +356,7 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
   private <Q, R> void connect(ForwardedStream<Q, R> stream, Consumer<AdminServiceStub> call) {
     ServiceRequestContext context = ServiceRequestContext.currentOrNull();
     if (context != null) {
-      // Such a call lives as long as its caller.
+      // A streaming call stays open as long as its caller does.
       context.clearRequestTimeout();
     }
     String address = calls.anyAddress();
@@ -392,7 +398,9 @@ public final class ForwardedAdminService extends AdminServiceGrpc.AdminServiceIm
     UnaryReply.of(forward(AdminServiceGrpc.getRebalanceMethod(), request), observer);
   }
 
-  /** Hands on a call that changes a namespace, and takes in what was stored. */
+  /**
+   * Forwards a call that changes a namespace, and applies the stored definition to the directory.
+   */
   private <Q, R> void change(
       MethodDescriptor<Q, R> method,
       Q request,

@@ -27,7 +27,7 @@ import org.tallyring.query.text.ResultDocument;
 import org.tallyring.query.text.ResultTable;
 
 /**
- * The routes of queries. Each is a {@link QueryForm}.
+ * The REST routes for queries. Each maps to a {@link QueryForm}.
  *
  * <p>A key is the last segment of the path or the parameter {@code key}. Not every key can be a
  * segment: servers and clients treat {@code .} and {@code ..} as directories.
@@ -150,7 +150,9 @@ final class QueryResource {
     return keyed(context, QueryForm.COUNT, namespace, metric);
   }
 
-  /** The same with the key as a parameter. */
+  /**
+   * The count of the key in the parameter {@code key}.
+   */
   @Get(KEYED + "/counts$")
   public CompletableFuture<HttpResponse> countOfParameter(
       ServiceRequestContext context,
@@ -168,7 +170,9 @@ final class QueryResource {
     return keyed(context, QueryForm.RANK, namespace, metric);
   }
 
-  /** The same with the key as a parameter. */
+  /**
+   * The rank of the key in the parameter {@code key}.
+   */
   @Get(KEYED + "/ranks$")
   public CompletableFuture<HttpResponse> rankOfParameter(
       ServiceRequestContext context,
@@ -209,8 +213,8 @@ final class QueryResource {
       QueryForm form,
       String namespace,
       String metric,
-      List<String> more) {
-    Parameters parameters = parameters(context, form, more);
+      List<String> extraParameters) {
+    Parameters parameters = parameters(context, form, extraParameters);
     return respond(
         context,
         parameters,
@@ -229,10 +233,10 @@ final class QueryResource {
   }
 
   private static Parameters parameters(
-      ServiceRequestContext context, QueryForm form, List<String> more) {
+      ServiceRequestContext context, QueryForm form, List<String> extraParameters) {
     return new Parameters(
         context,
-        ImmutableList.<String>builder().addAll(more).addAll(form.parameters()).add(FORMAT).build());
+        ImmutableList.<String>builder().addAll(extraParameters).addAll(form.parameters()).add(FORMAT).build());
   }
 
   private CompletableFuture<HttpResponse> respond(
@@ -242,7 +246,7 @@ final class QueryResource {
     if (!csv && !format.equals("json")) {
       throw Parameters.bad(FORMAT, format + " (expected: json or csv)");
     }
-    // CSV has no field that could say that ranges are missing.
+    // CSV has no field to report missing ranges.
     QueryRequest request = query.setRequireComplete(csv || query.getRequireComplete()).build();
     CompletableFuture<HttpResponse> response =
         queries.run(

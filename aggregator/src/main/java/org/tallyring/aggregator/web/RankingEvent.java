@@ -9,12 +9,11 @@ import org.tallyring.query.text.MetadataFields;
 import org.tallyring.query.text.ResultDocument;
 
 /**
- * An answer as events of a stream.
- *
- * @param id the same for the same ranking with the same label but for {@code as_of}, also from
- *     another aggregator: who connects again is not sent what it has
- * @param ranking the document that {@code top-k} answers with
- * @param label only how good it is, and as of when
+ * A query result encoded as server-sent events.
+ * @param id identifies the ranking and its metadata except {@code as_of}. It is the same on every
+ * aggregator, so a reconnecting client is not sent a ranking it already has
+ * @param ranking the event with the {@code top-k} response document
+ * @param label the event with only the response metadata
  */
 record RankingEvent(String id, HttpData ranking, HttpData label) {
 
@@ -26,12 +25,16 @@ record RankingEvent(String id, HttpData ranking, HttpData label) {
         id, event("ranking", id, reply.bytes(document)), event("label", id, reply.bytes(label)));
   }
 
-  /** Why there is no answer. */
+  /**
+   * Encodes an error as a {@code failure} event.
+   */
   static HttpData failure(Throwable failure) {
     return event("failure", "", Json.bytes(RestErrors.describe(failure)));
   }
 
-  /** A document of Jackson's is one line, as an event's data must be. */
+  /**
+   * Jackson writes a document on one line, as the {@code data} field requires.
+   */
   private static HttpData event(String name, String id, byte[] document) {
     String head = "event: " + name + "\n" + (id.isEmpty() ? "" : "id: " + id + "\n") + "data: ";
     return HttpData.ofUtf8(head + new String(document, StandardCharsets.UTF_8) + "\n\n");

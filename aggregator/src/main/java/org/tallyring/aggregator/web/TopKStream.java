@@ -6,20 +6,22 @@ import io.grpc.Status;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.aggregator.result.QueryWatches;
 import org.tallyring.proto.v1.QueryResponse;
 
 /**
- * The events that one reader is sent: {@code ranking} whenever it has changed, {@code label} each
- * second that it has not, and {@code failure} while there is no answer. A reader that is slow gets
- * the newest ranking when it has taken what it was sent, and none of those in between.
+ * Sends server-sent events to one client: {@code ranking} on each change, {@code label} every
+ * second without a change, and {@code failure} while the query fails. A slow client skips
+ * intermediate rankings and gets the latest once it has consumed the previous event.
  */
 final class TopKStream implements QueryWatches.Watcher {
 
-  private static final long LABEL_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long LABEL_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** What does not get better by waiting. */
-  private static final Set<Status.Code> FINAL =
+  /**
+   * Non-retryable errors, which close the stream.
+   */
+  private static final Set<Status.Code> PERMANENT_ERRORS =
       Set.of(
           Status.Code.INVALID_ARGUMENT,
           Status.Code.NOT_FOUND,
@@ -31,29 +33,30 @@ final class TopKStream implements QueryWatches.Watcher {
   private String sentId;
   private long sentAtNanos;
 
-  /** What was sent is still on its way. */
-  private boolean underWay;
+  /**
+   * Whether the last event has not been consumed yet.
+   */
+  private boolean inFlight;
 
   /**
-   * Nothing is sent yet.
-   *
-   * @param events writes an answer down
-   * @param knownId the id of the ranking that the reader has; empty if it has none
+   * Creates a stream.
+   * @param events encodes a result
+   * @param knownId the id of the ranking that the client already has; empty if it has none
    */
   TopKStream(
       HttpResponseWriter response, Function<QueryResponse, RankingEvent> events, String knownId) {
     this.response = response;
     this.events = events;
     this.sentId = knownId;
-    this.sentAtNanos = System.nanoTime() - LABEL_NANOS;
+    this.sentAtNanos = System.nanoTime() - LABEL_INTERVAL_NANOS;
   }
 
   @Override
-  public synchronized void answered(QueryResponse answer) {
-    if (underWay) {
+  public synchronized void answered(QueryResponse result) {
+    if (inFlight) {
       return;
     }
-    RankingEvent event = events.apply(answer);
+    RankingEvent event = events.apply(result);
     if (!event.id().equals(sentId)) {
       sentId = event.id();
       send(event.ranking());
@@ -64,30 +67,30 @@ final class TopKStream implements QueryWatches.Watcher {
 
   @Override
   public synchronized void failed(Throwable failure) {
-    boolean isFinal = FINAL.contains(Status.fromThrowable(failure).getCode());
-    if (isFinal || (!underWay && isLabelDue())) {
-      // Whatever comes after it is news.
+    boolean permanent = PERMANENT_ERRORS.contains(Status.fromThrowable(failure).getCode());
+    if (permanent || (!inFlight && isLabelDue())) {
+      // Resend the ranking after a failure, even if it is unchanged.
       sentId = "";
       send(RankingEvent.failure(failure));
     }
-    if (isFinal) {
+    if (permanent) {
       response.close();
     }
   }
 
   private boolean isLabelDue() {
-    return System.nanoTime() - sentAtNanos >= LABEL_NANOS;
+    return System.nanoTime() - sentAtNanos >= LABEL_INTERVAL_NANOS;
   }
 
   private void send(HttpData event) {
     sentAtNanos = System.nanoTime();
-    underWay = true;
+    inFlight = true;
     if (response.tryWrite(event)) {
-      response.whenConsumed().thenRun(this::arrived);
+      response.whenConsumed().thenRun(this::onConsumed);
     }
   }
 
-  private synchronized void arrived() {
-    underWay = false;
+  private synchronized void onConsumed() {
+    inFlight = false;
   }
 }

@@ -13,24 +13,30 @@ import com.linecorp.armeria.server.ServiceRequestContext;
 import com.linecorp.armeria.server.annotation.Get;
 import com.linecorp.armeria.server.annotation.Param;
 import java.util.concurrent.CompletableFuture;
-import org.tallyring.aggregator.answer.Queries;
-import org.tallyring.aggregator.answer.QueryWatches;
+import org.tallyring.aggregator.result.Queries;
+import org.tallyring.aggregator.result.QueryWatches;
 import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 import org.tallyring.query.text.QueryForm;
 
-/** Rankings that are sent again whenever they have changed, as server-sent events. */
+/**
+ * Streams a ranking as server-sent events, resending it whenever it changes.
+ */
 final class TopKStreamResource {
 
-  /** What a browser sends when it connects again: the id of the last ranking that it has. */
+  /**
+   * The header in which a reconnecting browser sends the id of its last ranking.
+   */
   static final String LAST_EVENT_ID = "last-event-id";
 
-  /** How a stream of events begins. */
+  /**
+   * The response headers of an event stream.
+   */
   static final ResponseHeaders STREAM =
       ResponseHeaders.builder(HttpStatus.OK)
           .contentType(MediaType.EVENT_STREAM)
           .set(HttpHeaderNames.CACHE_CONTROL, "no-store")
-          // A proxy that collects a response before it passes it on would keep it for ever.
+          // A buffering proxy would hold back the events indefinitely.
           .set("x-accel-buffering", "no")
           .build();
 
@@ -38,11 +44,15 @@ final class TopKStreamResource {
   private final QueryWatches watches;
   private final StreamLifetime lifetime;
 
-  /** All who watch a question are given the same answer, which is written down once. */
+  /**
+   * All watchers of a query share one result, so it is encoded only once.
+   */
   private final Cache<QueryResponse, RankingEvent> events = events();
 
-  /** The same for those who want counts as texts. */
-  private final Cache<QueryResponse, RankingEvent> eventsWithTexts = events();
+  /**
+   * Like {@link #events}, for clients that request counts as strings.
+   */
+  private final Cache<QueryResponse, RankingEvent> eventsWithStringCounts = events();
 
   TopKStreamResource(Queries queries, QueryWatches watches, StreamLifetime lifetime) {
     this.lifetime = lifetime;
@@ -55,8 +65,8 @@ final class TopKStreamResource {
   }
 
   /**
-   * The ranking that {@code top-k} answers with, then each newer one. What is wrong with the
-   * question is said as there, by the status of the response.
+   * Streams the {@code top-k} result and each later change. As in {@code top-k}, an invalid query
+   * is reported by the HTTP status.
    */
   @Get("/v1/namespaces/{namespace}/metrics/{metric}/top-k/stream")
   public CompletableFuture<HttpResponse> stream(
@@ -75,12 +85,12 @@ final class TopKStreamResource {
 
   private HttpResponse begin(
       ServiceRequestContext context, QueryRequest request, QueryResponse first, Reply reply) {
-    Cache<QueryResponse, RankingEvent> written = reply.countsAsTexts() ? eventsWithTexts : events;
+    Cache<QueryResponse, RankingEvent> encoded = reply.countsAsTexts() ? eventsWithStringCounts : events;
     HttpResponseWriter response = HttpResponse.streaming();
     TopKStream stream =
         new TopKStream(
             response,
-            answer -> written.get(answer, unknown -> RankingEvent.of(request, unknown, reply)),
+            result -> encoded.get(result, uncached -> RankingEvent.of(request, uncached, reply)),
             context.request().headers().get(LAST_EVENT_ID, ""));
     watches.begin(request, stream);
     context.clearRequestTimeout();

@@ -14,7 +14,7 @@ import org.tallyring.topology.window.WindowLevel;
 
 final class KnownRetentionTest {
 
-  private static final KeptBuckets HORIZON = KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, 5);
+  private static final KeptBuckets RETAINED = KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, 5);
 
   private static QueryPlan plan(String metric, long bucketMillis) {
     NamespaceDefinition.Builder namespace =
@@ -31,22 +31,22 @@ final class KnownRetentionTest {
   private final KnownRetention retention = new KnownRetention(nanos::get);
 
   @Test
-  void whatOneMetricKeepsSaysNothingOfAnotherNorOfTheSameAfterASwap() {
-    retention.learn(plan("hits", 4_000), HORIZON);
+  void cachesRetentionPerMetricDefinition() {
+    retention.learn(plan("hits", 4_000), RETAINED);
 
-    assertThat(retention.of(plan("hits", 4_000))).isEqualTo(HORIZON);
+    assertThat(retention.of(plan("hits", 4_000))).isEqualTo(RETAINED);
     for (QueryPlan other : List.of(plan("clicks", 4_000), plan("hits", 6_000))) {
       assertThat(retention.of(other)).isEqualTo(KeptBuckets.EVERYTHING);
     }
   }
 
   @Test
-  void isForgottenAfterAWhile() {
+  void entriesExpireAfterTheirLifetime() {
     QueryPlan hits = plan("hits", 4_000);
-    retention.learn(hits, HORIZON);
+    retention.learn(hits, RETAINED);
 
     nanos.addAndGet(KnownRetention.LIFETIME.toNanos() - 1);
-    assertThat(retention.of(hits)).isEqualTo(HORIZON);
+    assertThat(retention.of(hits)).isEqualTo(RETAINED);
     nanos.incrementAndGet();
     assertThat(retention.of(hits)).isEqualTo(KeptBuckets.EVERYTHING);
   }

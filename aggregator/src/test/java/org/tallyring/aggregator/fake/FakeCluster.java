@@ -15,7 +15,9 @@ import java.util.function.Consumer;
 import org.tallyring.aggregator.collect.Cluster;
 import org.tallyring.aggregator.collect.TopologySnapshot;
 
-/** {@link FakeShards} reached within the process, with calls that end before they return. */
+/**
+ * Serves {@link FakeShards} over in-process channels. Calls complete synchronously.
+ */
 public final class FakeCluster implements Cluster, AutoCloseable {
 
   private final FakeShards shards;
@@ -25,7 +27,9 @@ public final class FakeCluster implements Cluster, AutoCloseable {
   private TopologySnapshot picture = TopologySnapshot.UNKNOWN;
   private int doubts;
 
-  /** Starts these shards. */
+  /**
+   * Starts the given shards and publishes the topology.
+   */
   public FakeCluster(FakeShards shards, String... shardIds) {
     this.shards = shards;
     for (String shardId : shardIds) {
@@ -34,7 +38,9 @@ public final class FakeCluster implements Cluster, AutoCloseable {
     publish();
   }
 
-  /** Starts a shard; {@link #publish()} makes it known. */
+  /**
+   * Starts a shard; {@link #publish()} adds it to the topology snapshot.
+   */
   public void start(String shardId) {
     String address = InProcessServerBuilder.generateName();
     InProcessServerBuilder builder = InProcessServerBuilder.forName(address).directExecutor();
@@ -47,7 +53,9 @@ public final class FakeCluster implements Cluster, AutoCloseable {
     shards.join(shardId, address);
   }
 
-  /** Stops a shard; the picture stays as it is. */
+  /**
+   * Stops a shard without updating the topology snapshot.
+   */
   public void stop(String shardId) {
     Server server = servers.remove(shardId);
     if (server != null) {
@@ -55,13 +63,17 @@ public final class FakeCluster implements Cluster, AutoCloseable {
     }
   }
 
-  /** Tells the topology as it is now. */
+  /**
+   * Publishes the current topology to the listeners.
+   */
   public void publish() {
     picture = TopologySnapshot.of(shards.topology());
     listeners.forEach(listener -> listener.accept(picture));
   }
 
-  /** How often the picture was doubted. */
+  /**
+   * Returns how often the topology snapshot was reported as possibly stale.
+   */
   public int doubts() {
     return doubts;
   }

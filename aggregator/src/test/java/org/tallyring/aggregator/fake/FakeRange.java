@@ -31,7 +31,9 @@ import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
-/** A range in a test: counts as a plain map. Not thread-safe; {@link FakeShards} guards it. */
+/**
+ * A fake range that holds its counts in maps. Not thread-safe; {@link FakeShards} guards it.
+ */
 final class FakeRange {
 
   private static final Comparator<Map.Entry<ByteString, Long>> ORDER =
@@ -79,7 +81,9 @@ final class FakeRange {
     lateCorrections++;
   }
 
-  /** Says how good the counts of a window are. */
+  /**
+   * Sets the error bounds of a window's counts.
+   */
   void quality(WindowKey window, CountQuality quality) {
     windows.computeIfAbsent(window, w -> new Counts()).quality = quality;
   }
@@ -127,51 +131,61 @@ final class FakeRange {
     return collected.build();
   }
 
-  private static RangeRanking above(long floor, RangeRanking best) {
-    int rows = (int) best.getCountsList().stream().filter(count -> count >= floor).count();
-    int bytes = best.getKeyLengthsList().subList(0, rows).stream().mapToInt(length -> length).sum();
-    return best.toBuilder()
+  private static RangeRanking above(long floor, RangeRanking top) {
+    int rows = (int) top.getCountsList().stream().filter(count -> count >= floor).count();
+    int bytes = top.getKeyLengthsList().subList(0, rows).stream().mapToInt(length -> length).sum();
+    return top.toBuilder()
         .clearCounts()
-        .addAllCounts(best.getCountsList().subList(0, rows))
+        .addAllCounts(top.getCountsList().subList(0, rows))
         .clearKeyLengths()
-        .addAllKeyLengths(best.getKeyLengthsList().subList(0, rows))
-        .setKeys(best.getKeys().substring(0, bytes))
+        .addAllKeyLengths(top.getKeyLengthsList().subList(0, rows))
+        .setKeys(top.getKeys().substring(0, bytes))
         .setFloor(floor)
         .build();
   }
 
-  /** From now on it does not keep what is older. */
+  /**
+   * Sets the retention cutoffs of all metrics.
+   */
   void keep(KeptBuckets newer) {
     kept = newer;
   }
 
-  /** From now on it does not keep what is older of one metric. */
+  /**
+   * Sets the retention cutoffs of one metric.
+   */
   void keep(String metric, KeptBuckets newer) {
     keptByMetric.put(metric, newer);
   }
 
-  /** What it keeps of all of some metrics. */
+  /**
+   * Returns the buckets retained for all of the given metrics.
+   */
   KeptBuckets kept(Collection<String> metrics) {
     return metrics.stream()
         .map(metric -> keptByMetric.getOrDefault(metric, KeptBuckets.EVERYTHING))
         .reduce(kept, KeptBuckets::and);
   }
 
-  /** What it says to a question: only of the levels of its intervals and of coarser ones. */
-  List<KeptFrom> keptFrom(Collection<String> metrics, List<Interval> asked) {
+  /**
+   * Returns the cutoffs reported to a scan: those of its finest level and of all coarser levels.
+   */
+  List<KeptFrom> keptFrom(Collection<String> metrics, List<Interval> requested) {
     WindowLevel finest =
-        asked.stream().map(Interval::level).min(Comparator.naturalOrder()).orElseThrow();
+        requested.stream().map(Interval::level).min(Comparator.naturalOrder()).orElseThrow();
     KeptBuckets all = kept(metrics);
-    KeptBuckets told = KeptBuckets.EVERYTHING;
+    KeptBuckets reported = KeptBuckets.EVERYTHING;
     for (WindowLevel level : WindowLevel.values()) {
       if (level.compareTo(finest) >= 0) {
-        told = told.butOf(level, all.from(level));
+        reported = reported.butOf(level, all.from(level));
       }
     }
-    return Intervals.toProto(id, told);
+    return Intervals.toProto(id, reported);
   }
 
-  /** A full sort, cut after {@code k}. */
+  /**
+   * Sorts all counts and returns the top {@code k}.
+   */
   private RangeRanking ranking(WindowKey window, int k) {
     Counts counts = windows.getOrDefault(window, new Counts());
     RankingRows rows =

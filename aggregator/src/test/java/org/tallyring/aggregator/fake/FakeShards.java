@@ -93,8 +93,8 @@ import org.tallyring.topology.window.WindowKey;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * The shards of a cluster, without journal or coordination: enough to be collected from.
- * Thread-safe; changes are visible to the next call.
+ * Fake shards for aggregator tests, without journal or coordination. Thread-safe; changes are
+ * visible to the next call.
  */
 public final class FakeShards {
 
@@ -108,16 +108,24 @@ public final class FakeShards {
   private final Map<String, NamespaceDefinition> namespaces = new TreeMap<>();
   private final List<StreamObserver<WatchTopologyResponse>> watchers = new ArrayList<>();
 
-  /** How many events the last watch was sent. */
+  /**
+   * The number of events sent to the latest watch.
+   */
   public final AtomicLong eventsSent = new AtomicLong();
 
-  /** How many watches of events were cancelled. */
+  /**
+   * The number of cancelled event watches.
+   */
   public final AtomicLong watchesEnded = new AtomicLong();
 
-  /** Whether nobody is told of the namespaces, as by a shard that hangs. */
+  /**
+   * Whether {@code ListNamespaces} gets no response, as from a hung shard.
+   */
   public volatile boolean silentOnNamespaces;
 
-  /** How often all namespaces were asked for. */
+  /**
+   * The number of {@code ListNamespaces} calls.
+   */
   public final AtomicLong namespacesListed = new AtomicLong();
 
   private final Map<String, List<CollectTopKRequest>> collections = new HashMap<>();
@@ -125,7 +133,9 @@ public final class FakeShards {
   private final List<RecordRequest> recorded = new ArrayList<>();
   private int queries;
 
-  /** The rankings of first pages, by shard and reading. */
+  /**
+   * The rankings pinned by first pages, by shard and reading id.
+   */
   private final Map<String, Map<RangeVersion, RankedView>> pinned = new HashMap<>();
 
   /** Whether scans get no response. */
@@ -146,7 +156,9 @@ public final class FakeShards {
   /** How many scans without a response were cancelled. */
   public final AtomicLong scansCancelled = new AtomicLong();
 
-  /** Ranges that belong, in turn, to shards of these names. */
+  /**
+   * Assigns the ranges to the given shards round-robin.
+   */
   public FakeShards(InstantSource clock, int rangeCount, String... shardIds) {
     this.clock = clock;
     table = new RangeTable(rangeCount);
@@ -161,7 +173,9 @@ public final class FakeShards {
             .build());
   }
 
-  /** The window of "default" and "clicks" of a kind that contains a moment. */
+  /**
+   * Returns the window of "default"/"clicks" that contains a time, at the given level.
+   */
   public static WindowKey window(WindowLevel level, long timeMillis) {
     return new WindowKey(UID, "clicks", level, level.start(timeMillis));
   }
@@ -171,7 +185,9 @@ public final class FakeShards {
     return new WindowKey(UID, metric, window.level(), window.startMillis());
   }
 
-  /** Lets all ranges forget the views that pages are read from. */
+  /**
+   * Drops the pinned views that later pages read.
+   */
   public synchronized void expireViews() {
     pinned.clear();
   }
@@ -181,27 +197,37 @@ public final class FakeShards {
     return table.rangeOf(new KeyHash("default").hash(ByteString.copyFromUtf8(key).toByteArray()));
   }
 
-  /** Counts in one window. */
+  /**
+   * Adds a delta to a key in one window.
+   */
   public synchronized void count(WindowKey window, String key, long delta) {
     ranges.get(rangeOf(key)).count(window, ByteString.copyFromUtf8(key), delta);
   }
 
-  /** Counts in a final window. */
+  /**
+   * Applies a late correction to a final window.
+   */
   public synchronized void correct(WindowKey window, String key, long delta) {
     ranges.get(rangeOf(key)).correct(window, ByteString.copyFromUtf8(key), delta);
   }
 
-  /** Says how good a range's counts in a window are. */
+  /**
+   * Sets the error bounds of a range's counts in a window.
+   */
   public synchronized void quality(int rangeId, WindowKey window, CountQuality quality) {
     ranges.get(rangeId).quality(window, quality);
   }
 
-  /** Lets a range retire what it does not keep of one metric. */
+  /**
+   * Sets a range's retention cutoffs for one metric.
+   */
   public synchronized void keep(int rangeId, String metric, KeptBuckets kept) {
     ranges.get(rangeId).keep(metric, kept);
   }
 
-  /** Lets a range retire what it does not keep. */
+  /**
+   * Sets a range's retention cutoffs for all metrics.
+   */
   public synchronized void keep(int rangeId, KeptBuckets kept) {
     ranges.get(rangeId).keep(kept);
   }
@@ -211,19 +237,25 @@ public final class FakeShards {
     ranges.get(rangeId).moveTo(newOwner);
   }
 
-  /** Lets the previous owner of a range serve it, as if it had not noticed the move. */
+  /**
+   * Reverts a range to its previous owner and epoch, simulating a stale owner.
+   */
   public synchronized void revert(int rangeId, String oldOwner) {
     ranges.get(rangeId).owner = oldOwner;
     ranges.get(rangeId).epoch--;
   }
 
-  /** Lets a shard be alive. */
+  /**
+   * Adds a shard to the topology.
+   */
   public synchronized void join(String shardId, String address) {
     addresses.put(shardId, address);
     tellWatchers();
   }
 
-  /** Lets a shard be dead. */
+  /**
+   * Removes a shard from the topology.
+   */
   public synchronized void leave(String shardId) {
     addresses.remove(shardId);
     tellWatchers();
@@ -234,12 +266,13 @@ public final class FakeShards {
     namespaces.put(namespace.getName(), namespace);
   }
 
-  /** Tells all watchers the topology as it is now. */
+  /**
+   * Sends the current topology to all watchers.
+   */
   public synchronized void tellWatchers() {
-    watchers.forEach(watcher -> watcher.onNext(picture()));
+    watchers.forEach(watcher -> watcher.onNext(topologyResponse()));
   }
 
-  /** The topology as it is now. */
   public synchronized Topology topology() {
     Topology.Builder topology =
         Topology.newBuilder()
@@ -263,38 +296,48 @@ public final class FakeShards {
     return topology.build();
   }
 
-  /** What a shard was asked in collections, oldest first. */
+  /**
+   * Returns the collection requests that a shard received, oldest first.
+   */
   public synchronized List<CollectTopKRequest> collections(String shardId) {
     return List.copyOf(collections.getOrDefault(shardId, List.of()));
   }
 
-  /** How many questions for windows were answered, over all shards. */
+  /**
+   * Returns the number of scans served by all shards.
+   */
   public synchronized int queries() {
     return queries;
   }
 
-  /** What was recorded row-wise; it is not counted. */
+  /**
+   * Returns the {@code Record} requests received. Their increments are not counted.
+   */
   public synchronized List<RecordRequest> recorded() {
     return List.copyOf(recorded);
   }
 
-  private WatchTopologyResponse picture() {
+  private WatchTopologyResponse topologyResponse() {
     return WatchTopologyResponse.newBuilder().setTopology(topology()).build();
   }
 
-  /** Whether the shards are out of touch with ZooKeeper, and refuse to be read from. */
+  /**
+   * Sets whether the shards are disconnected from ZooKeeper and so reject collections and scans.
+   */
   public void loseSession(boolean lost) {
     withoutSession = lost;
   }
 
-  private static RuntimeException outOfTouch() {
+  private static RuntimeException noSessionError() {
     return Errors.of(
         Status.Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NO_SESSION,
         "session: LOST (expected: CONNECTED)");
   }
 
-  /** The answer of a shard to a collection. */
+  /**
+   * Returns a shard's response to a collection request.
+   */
   public synchronized CollectTopKResponse collect(String shardId, CollectTopKRequest request) {
     collections.computeIfAbsent(shardId, id -> new ArrayList<>()).add(request);
     CollectTopKResponse.Builder response = CollectTopKResponse.newBuilder().setShardId(shardId);
@@ -329,7 +372,7 @@ public final class FakeShards {
   /** The services of one shard. */
   public List<BindableService> services(String shardId) {
     return List.of(
-        new Ranges(shardId), new Scans(shardId), new Counters(), new Admin(), new Watching());
+        new Ranges(shardId), new Scans(shardId), new Counters(), new Admin(), new TopologyWatches());
   }
 
   private final class Ranges extends RangeServiceGrpc.RangeServiceImplBase {
@@ -351,7 +394,7 @@ public final class FakeShards {
     @Override
     public void collectTopK(CollectTopKRequest request, StreamObserver<CollectTopKResponse> call) {
       if (withoutSession) {
-        call.onError(outOfTouch());
+        call.onError(noSessionError());
         return;
       }
       call.onNext(collect(shardId, request));
@@ -375,7 +418,7 @@ public final class FakeShards {
       }
       try {
         if (withoutSession) {
-          throw outOfTouch();
+          throw noSessionError();
         }
         if (shardId.equals(damagedShard)) {
           throw Errors.of(
@@ -627,7 +670,9 @@ public final class FakeShards {
       }
     }
 
-    /** Numbered events for as long as the watcher takes them. */
+    /**
+     * Sends numbered events without end, subject to flow control.
+     */
     @Override
     public void watchEvents(
         WatchEventsRequest request, StreamObserver<WatchEventsResponse> observer) {
@@ -689,7 +734,7 @@ public final class FakeShards {
         "namespace: " + namespace + " (expected: one that exists)");
   }
 
-  private final class Watching extends TopologyServiceGrpc.TopologyServiceImplBase {
+  private final class TopologyWatches extends TopologyServiceGrpc.TopologyServiceImplBase {
 
     @Override
     public void watchTopology(
@@ -703,7 +748,7 @@ public final class FakeShards {
               });
       synchronized (FakeShards.this) {
         watchers.add(call);
-        call.onNext(picture());
+        call.onNext(topologyResponse());
       }
     }
   }

@@ -5,7 +5,9 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import org.tallyring.client.loop.EventLoop;
 
-/** A loop whose clock stands until a test turns it. Runs tasks on the caller's thread. */
+/**
+ * An event loop whose clock the test advances manually. Runs tasks on the caller's thread.
+ */
 public final class HandTurnedLoop implements EventLoop {
 
   private record Timer(long dueNanos, long order, Runnable task) {}
@@ -15,7 +17,9 @@ public final class HandTurnedLoop implements EventLoop {
   private long nowNanos;
   private long order;
 
-  /** Lets time pass and everything that is due in it happen. */
+  /**
+   * Advances the clock and runs the tasks that become due.
+   */
   public void turn(Duration time) {
     long until = nowNanos + time.toNanos();
     for (Timer next = timers.peek();

@@ -4,17 +4,20 @@ import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 
-/** A wall clock that stands until a test moves it. Thread-safe. */
+/**
+ * A wall clock that the test advances manually. Thread-safe.
+ */
 public final class MovableClock implements InstantSource {
 
   private volatile Instant now;
 
-  /** Stands at a moment. */
+  /**
+   * Starts at an ISO-8601 instant.
+   */
   public MovableClock(String now) {
     this.now = Instant.parse(now);
   }
 
-  /** Moves on. */
   public synchronized void advance(Duration time) {
     now = now.plus(time);
   }

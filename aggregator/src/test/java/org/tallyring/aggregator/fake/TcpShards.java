@@ -21,7 +21,9 @@ public final class TcpShards implements AutoCloseable {
   private final Map<String, Server> servers = new LinkedHashMap<>();
   private final List<String> addresses = new ArrayList<>();
 
-  /** Starts these shards. */
+  /**
+   * Starts a server for each shard.
+   */
   public TcpShards(FakeShards shards, String... shardIds) throws IOException {
     this.shards = shards;
     for (String shardId : shardIds) {
@@ -37,18 +39,21 @@ public final class TcpShards implements AutoCloseable {
     }
   }
 
-  /** Where the shards serve. */
   public List<String> addresses() {
     return List.copyOf(addresses);
   }
 
-  /** Lets a shard die: its connections end and it leaves the topology. */
+  /**
+   * Simulates a crash: closes the shard's connections and removes it from the topology.
+   */
   public void kill(String shardId) {
     stop(shardId);
     shards.leave(shardId);
   }
 
-  /** Ends a shard's connections, of which the topology does not know yet. */
+  /**
+   * Closes a shard's connections without updating the topology.
+   */
   public void stop(String shardId) {
     Server server = servers.remove(shardId);
     if (server != null) {

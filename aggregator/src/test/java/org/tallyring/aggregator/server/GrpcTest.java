@@ -76,7 +76,7 @@ final class GrpcTest {
 
   private static final long LAST_HOUR = Instant.parse("2026-01-15T09:00:00Z").toEpochMilli();
   private static final WindowKey HOUR = FakeShards.window(WindowLevel.HOUR, LAST_HOUR);
-  private static final Duration LIMIT = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
   private RunningAggregator running;
 
@@ -91,7 +91,7 @@ final class GrpcTest {
   }
 
   @Test
-  void aFinalHourCarriesACompleteLabel() {
+  void aFinalHourHasCompleteMetadata() {
     running.shards.count(HOUR, "a", 3);
     running.shards.correct(HOUR, "a", 1);
 
@@ -116,7 +116,7 @@ final class GrpcTest {
   }
 
   @Test
-  void questionsAreTakenWithoutAChannelToo() throws Exception {
+  void servesGrpcWebRequests() throws Exception {
     HttpResponse<String> response =
         running.post(
             "/" + TopologyServiceGrpc.getGetTopologyMethod().getFullMethodName(),
@@ -124,7 +124,7 @@ final class GrpcTest {
             "content-type",
             "application/grpc-web+proto");
 
-    // All of which the command line relies on.
+    // The CLI relies on all of these.
     assertThat(response.headers().firstValue("content-type"))
         .hasValue("application/grpc-web+proto");
     assertThat(response.headers().firstValue("content-length")).isPresent();
@@ -132,22 +132,22 @@ final class GrpcTest {
   }
 
   @Test
-  void whoFollowsARankingIsSentWhatChanges() {
+  void watchTopKStreamsRankingChanges() {
     running.shards.count(HOUR, "a", 3);
-    GetTopKRequest ever =
+    GetTopKRequest allTime =
         GetTopKRequest.newBuilder()
             .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL))
             .build();
     Iterator<WatchTopKResponse> sent =
         TopKServiceGrpc.newBlockingStub(running.channel)
-            .withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS)
-            .watchTopK(ever);
+            .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+            .watchTopK(allTime);
     WatchTopKResponse first = sent.next();
-    assertThat(first.getLabel()).isEqualTo(top(ever).getLabel());
+    assertThat(first.getLabel()).isEqualTo(top(allTime).getLabel());
     assertThat(first.getUnchanged()).isFalse();
-    WatchTopKResponse still = sent.next();
-    assertThat(still.getUnchanged()).isTrue();
-    assertThat(still.getLabel()).isEqualTo(first.getLabel());
+    WatchTopKResponse unchanged = sent.next();
+    assertThat(unchanged.getUnchanged()).isTrue();
+    assertThat(unchanged.getLabel()).isEqualTo(first.getLabel());
 
     running.shards.count(FakeShards.window(WindowLevel.ALL, 0), "lamp", 5);
 
@@ -155,25 +155,27 @@ final class GrpcTest {
     while (next.getUnchanged()) {
       next = sent.next();
     }
-    assertThat(next.getItemsList()).isEqualTo(top(ever).getItemsList()).hasSize(1);
+    assertThat(next.getItemsList()).isEqualTo(top(allTime).getItemsList()).hasSize(1);
     assertThatThrownBy(
             () ->
                 TopKServiceGrpc.newBlockingStub(running.channel)
-                    .watchTopK(ever.toBuilder().setK(0).build())
+                    .watchTopK(allTime.toBuilder().setK(0).build())
                     .next())
         .hasMessageContaining("k: 0 (expected: 1..1000)");
   }
 
-  /** They take turns, and none is left out. */
+  /**
+   * Watchers are notified round-robin, and none is skipped.
+   */
   @Test
-  void moreThanAreToldAtOnceAllHearWhatChanged() throws InterruptedException {
+  void notifiesAllWatchersBeyondThePerResultLimit() throws InterruptedException {
     running.shards.count(HOUR, "a", 3);
     int watchers = 1_500;
-    CountDownLatch began = new CountDownLatch(watchers);
-    CountDownLatch heard = new CountDownLatch(watchers);
+    CountDownLatch subscribed = new CountDownLatch(watchers);
+    CountDownLatch notified = new CountDownLatch(watchers);
     for (int i = 0; i < watchers; i++) {
       TopKServiceGrpc.newStub(running.channel)
-          .withDeadlineAfter(LIMIT.toSeconds(), TimeUnit.SECONDS)
+          .withDeadlineAfter(TIMEOUT.toSeconds(), TimeUnit.SECONDS)
           .watchTopK(
               GetTopKRequest.newBuilder()
                   .setWindow(WindowSelector.newBuilder().setWindow(Window.WINDOW_ALL))
@@ -181,9 +183,9 @@ final class GrpcTest {
               new StreamObserver<>() {
                 @Override
                 public void onNext(WatchTopKResponse response) {
-                  began.countDown();
+                  subscribed.countDown();
                   if (response.getItemsCount() > 0) {
-                    heard.countDown();
+                    notified.countDown();
                   }
                 }
 
@@ -194,26 +196,26 @@ final class GrpcTest {
                 public void onCompleted() {}
               });
     }
-    assertThat(began.await(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(subscribed.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
 
     running.shards.count(FakeShards.window(WindowLevel.ALL, 0), "lamp", 5);
 
-    assertThat(heard.await(LIMIT.toSeconds(), TimeUnit.SECONDS)).isTrue();
+    assertThat(notified.await(TIMEOUT.toSeconds(), TimeUnit.SECONDS)).isTrue();
   }
 
   @Test
-  void aFinalHourIsKeptUntilALateEventCorrectsIt() {
+  void cachesAFinalHourUntilALateCorrection() {
     running.shards.count(HOUR, "a", 3);
     top(hour());
-    int asked = running.shards.queries();
+    int scansBefore = running.shards.queries();
     for (int i = 0; i < 5; i++) {
       assertThat(top(hour()).getItems(0).getCount()).isEqualTo(3);
     }
-    assertThat(running.shards.queries()).isEqualTo(asked);
+    assertThat(running.shards.queries()).isEqualTo(scansBefore);
 
     running.shards.correct(HOUR, "a", 2);
 
-    await().atMost(LIMIT).until(() -> top(hour()).getItems(0).getCount() == 5);
+    await().atMost(TIMEOUT).until(() -> top(hour()).getItems(0).getCount() == 5);
     assertThat(top(hour()).getLabel().getRevision()).isEqualTo(1);
   }
 
@@ -232,7 +234,7 @@ final class GrpcTest {
   }
 
   @Test
-  void aSpanRestsOnTheFinestBucketsThatEveryRangeKeeps() {
+  void aSpanUsesTheFinestBucketsThatEveryRangeRetains() {
     running.shards.count(FakeShards.window(WindowLevel.MINUTE, LAST_HOUR), "a", 3);
     running.shards.count(HOUR, "a", 8);
     assertThat(top(span("24h")).getLabel().getBucket()).isEqualTo(Window.WINDOW_MINUTE);
@@ -255,52 +257,52 @@ final class GrpcTest {
                 .setRangesIncluded(4)
                 .build());
     assertThat(coarser.getItems(0).getCount()).isEqualTo(8);
-    // What one range said holds for the next question, which is asked once and not twice.
-    int asked = running.shards.queries();
+    // The reported cutoff is cached, so the next query scans each shard once, not twice.
+    int scansBefore = running.shards.queries();
     assertThat(top(span("25h")).getLabel().getBucket()).isEqualTo(Window.WINDOW_HOUR);
-    assertThat(running.shards.queries()).isEqualTo(asked + 2);
+    assertThat(running.shards.queries()).isEqualTo(scansBefore + 2);
     assertThat(top(span("1h")).getLabel().getBucket()).isEqualTo(Window.WINDOW_MINUTE);
   }
 
   @Test
-  void aSpanOfFinalBucketsIsKeptUntilACorrectionAndALiveOneForASecond() {
+  void cachesAFinalSpanUntilACorrectionAndAnOpenSpanBriefly() {
     WindowKey minute = FakeShards.window(WindowLevel.MINUTE, LAST_HOUR);
     running.shards.count(minute, "a", 3);
     GetTopKRequest sealed = span("2h", WindowSelector.newBuilder().setSealed(true));
     running.clock.advance(Duration.ofSeconds(5));
     top(sealed);
-    int asked = running.shards.queries();
+    int scansBefore = running.shards.queries();
     for (int i = 0; i < 5; i++) {
       assertThat(top(sealed).getItems(0).getCount()).isEqualTo(3);
     }
-    assertThat(running.shards.queries()).isEqualTo(asked);
+    assertThat(running.shards.queries()).isEqualTo(scansBefore);
     top(span("2h"));
     running.shards.count(minute, "a", 1);
-    await().atMost(LIMIT).until(() -> top(span("2h")).getItems(0).getCount() == 4);
+    await().atMost(TIMEOUT).until(() -> top(span("2h")).getItems(0).getCount() == 4);
     assertThat(top(sealed).getItems(0).getCount()).isEqualTo(3);
 
     running.shards.correct(minute, "a", 2);
 
-    await().atMost(LIMIT).until(() -> top(sealed).getItems(0).getCount() == 6);
+    await().atMost(TIMEOUT).until(() -> top(sealed).getItems(0).getCount() == 6);
     assertThat(top(sealed).getLabel().getRevision()).isEqualTo(1);
   }
 
   @Test
-  void aSpanThatHasJustBecomeFinalIsNotKeptForLong() {
+  void cachesANewlyFinalSpanOnlyBriefly() {
     WindowKey minute = FakeShards.window(WindowLevel.MINUTE, LAST_HOUR);
     running.shards.count(minute, "a", 3);
     GetTopKRequest sealed = span("2h", WindowSelector.newBuilder().setSealed(true));
     running.clock.advance(Duration.ofMillis(4_999));
     assertThat(top(sealed).getLabel().getFinal()).isTrue();
 
-    // Accepted in time by its shard, and only now out of its journal: no correction.
+    // Accepted in time but applied from the journal only now, so not a correction.
     running.shards.count(minute, "a", 1);
 
-    await().atMost(LIMIT).until(() -> top(sealed).getItems(0).getCount() == 4);
+    await().atMost(TIMEOUT).until(() -> top(sealed).getItems(0).getCount() == 4);
   }
 
   @Test
-  void aWindowThatIsNotKeptAnyMoreIsToldAsSuch() {
+  void reportsAnExpiredWindowAsNotRetained() {
     running.shards.keep(
         1, KeptBuckets.EVERYTHING.butOf(WindowLevel.HOUR, millis("2026-01-15T09:00:00Z")));
 
@@ -338,14 +340,14 @@ final class GrpcTest {
   }
 
   @Test
-  void aMissingShardNeverHides() {
+  void reportsTheRangesOfAMissingShardAsIncomplete() {
     running.shards.count(HOUR, "a", 3);
     assertThat(top(hour()).getLabel().getRangesIncluded()).isEqualTo(4);
 
     running.servers.kill("shard-2");
 
-    await().atMost(LIMIT).until(() -> top(hour()).getLabel().getRangesIncluded() == 2);
-    await().atMost(LIMIT).until(() -> top(all()).getLabel().getRangesIncluded() == 2);
+    await().atMost(TIMEOUT).until(() -> top(hour()).getLabel().getRangesIncluded() == 2);
+    await().atMost(TIMEOUT).until(() -> top(all()).getLabel().getRangesIncluded() == 2);
     assertThat(top(all()).getLabel().getRangesTotal()).isEqualTo(4);
     for (GetTopKRequest request : List.of(hour(), all())) {
       assertThatThrownBy(() -> top(request.toBuilder().setRequireComplete(true).build()))
@@ -364,7 +366,7 @@ final class GrpcTest {
     running.shards.count(HOUR, "a", 3);
     TopKServiceGrpc.TopKServiceBlockingStub rankings =
         TopKServiceGrpc.newBlockingStub(running.channel);
-    Iterator<WatchTopKResponse> watch = rankings.withDeadlineAfter(LIMIT).watchTopK(all());
+    Iterator<WatchTopKResponse> watch = rankings.withDeadlineAfter(TIMEOUT).watchTopK(all());
     assertThat(watch.hasNext()).isTrue();
 
     for (int range = 0; range < 4; range++) {
@@ -424,42 +426,42 @@ final class GrpcTest {
   }
 
   @Test
-  void badQuestionsAreRefusedWithAReason() {
-    assertRefused(hour().toBuilder().setK(0).build(), ErrorReason.ERROR_REASON_BAD_K);
-    assertRefused(hour().toBuilder().setK(1001).build(), ErrorReason.ERROR_REASON_BAD_K);
-    assertRefused(GetTopKRequest.getDefaultInstance(), ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(
+  void rejectsInvalidQueriesWithAReason() {
+    assertRejected(hour().toBuilder().setK(0).build(), ErrorReason.ERROR_REASON_BAD_K);
+    assertRejected(hour().toBuilder().setK(1001).build(), ErrorReason.ERROR_REASON_BAD_K);
+    assertRejected(GetTopKRequest.getDefaultInstance(), ErrorReason.ERROR_REASON_BAD_WINDOW);
+    assertRejected(
         GetTopKRequest.newBuilder()
             .setWindow(at("10:15:00").toBuilder().setWindowValue(99))
             .build(),
         ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(span("59S"), ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(span("9601h"), ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(
+    assertRejected(span("59S"), ErrorReason.ERROR_REASON_BAD_WINDOW);
+    assertRejected(span("9601h"), ErrorReason.ERROR_REASON_BAD_WINDOW);
+    assertRejected(
         span("1h", WindowSelector.newBuilder().setWindow(Window.WINDOW_HOUR)),
         ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(
+    assertRejected(
         span("1h", WindowSelector.newBuilder().setTime(seconds("2026-01-15T10:35:01Z"))),
         ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(
+    assertRejected(
         span("1h", WindowSelector.newBuilder().setCurrent(false)),
         ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(
+    assertRejected(
         GetTopKRequest.newBuilder()
             .setWindow(at("10:15:00").toBuilder().setWindow(Window.WINDOW_MINUTE))
             .build(),
         ErrorReason.ERROR_REASON_BAD_WINDOW);
-    assertRefused(
+    assertRejected(
         hour().toBuilder().setNamespace("a b").build(), ErrorReason.ERROR_REASON_BAD_NAME);
-    assertRefused(
+    assertRejected(
         hour().toBuilder().setNamespace("nobody").build(),
         ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
-    assertRefused(
+    assertRejected(
         hour().toBuilder().setMetric("smiles").build(), ErrorReason.ERROR_REASON_METRIC_NOT_FOUND);
   }
 
   @Test
-  void aNamespaceWorksAsSoonAsItIsCreatedAndNotAfterItsEnd() {
+  void namespaceCreationAndDeletionTakeEffectImmediately() {
     AdminServiceGrpc.AdminServiceBlockingStub admin =
         AdminServiceGrpc.newBlockingStub(running.channel);
     admin.createNamespace(
@@ -484,7 +486,7 @@ final class GrpcTest {
 
     admin.deleteNamespace(DeleteNamespaceRequest.newBuilder().setName("shop").build());
 
-    assertRefused(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
+    assertRejected(sales, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
   }
 
   @Test
@@ -504,15 +506,15 @@ final class GrpcTest {
 
   @Test
   void aStreamOfBatchesIsForwardedInOrder() {
-    List<RecordStreamResponse> answers = new CopyOnWriteArrayList<>();
+    List<RecordStreamResponse> responses = new CopyOnWriteArrayList<>();
     CompletableFuture<Void> end = new CompletableFuture<>();
     StreamObserver<RecordStreamRequest> batches =
         CounterServiceGrpc.newStub(running.channel)
             .recordStream(
                 new StreamObserver<>() {
                   @Override
-                  public void onNext(RecordStreamResponse answer) {
-                    answers.add(answer);
+                  public void onNext(RecordStreamResponse response) {
+                    responses.add(response);
                   }
 
                   @Override
@@ -525,7 +527,7 @@ final class GrpcTest {
                     end.complete(null);
                   }
                 });
-    // 12 MB in all: more than Armeria takes as one request by default.
+    // 12 MB in total, more than Armeria's default request size limit.
     ByteString keys = ByteString.copyFrom(new byte[60_000]);
     for (int i = 1; i <= 200; i++) {
       batches.onNext(
@@ -535,15 +537,15 @@ final class GrpcTest {
     }
     batches.onCompleted();
 
-    assertThat(end).succeedsWithin(LIMIT);
-    assertThat(answers).hasSize(200);
+    assertThat(end).succeedsWithin(TIMEOUT);
+    assertThat(responses).hasSize(200);
     for (int i = 0; i < 200; i++) {
-      assertThat(answers.get(i).getSequence()).isEqualTo(i + 1);
+      assertThat(responses.get(i).getSequence()).isEqualTo(i + 1);
     }
   }
 
   @Test
-  void eventsAreForwardedAsTheWatcherTakesThemAndTheWatchEndsWithIt() {
+  void forwardsEventsWithBackpressureAndPropagatesCancellation() {
     Context.CancellableContext watching = Context.current().withCancellation();
     watching.run(
         () -> {
@@ -555,10 +557,10 @@ final class GrpcTest {
             assertThat(next.getEvents(0).getNumber()).isEqualTo(i);
             assertThat(next.getResumeToken()).isEqualTo("t" + i);
           }
-          // The fake sends without end: what a watcher does not take must stop it.
+          // The fake sends without end, so backpressure from the watcher must stop it.
           await()
               .during(Duration.ofMillis(300))
-              .atMost(LIMIT)
+              .atMost(TIMEOUT)
               .until(running.shards.eventsSent::get, sent -> sent < 20_000);
           for (int i = 11; i <= 3_000; i++) {
             assertThat(events.next().getEvents(0).getNumber()).isEqualTo(i);
@@ -567,11 +569,11 @@ final class GrpcTest {
 
     watching.cancel(null);
 
-    await().atMost(LIMIT).until(() -> running.shards.watchesEnded.get() == 1);
+    await().atMost(TIMEOUT).until(() -> running.shards.watchesEnded.get() == 1);
   }
 
   @Test
-  void verificationsAndJournalsAreForwardedToTheirEnd() {
+  void forwardsVerifyAndReadLogStreamsToCompletion() {
     AdminServiceGrpc.AdminServiceBlockingStub admin =
         AdminServiceGrpc.newBlockingStub(running.channel);
     List<Integer> verified = new ArrayList<>();
@@ -588,24 +590,24 @@ final class GrpcTest {
   }
 
   @Test
-  void theTopologyIsToldAndItsChangesToo() {
+  void servesTheTopologyAndStreamsItsChanges() {
     assertThat(
             TopologyServiceGrpc.newBlockingStub(running.channel)
                 .getTopology(GetTopologyRequest.getDefaultInstance())
                 .getTopology())
         .isEqualTo(running.shards.topology());
-    Iterator<WatchTopologyResponse> pictures =
+    Iterator<WatchTopologyResponse> topologies =
         TopologyServiceGrpc.newBlockingStub(running.channel)
             .watchTopology(WatchTopologyRequest.getDefaultInstance());
-    assertThat(pictures.next().getTopology().getShardsCount()).isEqualTo(2);
+    assertThat(topologies.next().getTopology().getShardsCount()).isEqualTo(2);
 
     running.servers.kill("shard-2");
 
-    assertThat(pictures.next().getTopology().getShardsCount()).isEqualTo(1);
+    assertThat(topologies.next().getTopology().getShardsCount()).isEqualTo(1);
   }
 
   @Test
-  void aMessageThatIsTooLargeIsRefusedWithAReason() {
+  void rejectsAnOversizedMessageWithAReason() {
     RecordRequest large =
         RecordRequest.newBuilder().setRequestId(ByteString.copyFrom(new byte[5 << 20])).build();
 
@@ -652,7 +654,7 @@ final class GrpcTest {
                 });
     reflection.onNext(ServerReflectionRequest.newBuilder().setListServices("").build());
     assertThat(services)
-        .succeedsWithin(LIMIT)
+        .succeedsWithin(TIMEOUT)
         .satisfies(
             response ->
                 assertThat(response.getListServicesResponse().getServiceList())
@@ -671,7 +673,7 @@ final class GrpcTest {
   void reflectionRespondsOnceToEachRequest() throws Exception {
     var call =
         ServerReflectionGrpc.newBlockingV2Stub(running.channel)
-            .withDeadlineAfter(LIMIT)
+            .withDeadlineAfter(TIMEOUT)
             .serverReflectionInfo();
     for (String service : List.of("Admin", "Topology", "TopK", "Counter")) {
       ServerReflectionRequest request =
@@ -685,7 +687,7 @@ final class GrpcTest {
     assertThat(call.read()).isNull();
   }
 
-  private void assertRefused(GetTopKRequest request, ErrorReason reason) {
+  private void assertRejected(GetTopKRequest request, ErrorReason reason) {
     assertThatThrownBy(() -> top(request))
         .isInstanceOf(StatusRuntimeException.class)
         .satisfies(failure -> assertThat(Errors.reasonOf(failure)).isEqualTo(reason));

@@ -28,7 +28,9 @@ final class TopKStreamTest {
 
   private RunningAggregator running;
 
-  /** An event as it came. */
+  /**
+   * A received server-sent event.
+   */
   private record Event(String name, String id, JsonNode data) {}
 
   /** A stream that is read event by event. */
@@ -98,7 +100,7 @@ final class TopKStreamTest {
   }
 
   @Test
-  void eachNewerRankingIsSentAsTopKAnswersIt() throws Exception {
+  void streamsEachChangeAsATopKDocument() throws Exception {
     count("desk", 3);
     try (Events events = listen("?window=all")) {
       Event first = events.next();
@@ -117,15 +119,15 @@ final class TopKStreamTest {
   }
 
   @Test
-  void whoHasTheRankingIsToldOnlyThatItStillHolds() throws Exception {
+  void sendsOnlyMetadataWhenTheClientHasTheRanking() throws Exception {
     Event known;
     try (Events events = listen("?window=all")) {
       known = events.next("ranking");
-      Event still = events.next();
-      assertThat(still.name()).isEqualTo("label");
-      assertThat(still.id()).isEqualTo(known.id());
-      assertThat(still.data().has("as_of")).isTrue();
-      assertThat(still.data().has("items")).isFalse();
+      Event unchanged = events.next();
+      assertThat(unchanged.name()).isEqualTo("label");
+      assertThat(unchanged.id()).isEqualTo(known.id());
+      assertThat(unchanged.data().has("as_of")).isTrue();
+      assertThat(unchanged.data().has("items")).isFalse();
     }
     try (Events again = listen("?window=all", "last-event-id", known.id())) {
       assertThat(again.next().name()).isEqualTo("label");
@@ -136,7 +138,7 @@ final class TopKStreamTest {
   }
 
   @Test
-  void whoFollowsBeyondTheLimitIsSentAwayUntilSomebodyLeaves() throws Exception {
+  void rejectsWatchersOverTheLimitUntilOneDisconnects() throws Exception {
     HttpResponse<String> limited =
         running.send(
             HttpRequest.newBuilder(running.uri("/v1/namespaces/default/limits"))
@@ -145,11 +147,11 @@ final class TopKStreamTest {
 
     try (Events events = listen("?window=all")) {
       events.next();
-      HttpResponse<String> refused = running.get(TOP_K + "/stream?window=all");
-      assertThat(refused.statusCode()).isEqualTo(429);
-      assertThat(refused.body()).contains("NAMESPACE_BUSY", "max_watchers: over 1 watchers");
-      assertThat(refused.headers().firstValue("retry-after")).hasValue("5");
-      // Two follow events.
+      HttpResponse<String> rejected = running.get(TOP_K + "/stream?window=all");
+      assertThat(rejected.statusCode()).isEqualTo(429);
+      assertThat(rejected.body()).contains("NAMESPACE_BUSY", "max_watchers: over 1 watchers");
+      assertThat(rejected.headers().firstValue("retry-after")).hasValue("5");
+      // The fake shards report two event watchers.
       assertThat(running.get("/v1/namespaces/default").body()).contains("{\"max_watchers\":3}");
     }
     await()
@@ -158,7 +160,7 @@ final class TopKStreamTest {
   }
 
   @Test
-  void missingRangesAreNews() throws Exception {
+  void resendsTheRankingWhenRangesGoMissing() throws Exception {
     try (Events events = listen("?window=all")) {
       assertThat(events.next().data().path("ranges_included").intValue()).isEqualTo(4);
 
@@ -176,12 +178,12 @@ final class TopKStreamTest {
     "clicks/top-k/stream?windw=all, 400, BAD_PARAMETER",
     "sales/top-k/stream?window=all, 404, METRIC_NOT_FOUND",
   })
-  void whatIsWrongWithTheQuestionIsSaidByTheStatus(String question, int status, String reason)
+  void reportsAnInvalidQueryByHttpStatus(String route, int status, String reason)
       throws Exception {
-    HttpResponse<String> refused = running.get("/v1/namespaces/default/metrics/" + question);
+    HttpResponse<String> rejected = running.get("/v1/namespaces/default/metrics/" + route);
 
-    assertThat(refused.statusCode()).as(refused.body()).isEqualTo(status);
-    assertThat(JSON.readTree(refused.body()).path("reason").textValue()).isEqualTo(reason);
+    assertThat(rejected.statusCode()).as(rejected.body()).isEqualTo(status);
+    assertThat(JSON.readTree(rejected.body()).path("reason").textValue()).isEqualTo(reason);
   }
 
   @Test

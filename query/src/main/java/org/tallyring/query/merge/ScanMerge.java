@@ -38,7 +38,6 @@ public final class ScanMerge {
   private final Map<Window, Interval> extents = new EnumMap<>(Window.class);
   private final ScanLimits limits = new ScanLimits();
 
-  /** An empty merge of responses to a request. */
   public ScanMerge(ScanRequest request) {
     selection = request.getRows();
     order = RowOrder.of(request.getPlan().getAscending());

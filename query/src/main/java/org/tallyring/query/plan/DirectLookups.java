@@ -52,7 +52,9 @@ public final class DirectLookups {
         .equals(QueryRequest.getDefaultInstance());
   }
 
-  /** The lookup that answers a query, whose metric is set; empty if there is none. */
+  /**
+   * Returns the count lookup for a query, whose metric must be set; empty if none applies.
+   */
   public static Optional<GetCountsRequest> counts(QueryRequest request) {
     WindowSelector window = request.getWindow();
     boolean oneLevel =
@@ -73,7 +75,9 @@ public final class DirectLookups {
             .build());
   }
 
-  /** The lookup that answers a query, whose metric is set; empty if there is none. */
+  /**
+   * Returns the series lookup for a query, whose metric must be set; empty if none applies.
+   */
   public static Optional<GetSeriesRequest> series(QueryRequest request) {
     WindowSelector window = request.getWindow();
     boolean isSpan = window.hasLast() && !window.getSealed() && !Selections.isDateRange(window);
@@ -108,7 +112,9 @@ public final class DirectLookups {
     return Optional.of(series.build());
   }
 
-  /** The result of a query from that of its lookup. */
+  /**
+   * Converts a count lookup's response to a query response.
+   */
   public static QueryResponse result(QueryRequest request, GetCountsResponse counts) {
     if (counts.getCountsCount() == 0) {
       throw noOwner();
@@ -119,7 +125,9 @@ public final class DirectLookups {
     return response.setTotalCount(counts.getCounts(0).getCount()).build();
   }
 
-  /** The result of a query from that of its lookup. */
+  /**
+   * Converts a series lookup's response to a query response.
+   */
   public static QueryResponse result(QueryRequest request, GetSeriesResponse series) {
     QueryResponse.Builder response =
         response(request, series.getLabel())

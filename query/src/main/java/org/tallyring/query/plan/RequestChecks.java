@@ -28,7 +28,9 @@ import org.tallyring.topology.name.KeyRules;
 /** The checks of a query that need no namespace definition, so that clients can make them too. */
 public final class RequestChecks {
 
-  /** The most neighbors on each side of a key. */
+  /**
+   * Maximum number of neighbors on each side of a key.
+   */
   public static final int MAX_NEIGHBORS = 100;
 
   /** The longest baseline of an hour, in hours. */

@@ -25,7 +25,9 @@ import org.tallyring.topology.window.SeriesPeriod;
 import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
-/** Cuts the time of a series or of cohorts into whole steps. */
+/**
+ * Splits the time of a series or of cohorts into whole steps.
+ */
 final class SeriesPlanner {
 
   /** Cohorts return a number for each pair of steps. */
@@ -111,7 +113,7 @@ final class SeriesPlanner {
               ? Selections.time(window.getStartTime(), window.getLocalStart(), calendar)
               : Math.min(end - 1, time.extent().orElseThrow().startMillis());
     } else if (RequestChecks.isAllTime(window)) {
-      // The limit on points is about those that can be returned.
+      // The point limit applies only to points that can be returned.
       end = time.extent().orElseThrow().endMillis();
       start = time.extent().orElseThrow().startMillis();
       start = time.kept().from(level) > start ? Math.min(end, time.kept().from(level)) - 1 : start;

@@ -19,9 +19,8 @@ import org.tallyring.topology.window.TimeSelection;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What decides the buckets of a query besides the query.
- *
- * @param kept what all ranges are known to retain
+ * The inputs, other than the query, that determine which buckets it reads.
+ * @param kept the buckets that all ranges are known to retain
  * @param extent the time that has counts; only present if {@link TimePlanner#needsExtent}
  */
 public record Timeline(
@@ -31,7 +30,6 @@ public record Timeline(
     KeptBuckets kept,
     Optional<Extent> extent) {
 
-  /** The timeline of a query. */
   public static Timeline of(
       QueryPlan plan, long nowMillis, KeptBuckets kept, Optional<Extent> extent) {
     return new Timeline(

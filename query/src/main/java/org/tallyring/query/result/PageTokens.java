@@ -13,8 +13,8 @@ import org.tallyring.query.plan.QueryErrors;
 import org.tallyring.query.plan.QueryPlan;
 
 /**
- * Encodes cursors as URL-safe page tokens. The checksum detects damage. It is no signature: a
- * forged token reads only what its caller may read anyway.
+ * Encodes cursors as URL-safe page tokens. The checksum detects corruption. It is not a signature:
+ * a forged token reads only what its caller may read anyway.
  */
 public final class PageTokens {
 

@@ -41,8 +41,7 @@ final class ColumnReader {
   private record Routes(ImmutableIntArray groups, List<String> values) {}
 
   /**
-   * A reader.
-   *
+   * Creates a reader.
    * @param matching by slot, whether a key passes the key filters; null if all do
    */
   ColumnReader(
@@ -116,7 +115,7 @@ final class ColumnReader {
   private static long difference(GroupColumn all, GroupColumn part) {
     Sum whole = all.sum(slot -> true);
     Sum known = part.sum(slot -> true);
-    // Sums may have wrapped, and their difference is right all the same.
+    // The sums may have overflowed, but their difference is still correct.
     return Aggregate.valueOf(whole).orElse(whole.getCount())
         - Aggregate.valueOf(known).orElse(known.getCount());
   }

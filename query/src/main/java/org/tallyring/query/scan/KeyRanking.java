@@ -57,7 +57,9 @@ final class KeyRanking {
     return slots.length;
   }
 
-  /** The heap that it takes, approximately. */
+  /**
+   * The approximate heap size.
+   */
   long bytes() {
     return 16L * slots.length + (long) Long.BYTES * outputs.size() * keys.size();
   }

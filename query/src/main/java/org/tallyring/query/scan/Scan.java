@@ -66,7 +66,6 @@ public final class Scan {
     return List.copyOf(byLevel.values());
   }
 
-  /** The plan. */
   public ScanPlan plan() {
     return plan;
   }

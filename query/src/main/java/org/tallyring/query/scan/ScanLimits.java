@@ -10,10 +10,14 @@ import org.tallyring.proto.v1.ErrorReason;
 /** Stops a scan whose result gets too large. One instance counts for one result. */
 public final class ScanLimits {
 
-  /** The most groups, and the most ranked keys, in a result. */
+  /**
+   * Maximum number of groups, and of ranked keys, in a result.
+   */
   public static final int MAX_ROWS = 100_000;
 
-  /** The most bytes of sketches in a result. */
+  /**
+   * Maximum total size of the sketches in a result, in bytes.
+   */
   private static final long MAX_SKETCH_BYTES = 32 << 20;
 
   private long groups;

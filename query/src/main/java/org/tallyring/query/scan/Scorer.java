@@ -27,13 +27,14 @@ public final class Scorer {
   private final int[] inputs;
   private final long[] weights;
 
-  /** What the quotient of minor units is multiplied by to get millionths. */
+  /**
+   * The factor that converts a quotient of minor units to millionths.
+   */
   private final long ratioFactor;
 
   /** The number of minor units in 1, for growth. */
   private final double unit;
 
-  /** The scorer of a plan. */
   public Scorer(ScanPlanOrBuilder plan) {
     scoring = plan.getScoring();
     inputs = plan.hasScoring() ? Ints.toArray(scoring.getColumnsList()) : new int[] {0};

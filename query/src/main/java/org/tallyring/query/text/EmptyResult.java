@@ -10,8 +10,8 @@ import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.proto.v1.QueryResponse;
 
 /**
- * Explains empty results. A label value may be any text, so a typing error such as {@code
- * country=>DE} cannot be rejected.
+ * Explains empty results. A label value may be any string, so a typo such as {@code country=>DE}
+ * cannot be rejected.
  */
 public final class EmptyResult {
 

@@ -143,7 +143,9 @@ final class QueryParameters {
     }
   }
 
-  /** Makes a selector a span. An end that it has becomes the end of the span. */
+  /**
+   * Turns a selector into a span. An existing end time becomes the end of the span.
+   */
   static void setLast(WindowSelector.Builder window, Duration length) {
     window.setLast(ProtoTimes.duration(length));
     if (window.hasEndTime()) {

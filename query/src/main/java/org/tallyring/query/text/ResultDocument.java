@@ -36,7 +36,6 @@ public final class ResultDocument {
     this.boundaries = MetadataFields.boundaries(response.getLabel());
   }
 
-  /** The document of a response. */
   public static Map<String, @Nullable Object> of(QueryRequest request, QueryResponse response) {
     return new ResultDocument(request, response).document();
   }
@@ -139,19 +138,19 @@ public final class ResultDocument {
       return;
     }
     if (RequestChecks.isPaged(request)) {
-      document.put("total", place(root.getKeys()));
+      document.put("total", narrowToInt(root.getKeys()));
     } else if (response.hasTotalCount() && !request.hasTrend()) {
       document.put("total_count", amounts.of(response.getTotalCount()));
     }
     if (request.getCountKeys()) {
-      document.put("keys", place(root.getKeys()));
+      document.put("keys", narrowToInt(root.getKeys()));
     }
     if (compared != null) {
       if (response.getCompared().hasTotalCount()) {
         compared.put("total_count", amounts.of(response.getCompared().getTotalCount()));
       }
       if (request.getCountKeys()) {
-        compared.put("keys", place(root.getCompared().getKeys()));
+        compared.put("keys", narrowToInt(root.getCompared().getKeys()));
       }
       document.put("compared", compared);
     }
@@ -166,13 +165,13 @@ public final class ResultDocument {
     List<QueryRow> rows = group.getRowsList();
     int own = Iterables.indexOf(rows, row -> row.getKey().equals(request.getRankOf()));
     QueryRow row = rows.get(own);
-    fields.put("rank", place(row.getRank()));
-    fields.put("total", place(group.getKeys()));
+    fields.put("rank", narrowToInt(row.getRank()));
+    fields.put("total", narrowToInt(group.getKeys()));
     counts(fields, row);
     if (request.getComparePrevious()) {
-      fields.put("previous_rank", row.hasCompared() ? place(row.getCompared().getRank()) : null);
+      fields.put("previous_rank", row.hasCompared() ? narrowToInt(row.getCompared().getRank()) : null);
     } else if (compared != null && row.hasCompared()) {
-      compared.put("rank", place(row.getCompared().getRank()));
+      compared.put("rank", narrowToInt(row.getCompared().getRank()));
       fields.put("compared", counts(compared, row.getCompared()));
     }
     fields.put("above", rows.subList(0, own).stream().map(this::item).toList());
@@ -214,7 +213,7 @@ public final class ResultDocument {
                 request.toBuilder().clearBy().clearK().clearKeys().clearWhere());
     counts(fields, row);
     if (ranked) {
-      fields.put("rank", place(row.getRank()));
+      fields.put("rank", narrowToInt(row.getRank()));
     }
     if (row.hasCompared()) {
       Map<String, @Nullable Object> compared = compared(row, ranked);
@@ -233,7 +232,7 @@ public final class ResultDocument {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     fields.put("id", row.getKey().toStringUtf8());
     fields.put("count", amounts.of(row.getCount()));
-    fields.put("rank", place(row.getRank()));
+    fields.put("rank", narrowToInt(row.getRank()));
     measures(fields, row);
     if (row.hasCompared()) {
       fields.put("compared", compared(row, true));
@@ -244,7 +243,7 @@ public final class ResultDocument {
   private Map<String, @Nullable Object> compared(QueryRow row, boolean ranked) {
     Map<String, @Nullable Object> fields = new LinkedHashMap<>();
     if (ranked) {
-      fields.put("rank", place(row.getCompared().getRank()));
+      fields.put("rank", narrowToInt(row.getCompared().getRank()));
     }
     return counts(fields, row.getCompared());
   }
@@ -254,7 +253,9 @@ public final class ResultDocument {
     return measures(fields, row);
   }
 
-  /** Adds what a row has besides its count. */
+  /**
+   * Adds a row's measures other than its count.
+   */
   private Map<String, @Nullable Object> measures(
       Map<String, @Nullable Object> fields, QueryRow row) {
     if (row.hasBaselineCount()) {
@@ -273,7 +274,7 @@ public final class ResultDocument {
       fields.put("included", included);
     }
     if (row.hasKeys() && request.getCountKeys()) {
-      fields.put("keys", place(row.getKeys()));
+      fields.put("keys", narrowToInt(row.getKeys()));
     }
     return fields;
   }
@@ -307,7 +308,7 @@ public final class ResultDocument {
     return parent.getRowsList().stream().map(fields).toList();
   }
 
-  private static Number place(long number) {
+  private static Number narrowToInt(long number) {
     if (number == (int) number) {
       return (int) number;
     }

@@ -28,7 +28,6 @@ public record ResultTable(List<String> columns, List<List<Object>> rows) {
   /** A column, as a function of the path from the root to a row. */
   private record Column(String name, Function<List<QueryRow>, Object> cell) {}
 
-  /** The table of a response. */
   public static ResultTable of(QueryRequest request, QueryResponse response) {
     List<Column> columns = dimensions(response);
     Dimension.Kind innermost =

@@ -9,8 +9,7 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.TimeSelection;
 
 /**
- * Lengths of spans as people write them: {@code 1500ms}, {@code 90s}, {@code 24h}, {@code 7d},
- * {@code PT24H}.
+ * Parses span lengths: {@code 1500ms}, {@code 90s}, {@code 24h}, {@code 7d}, {@code PT24H}.
  */
 public final class SpanText {
 
@@ -19,10 +18,10 @@ public final class SpanText {
   private SpanText() {}
 
   /**
-   * Reads a length.
-   *
-   * @param name the parameter
-   * @throws io.grpc.StatusRuntimeException BAD_WINDOW, if it is none, or no span can be so long
+   * Parses a span length.
+   * @param name the parameter name, for the error message
+   * @throws io.grpc.StatusRuntimeException BAD_WINDOW if the text is malformed or not a valid span
+   * length
    */
   public static Duration parse(String name, String text) {
     Duration length = length(text);
@@ -40,7 +39,9 @@ public final class SpanText {
     return length;
   }
 
-  /** The length; zero, which no span has, for any other text. */
+  /**
+   * Returns zero, which is not a valid span length, for malformed text.
+   */
   private static Duration length(String text) {
     Matcher matcher = NUMBER_AND_UNIT.matcher(text);
     if (matcher.matches()) {

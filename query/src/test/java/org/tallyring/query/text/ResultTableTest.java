@@ -12,7 +12,7 @@ import org.tallyring.proto.v1.QueryResponse;
 final class ResultTableTest {
 
   @Test
-  void csvQuotesSeparatorsAndDisarmsFormulas() {
+  void csvQuotesSeparatorsAndEscapesFormulas() {
     QueryResponse.Builder response = QueryResponse.newBuilder();
     response.addDimensionsBuilder().setKind(Dimension.Kind.KIND_KEY);
     for (String key : List.of("a,b", "7\"", "two\nlines", "=1+1")) {

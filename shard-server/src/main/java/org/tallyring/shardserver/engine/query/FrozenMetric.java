@@ -50,23 +50,26 @@ final class FrozenMetric implements MetricCells {
   /** The index in the plan of each key that it names, by slot; null if it reads all keys. */
   private final @Nullable Map<Integer, Integer> named;
 
-  /** Counts whose heads go by key, or by label set. Layers always go by key and combination. */
+  /**
+   * Counts whose heads are indexed by key or by label set. Layers are always indexed by key and
+   * combination.
+   */
   private static final class Source {
     final MetricCounts counts;
     final LabelSets.@Nullable Frozen sets;
 
     /** The slots of the heads to read; null for all. */
-    final int @Nullable [] only;
+    final int @Nullable [] selectedSlots;
 
     Source(
         MetricCounts live,
         LabelSets.@Nullable Frozen sets,
-        int @Nullable [] only,
+        int @Nullable [] selectedSlots,
         List<Interval> bounds,
         History reader) {
-      this.counts = live.frozen(bounds, only, reader);
+      this.counts = live.frozen(bounds, selectedSlots, reader);
       this.sets = sets;
-      this.only = only;
+      this.selectedSlots = selectedSlots;
     }
 
     int keySlot(int slot) {
@@ -186,11 +189,11 @@ final class FrozenMetric implements MetricCells {
     SlotCounts.Consumer cells =
         (slot, count) ->
             visitor.count(index(source.keySlot(slot)), source.combination(slot), count);
-    if (source.only == null) {
+    if (source.selectedSlots == null) {
       head.forEach(Long.MIN_VALUE, cells);
       return;
     }
-    for (int slot : source.only) {
+    for (int slot : source.selectedSlots) {
       long count = head.get(slot);
       if (count != 0) {
         cells.accept(slot, count);
@@ -202,11 +205,11 @@ final class FrozenMetric implements MetricCells {
     FreezableTree.Consumer<UserSketch> cells =
         (slot, sketch) ->
             visitor.users(index(source.keySlot(slot)), source.combination(slot), sketch);
-    if (source.only == null) {
+    if (source.selectedSlots == null) {
       sketches.forEachSketch(cells);
       return;
     }
-    for (int slot : source.only) {
+    for (int slot : source.selectedSlots) {
       UserSketch sketch = sketches.sketch(slot);
       if (sketch != null) {
         cells.accept(slot, sketch);

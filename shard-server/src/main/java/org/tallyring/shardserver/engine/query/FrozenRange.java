@@ -19,7 +19,9 @@ import org.tallyring.shardserver.engine.state.NamespaceCounts;
 import org.tallyring.shardserver.engine.strategy.FrequentKeys;
 import org.tallyring.shardserver.engine.strategy.Strategy;
 
-/** The counts that a scan reads, as they were when the range's writer created this. */
+/**
+ * A point-in-time view of the counts that a scan reads, created on the range's writer.
+ */
 final class FrozenRange implements RangeCounts {
 
   private final Scan scan;

@@ -3,13 +3,11 @@ package org.tallyring.shardserver.engine.query;
 import java.util.List;
 
 /**
- * The rankings of all open windows of a range at one moment, for readers on other threads:
- * immutable.
- *
- * @param version rises by one with each publication that differs from the one before it; 0 for a
- *     range that has nothing to publish. Not part of the state: a new owner begins again at 0
- * @param publishedAtMillis everything acknowledged before this moment is in it
- * @param rankings the windows in which anything was counted
+ * An immutable snapshot of the rankings of a range's open windows, for readers on other threads.
+ * @param version incremented by each publication that differs from the previous one; 0 for a range
+ * that has nothing to publish. Not persisted: a new owner restarts at 0
+ * @param publishedAtMillis the rankings include every write acknowledged before this time
+ * @param rankings the windows that have counts
  * @param lateCorrections the metrics that were ever corrected
  */
 public record PublishedRankings(
@@ -19,21 +17,19 @@ public record PublishedRankings(
     List<LateCorrections> lateCorrections) {
 
   /**
-   * How often final windows of a metric were corrected.
-   *
-   * @param namespaceUid the namespace's uid
-   * @param metric the metric
-   * @param batches how many batches corrected some final window
+   * Counts the corrections to a metric's final windows.
+   * @param batches the number of batches that corrected a final window
    */
   public record LateCorrections(long namespaceUid, String metric, long batches) {}
 
-  /** Copies the lists. */
   public PublishedRankings {
     rankings = List.copyOf(rankings);
     lateCorrections = List.copyOf(lateCorrections);
   }
 
-  /** The same, found to be still true at another moment. */
+  /**
+   * Returns a copy confirmed as still current at the given time.
+   */
   public PublishedRankings asOf(long millis) {
     return new PublishedRankings(version, millis, rankings, lateCorrections);
   }

@@ -21,10 +21,9 @@ import org.tallyring.topology.window.WindowLevel;
 public final class RankingPublisher {
 
   /**
-   * A ranking, and by what it is known to be still right.
-   *
-   * @param floor the floor that was asked for; a higher one is served by it, too
-   * @param maxBytes what it was to take at most
+   * A cached ranking and the inputs that decide whether it is still valid.
+   * @param floor the requested floor; the ranking also serves any higher floor
+   * @param maxBytes the size limit that the ranking was built with
    */
   private record Scanned(
       BucketCounts bucket,
@@ -38,12 +37,11 @@ public final class RankingPublisher {
   private @Nullable PublishedRankings last;
 
   /**
-   * The open windows now: the hour, day and month that contain {@code nowMillis}, and all time.
-   *
-   * @param floors below which counts keys may be left out
-   * @param maxBytes how much whoever reads the rankings has room for, of this range; each has an
-   *     equal part of it
-   * @return the last publication itself when the content is the same
+   * Publishes the open windows: the hour, day and month that contain {@code nowMillis}, and all
+   * time.
+   * @param floors the counts below which keys may be omitted
+   * @param maxBytes the reader's size budget for this range, divided equally among the windows
+   * @return the previous instance if the content is unchanged
    */
   public PublishedRankings publish(
       Iterable<NamespaceCounts> namespaces,
@@ -91,7 +89,9 @@ public final class RankingPublisher {
     return publishIfNew(next, nowMillis, rankings, late);
   }
 
-  /** How many windows may be open. */
+  /**
+   * Returns the maximum number of open windows.
+   */
   private static long windows(Iterable<NamespaceCounts> namespaces) {
     long metrics = 0;
     for (NamespaceCounts namespace : namespaces) {
@@ -110,42 +110,44 @@ public final class RankingPublisher {
       long maxBytes,
       long nextVersion) {
     CountQuality quality = metric.quality(bucket.interval());
-    Scanned before = scanned.get(window);
-    if (before != null
-        && before.bucket == bucket
-        && before.lastBatch == bucket.lastBatch()
-        && before.k == k
-        && before.floor <= floor
-        && before.maxBytes <= maxBytes
-        && before.published.ranking().quality().equals(quality)) {
-      return before;
+    Scanned previous = scanned.get(window);
+    if (previous != null
+        && previous.bucket == bucket
+        && previous.lastBatch == bucket.lastBatch()
+        && previous.k == k
+        && previous.floor <= floor
+        && previous.maxBytes <= maxBytes
+        && previous.published.ranking().quality().equals(quality)) {
+      return previous;
     }
-    Ranking ranking = bucket.ranking(keys, k, likelyFloor(before, k), floor).with(quality);
-    // The best k of all are that, whatever was asked for.
-    long leftOutBelow = ranking.size() == k ? RankingFloors.NONE : floor;
-    int places = ranking.placesWithin(maxBytes);
-    if (places < ranking.size() && ranking.count(places) < Long.MAX_VALUE) {
-      // Keys of one count are left out together, since a floor is a count.
-      leftOutBelow = ranking.count(places) + 1;
-      ranking = ranking.downTo(leftOutBelow);
+    Ranking ranking = bucket.ranking(keys, k, likelyFloor(previous, k), floor).with(quality);
+    // A full top k needs no floor, whichever floor was requested.
+    long effectiveFloor = ranking.size() == k ? RankingFloors.NONE : floor;
+    int fittingRows = ranking.placesWithin(maxBytes);
+    if (fittingRows < ranking.size() && ranking.count(fittingRows) < Long.MAX_VALUE) {
+      // Tied keys are omitted together, since a floor is a count.
+      effectiveFloor = ranking.count(fittingRows) + 1;
+      ranking = ranking.downTo(effectiveFloor);
     }
     OptionalLong total = metric.total(bucket.interval());
-    // A scan may find what it found before, after increments that cancel out.
+    // Increments that cancel out leave the ranking unchanged, so it keeps its version.
     PublishedRanking published =
-        before != null
-                && before.published.floor() == leftOutBelow
-                && before.published.total().equals(total)
-                && before.published.ranking().equals(ranking)
-            ? before.published
-            : new PublishedRanking(nextVersion, window, ranking, leftOutBelow, total);
+        previous != null
+                && previous.published.floor() == effectiveFloor
+                && previous.published.total().equals(total)
+                && previous.published.ranking().equals(ranking)
+            ? previous.published
+            : new PublishedRanking(nextVersion, window, ranking, effectiveFloor, total);
     return new Scanned(bucket, bucket.lastBatch(), k, floor, maxBytes, published);
   }
 
-  /** As long as no count falls, the place {@code k} of the last scan has its count or more. */
-  private static long likelyFloor(@Nullable Scanned before, int k) {
-    return before == null || before.published.ranking().size() < k
+  /**
+   * Returns the previous k-th count, a lower bound on the new one unless a count has decreased.
+   */
+  private static long likelyFloor(@Nullable Scanned previous, int k) {
+    return previous == null || previous.published.ranking().size() < k
         ? RankingHeap.NO_FLOOR
-        : before.published.ranking().count(k - 1);
+        : previous.published.ranking().count(k - 1);
   }
 
   private PublishedRankings publishIfNew(
@@ -156,8 +158,8 @@ public final class RankingPublisher {
     if (last != null && last.rankings().equals(rankings) && last.lateCorrections().equals(late)) {
       return last;
     }
-    boolean nothing = last == null && rankings.isEmpty() && late.isEmpty();
-    last = new PublishedRankings(nothing ? 0 : nextVersion, nowMillis, rankings, late);
+    boolean empty = last == null && rankings.isEmpty() && late.isEmpty();
+    last = new PublishedRankings(empty ? 0 : nextVersion, nowMillis, rankings, late);
     return last;
   }
 }

@@ -14,17 +14,20 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What a scan needs from the range's writer. None of it reads counts or files. */
+/**
+ * The steps of a scan that run on the range's writer. None of them reads counts or files.
+ */
 public final class ScanReads {
 
   private final EngineState state;
 
-  /** The reads of a state. */
   public ScanReads(EngineState state) {
     this.state = state;
   }
 
-  /** What is retained of a scan's metrics, if some of the scan's buckets are not. */
+  /**
+   * Returns the retention of a scan's metrics if the scan needs expired buckets; otherwise empty.
+   */
   public Optional<KeptBuckets> lacking(long namespaceUid, Scan scan) {
     NamespaceCounts namespace = state.held(namespaceUid);
     KeptBuckets all = KeptBuckets.EVERYTHING;
@@ -40,7 +43,9 @@ public final class ScanReads {
     return lacks ? Optional.of(all) : Optional.empty();
   }
 
-  /** What is retained of a scan's metrics at every level. */
+  /**
+   * Returns the retention of a scan's metrics at every level.
+   */
   public KeptBuckets retained(long namespaceUid, Scan scan) {
     NamespaceCounts namespace = state.held(namespaceUid);
     return namespace == null
@@ -58,7 +63,9 @@ public final class ScanReads {
             .reduce(KeptBuckets.EVERYTHING, KeptBuckets::and);
   }
 
-  /** Equal as long as the counts that a scan reads have not changed. */
+  /**
+   * Returns a version that stays equal while the counts that a scan reads are unchanged.
+   */
   public List<CountsVersion> version(long namespaceUid, Scan scan) {
     List<CountsVersion> versions = new ArrayList<>();
     scan.bounds()

@@ -1,6 +1,6 @@
 /**
- * Rankings of one range: the published top K of open windows, sorted views for paging, and scans by
- * score, condition or growth. Start at {@link RankingReads}.
+ * Reads of one range: the published top K of open windows ({@link RankingPublisher}) and frozen
+ * views for scans ({@link ScanReads}).
  */
 @NullMarked
 package org.tallyring.shardserver.engine.query;
