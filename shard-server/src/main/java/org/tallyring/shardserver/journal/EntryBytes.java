@@ -6,18 +6,24 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * The bytes of an entry, to be written once, to where the journal wants them: so an append makes no
- * array of its own for what is at most in flight for some milliseconds.
+ * An entry that serializes itself once, directly into the journal's buffer, so that an append
+ * allocates no temporary array.
  */
 public interface EntryBytes {
 
-  /** How many they are. */
+  /**
+   * The serialized size in bytes.
+   */
   int size();
 
-  /** Writes exactly {@link #size} bytes, which there is room for. */
+  /**
+   * Writes exactly {@link #size} bytes. The caller guarantees that they fit.
+   */
   void writeTo(ByteBuffer destination);
 
-  /** A message's. */
+  /**
+   * Wraps a protobuf message.
+   */
   static EntryBytes of(MessageLite message) {
     return new EntryBytes() {
       @Override

@@ -4,23 +4,24 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Rebuilds a range's state while another owner still writes its journal, so that little is left to
- * replay when the range is taken. Calls are made one after the other, each when the one before is
- * done; only {@link #stop} may come at any time.
+ * replay at takeover. Calls must not overlap, except for {@link #stop}.
  *
- * <p>Nothing is fenced before {@link #take}, and only entries are replayed that every later
- * recovery finds, too: what the writer has told the bookies to be confirmed. So the rebuilt state
- * is the beginning of what {@link #take} completes, whoever has owned the range meanwhile.
+ * <p>Nothing is fenced before {@link #take}, and entries are replayed only up to the last add
+ * confirmed (LAC), which every later recovery preserves. The rebuilt state is therefore a prefix of
+ * what {@link #take} replays, even if the owner changes in between.
  */
 public interface JournalFollower {
 
   /**
-   * Replays what is known to be durable and was not replayed yet; at first the snapshot. Completes
-   * with how many entries that were. Fails when the journal cannot be read, or when what comes next
-   * has been dropped behind a newer snapshot: then another follower has to begin anew.
+   * Replays new confirmed entries; the first call also restores the snapshot. Completes with the
+   * number of entries replayed. Fails if the journal is unreadable or was truncated past the next
+   * entry; the caller must then start a new follower.
    */
   CompletableFuture<Long> advance();
 
-  /** Makes beforehand what {@link #take} would have to wait for. */
+  /**
+   * Prepares the next segment in advance, so that {@link #take} need not wait for it.
+   */
   CompletableFuture<Void> prepare();
 
   /**
@@ -30,12 +31,14 @@ public interface JournalFollower {
   CompletableFuture<RangeJournal> take();
 
   /**
-   * Takes the range from an owner that has closed the journal, after an {@link #advance} that left
-   * little. Does what {@link #take} does with one change of the record instead of two: it names the
-   * prepared segment and this owner as serving a moment before the last entries are replayed.
+   * Takes the range from an owner that has closed the journal, after an {@link #advance} that
+   * nearly caught up. Like {@link #take}, but with one record update instead of two: it publishes
+   * the prepared segment and marks this owner as serving just before the last entries are replayed.
    */
   CompletableFuture<RangeJournal> takeHandedOff();
 
-  /** Gives up what was prepared. Does nothing after {@link #take}. */
+  /**
+   * Releases what was prepared. Does nothing after {@link #take}.
+   */
   void stop();
 }

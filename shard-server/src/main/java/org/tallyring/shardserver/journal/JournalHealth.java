@@ -1,18 +1,19 @@
 package org.tallyring.shardserver.journal;
 
 /**
- * How well a journal keeps new entries.
- *
- * @param state the verdict
- * @param copies on how many bookies each new entry is written
+ * The replication status of a journal.
+ * @param copies the number of replicas of each new entry
  */
 public record JournalHealth(State state, int copies) {
 
-  /** The verdict. */
   public enum State {
-    /** As many copies as the cluster's bookies allow. */
+    /**
+     * Fully replicated for the size of the cluster.
+     */
     OK,
-    /** Fewer copies than wanted, because bookies are missing; still never fewer than two. */
+    /**
+     * Under-replicated because bookies are missing, but with at least two replicas.
+     */
     DEGRADED,
     /** Not writable any more by this owner. */
     LOST

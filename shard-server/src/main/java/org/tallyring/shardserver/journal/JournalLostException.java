@@ -14,22 +14,24 @@ public final class JournalLostException extends RuntimeException {
     this.fenced = fenced;
   }
 
-  /** A loss with what is known about it. */
   public JournalLostException(String message) {
     this(message, null, false);
   }
 
-  /** A loss with its cause. */
   public JournalLostException(String message, Throwable cause) {
     this(message, cause, false);
   }
 
-  /** The end that another epoch or the bookies' repair made. */
+  /**
+   * Creates the exception for a journal fenced by another epoch or by re-replication.
+   */
   public static JournalLostException fenced(String message, @Nullable Throwable cause) {
     return new JournalLostException(message, cause, true);
   }
 
-  /** Whether a failure comes from somebody else's having ended the journal. */
+  /**
+   * Whether the first {@code JournalLostException} in the cause chain reports fencing.
+   */
   public static boolean isFenced(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof JournalLostException lost) {
@@ -39,7 +41,9 @@ public final class JournalLostException extends RuntimeException {
     return false;
   }
 
-  /** Whether somebody else ended the journal; otherwise a write failed. */
+  /**
+   * Whether the journal was fenced; otherwise a write failed.
+   */
   public boolean isFenced() {
     return fenced;
   }

@@ -3,8 +3,8 @@ package org.tallyring.shardserver.journal;
 import java.util.List;
 
 /**
- * What opening a journal rebuilds a range's state with: at most one {@link #restore}, then every
- * later entry in order. Called one at a time, on the executor given to {@link RangeJournals#open}.
+ * Rebuilds a range's state when its journal is opened: restores a snapshot, if any, then applies
+ * every later entry in order. Called serially, on the executor given to {@link RangeJournals#open}.
  */
 public interface JournalReplay {
 
@@ -16,6 +16,8 @@ public interface JournalReplay {
    */
   void restore(List<byte[]> chunks);
 
-  /** Applies one entry: never a segment's header, never one that the snapshot holds already. */
+  /**
+   * Applies one entry. Never receives a segment header or an entry that the snapshot covers.
+   */
   void replay(Position position, byte[] entry);
 }

@@ -3,19 +3,17 @@ package org.tallyring.shardserver.journal;
 import java.time.Duration;
 
 /**
- * How the journals of a cluster are kept.
- *
+ * The journal configuration of a cluster.
  * @param cluster the cluster's name, written to every ledger so that two clusters can share bookies
- * @param zooKeeper where the bookies' metadata are, as a ZooKeeper connect string
- * @param zooKeeperSessionTimeout after how long without contact the bookies' metadata client is
- *     given up
- * @param appendTimeout after how long without its answer a bookie counts as failed; whole seconds
- * @param singleMachine whether one copy will do when the cluster has only one bookie
- * @param rollBytes at which size a segment is followed by another
- * @param maxEntryBytes the largest entry; a bookie takes about 5 MiB
- * @param replayChunkBytes how much a replay reads at once; it holds two such chunks
- * @param retention for how long at least a segment is kept after it ended, though snapshots have
- *     made it unnecessary
+ * @param zooKeeper the ZooKeeper connect string for BookKeeper metadata
+ * @param zooKeeperSessionTimeout the session timeout of the metadata client
+ * @param appendTimeout how long a bookie may take to acknowledge before it counts as failed; whole
+ * seconds
+ * @param singleMachine whether one replica suffices when the cluster has only one bookie
+ * @param rollBytes the size at which a segment is rolled
+ * @param maxEntryBytes the maximum entry size; a bookie accepts about 5 MiB
+ * @param replayChunkBytes the read size of a replay, which buffers two chunks
+ * @param retention the minimum time to retain an ended segment, even if snapshots cover it
  * @param historyCache the local cache of history files
  */
 public record JournalSettings(
@@ -30,11 +28,10 @@ public record JournalSettings(
     Duration retention,
     HistoryCacheSettings historyCache) {
 
-  private static final int LARGEST_ENTRY_BYTES = 4 << 20;
+  private static final int ENTRY_BYTES_LIMIT = 4 << 20;
 
-  private static final Duration LONGEST_RETENTION = Duration.ofDays(36_500);
+  private static final Duration MAX_RETENTION = Duration.ofDays(36_500);
 
-  /** Checks the bounds. */
   public JournalSettings {
     require(!cluster.isEmpty(), "cluster: '' (expected: a name)");
     require(!zooKeeper.isEmpty(), "zooKeeper: '' (expected: host:port[,host:port...])");
@@ -46,18 +43,18 @@ public record JournalSettings(
         "appendTimeout: " + appendTimeout + " (expected: at least a second)");
     require(rollBytes > 0, "rollBytes: " + rollBytes + " (expected: positive)");
     require(
-        maxEntryBytes > 0 && maxEntryBytes <= LARGEST_ENTRY_BYTES,
-        "maxEntryBytes: " + maxEntryBytes + " (expected: 1 to " + LARGEST_ENTRY_BYTES + ")");
+        maxEntryBytes > 0 && maxEntryBytes <= ENTRY_BYTES_LIMIT,
+        "maxEntryBytes: " + maxEntryBytes + " (expected: 1 to " + ENTRY_BYTES_LIMIT + ")");
     require(
         replayChunkBytes > 0, "replayChunkBytes: " + replayChunkBytes + " (expected: positive)");
     require(
-        !retention.isNegative() && retention.compareTo(LONGEST_RETENTION) <= 0,
-        "retention: " + retention + " (expected: 0 to " + LONGEST_RETENTION.toDays() + " days)");
+        !retention.isNegative() && retention.compareTo(MAX_RETENTION) <= 0,
+        "retention: " + retention + " (expected: 0 to " + MAX_RETENTION.toDays() + " days)");
   }
 
   /**
-   * The defaults: 10 s session, 5 s for an append, at least two copies, segments of 64 MiB, entries
-   * up to 1 MiB, replay in chunks of 4 MiB, nothing kept that is not needed.
+   * The defaults: 10 s session timeout, 5 s append timeout, at least two replicas, 64 MiB segments,
+   * entries up to 1 MiB, 4 MiB replay chunks, no extra retention.
    */
   public static JournalSettings defaults(String cluster, String zooKeeper) {
     return new JournalSettings(
@@ -73,7 +70,6 @@ public record JournalSettings(
         HistoryCacheSettings.DEFAULT);
   }
 
-  /** These, with another {@link #singleMachine}. */
   public JournalSettings withSingleMachine(boolean allowed) {
     return new JournalSettings(
         cluster,
@@ -88,7 +84,6 @@ public record JournalSettings(
         historyCache);
   }
 
-  /** These, with another {@link #rollBytes}. */
   public JournalSettings withRollBytes(long bytes) {
     return new JournalSettings(
         cluster,
@@ -103,7 +98,6 @@ public record JournalSettings(
         historyCache);
   }
 
-  /** These, with another {@link #zooKeeperSessionTimeout}. */
   public JournalSettings withZooKeeperSessionTimeout(Duration timeout) {
     return new JournalSettings(
         cluster,
@@ -118,8 +112,7 @@ public record JournalSettings(
         historyCache);
   }
 
-  /** These, with another {@link #retention}. */
-  public JournalSettings withRetention(Duration kept) {
+  public JournalSettings withRetention(Duration duration) {
     return new JournalSettings(
         cluster,
         zooKeeper,
@@ -129,11 +122,10 @@ public record JournalSettings(
         rollBytes,
         maxEntryBytes,
         replayChunkBytes,
-        kept,
+        duration,
         historyCache);
   }
 
-  /** With another cache of history files. */
   public JournalSettings withHistoryCache(HistoryCacheSettings cache) {
     return new JournalSettings(
         cluster,

@@ -1,28 +1,33 @@
 package org.tallyring.shardserver.journal;
 
 /**
- * A place in a range's journal: after the given part of the given entry of the given segment.
- *
- * @param segment the segment's number, 1 for the first ever
+ * A position in a range's journal, just after the given segment, entry and part.
+ * @param segment the segment number, starting at 1
  * @param entry the entry's index in the segment, 0 for its header
- * @param part which one it is of those that were joined in the entry; 0 for one that stands alone
+ * @param part the index within a joined entry; 0 if the entry is not joined
  */
 public record Position(long segment, long entry, int part) implements Comparable<Position> {
 
   /** Before the first entry of the first segment. */
   public static final Position START = new Position(0, -1);
 
-  /** The place of an entry that stands alone, or of the first that were joined in it. */
+  /**
+   * The position of an unjoined entry, or of the first part of a joined one.
+   */
   public Position(long segment, long entry) {
     this(segment, entry, 0);
   }
 
-  /** After all that is in an entry. */
+  /**
+   * The position after all parts of an entry.
+   */
   public static Position afterEntry(long segment, long entry) {
     return new Position(segment, entry, Integer.MAX_VALUE);
   }
 
-  /** Where a reader goes on. A place does not say whether it is the last of its segment. */
+  /**
+   * The segment in which reading resumes. A position does not show whether it ends its segment.
+   */
   public long segmentToRead() {
     return Math.max(1, segment);
   }

@@ -25,39 +25,38 @@ public interface RangeJournal {
   int maxEntryBytes();
 
   /**
-   * Makes an entry durable. Futures of one journal complete in the order of the calls, when the ack
-   * quorum has written the entry to stable storage. After one has failed, every later one fails
-   * too, always with {@link JournalLostException}: the entry may or may not be in the journal, and
-   * the only way on is a new {@link RangeJournals#open}. Changing segments happens inside and is
-   * not seen here. The entry is written out before the call returns.
+   * Appends an entry. Futures complete in call order, once the ack quorum has written the entry to
+   * stable storage. After one fails, all later ones fail too, always with {@link
+   * JournalLostException}: the entry is in doubt, and the caller must {@link RangeJournals#open}
+   * the journal again. Segment rolls are transparent. The entry is serialized before the call
+   * returns.
    */
   CompletableFuture<Position> append(EntryBytes entry);
 
   /**
-   * Completes when everything that was acknowledged so far can be read through {@link
-   * RangeJournals#stored}: small entries get there later than they are durable.
+   * Completes when all acknowledged entries are readable through {@link RangeJournals#stored}.
+   * Small entries are durable before they reach their segment.
    */
   default CompletableFuture<Void> settle() {
     return CompletableFuture.completedFuture(null);
   }
 
   /**
-   * Says whether another shard is going to follow the journal and take it. Then small entries get
-   * sooner to where it reads them: what it has not read by the hand-off, producers wait for.
+   * Signals that another shard will follow and take the journal. Small entries then reach the
+   * segment sooner, because producers wait while the follower catches up during the hand-off.
    */
   default void expectFollower(boolean expected) {}
 
   /**
-   * Says that a few appends at most will come before {@link #close}. They and those before go to
-   * the segment at once, so that closing has nothing left to write.
+   * Signals that at most a few appends precede {@link #close}. These and all earlier entries go to
+   * the segment immediately, so that closing has nothing left to write.
    */
   default void expectClose() {}
 
   /**
-   * Stores a state of the range, drops the segments that the snapshot before this one makes
-   * unnecessary and deletes their ledgers. A failure leaves the journal as it was. One at a time.
-   *
-   * @param upTo the last entry whose effect is in the state
+   * Stores a snapshot, then deletes the segments that the previous snapshot covers. A failure
+   * leaves the journal unchanged. Calls must not overlap.
+   * @param upTo the last entry applied to the state
    * @param chunks the state in pieces of at most {@link #maxEntryBytes}
    */
   CompletableFuture<Void> snapshot(Position upTo, List<byte[]> chunks, SnapshotFootprint footprint);
@@ -122,12 +121,14 @@ public interface RangeJournal {
   /** Bytes appended or replayed after the newest snapshot. */
   long bytesSinceSnapshot();
 
-  /** How well new entries are kept. */
+  /**
+   * The replication status of new entries.
+   */
   JournalHealth health();
 
   /**
-   * Ends the segment after the appends under way, so that the next owner need not recover it. The
-   * journal cannot be used afterwards. Closing a lost journal does nothing.
+   * Closes the segment once in-flight appends complete, so that the next owner need not recover it.
+   * The journal cannot be used afterwards. Closing a lost journal does nothing.
    */
   CompletableFuture<Void> close();
 }

@@ -25,24 +25,20 @@ public interface RangeJournals extends AutoCloseable {
       int rangeId, String owner, JournalReplay replay, Executor executor);
 
   /**
-   * Looks at what is stored of a range's journal, to read it beside its owner. Fences nobody and
-   * changes nothing.
+   * Opens a read-only view of a range's journal, concurrently with its owner. Does not fence.
    */
   CompletableFuture<StoredJournal> stored(int rangeId);
 
   /**
-   * Begins to follow the journal of a range, of which the present owner notices nothing.
-   *
-   * @param rangeId the range
-   * @param owner the id of the shard that will take it
+   * Starts following a range's journal without affecting its current owner.
+   * @param owner the id of the shard that will take the range
    * @param replay receives the snapshot and the entries
    * @param executor where {@code replay} is called
    */
   JournalFollower follow(int rangeId, String owner, JournalReplay replay, Executor executor);
 
   /**
-   * Says whether every member of the cluster can take a range whose owner shared a ledger among its
-   * ranges. Until then none does.
+   * Enables shared ledgers once every cluster member can recover a range from one.
    */
   default void shareLedgers(boolean understoodByAll) {}
 
@@ -54,7 +50,9 @@ public interface RangeJournals extends AutoCloseable {
     return HistoryStore.NONE;
   }
 
-  /** Who keeps these journals. */
+  /**
+   * The bookies that store these journals.
+   */
   default RegisteredBookies bookies() {
     return RegisteredBookies.NONE;
   }

@@ -9,12 +9,14 @@ import org.tallyring.proto.v1.Bookie;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * The bookies that the cluster knows, those included that have gone: one that was started once
- * counts until it is removed. Thread-safe.
+ * The cluster's bookies, live or not. A bookie stays registered from its first start until it is
+ * removed. Thread-safe.
  */
 public interface RegisteredBookies {
 
-  /** Those of journals that are kept elsewhere. */
+  /**
+   * For journals that are not stored on bookies.
+   */
   RegisteredBookies NONE =
       new RegisteredBookies() {
         @Override
@@ -32,14 +34,17 @@ public interface RegisteredBookies {
   CompletableFuture<List<Bookie>> list();
 
   /**
-   * Forgets a bookie that has gone, if the others have copies of all that it kept. Completes with
-   * the number of ledgers that still name it; with 0 it is forgotten. May be repeated.
+   * Decommissions a stopped bookie once its data is re-replicated. Completes with the number of
+   * ledgers that still reference it; 0 means that it was removed. Safe to retry.
    *
-   * <p>Fails with BOOKIE_NOT_FOUND if the cluster does not know it, with BOOKIE_IS_LIVE if it runs.
+   * <p>Fails with BOOKIE_NOT_FOUND if it is not registered, and with BOOKIE_IS_LIVE if it is
+   * running.
    */
   CompletableFuture<Integer> remove(String id);
 
-  /** The failure for a bookie that is none of the known ones. */
+  /**
+   * The error for an unregistered bookie.
+   */
   static RuntimeException unknown(String id, Collection<String> known) {
     return Errors.of(
         Code.NOT_FOUND,

@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import org.tallyring.proto.internal.v1.SnapshotReference;
 
 /**
- * Where the parts of named snapshots are stored, apart from journals: nothing but {@link #delete}
- * ever removes one. Thread-safe.
+ * Stores the parts of named snapshots, separately from journals. Only {@link #delete} removes a
+ * finished part. Thread-safe.
  */
 public interface SnapshotArchive {
 
@@ -29,11 +29,13 @@ public interface SnapshotArchive {
   PartWriter create(int rangeId, long epoch);
 
   /**
-   * Passes the chunks of a part to a consumer. Blocks. A part that is not what was written fails at
-   * its end at the latest, so the caller must not commit anything before.
+   * Streams the chunks of a part to a consumer. Blocks. Corruption may be detected only at the end,
+   * so the caller must not commit anything before this returns.
    */
   void read(SnapshotReference reference, Consumer<byte[]> chunks);
 
-  /** Deletes a part; one that is gone already is fine. */
+  /**
+   * Deletes a part. Idempotent.
+   */
   CompletableFuture<Void> delete(long ledgerId);
 }

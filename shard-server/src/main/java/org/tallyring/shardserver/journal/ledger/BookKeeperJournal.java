@@ -31,23 +31,24 @@ import org.tallyring.shardserver.journal.record.OwnedRecord;
 /**
  * A journal on BookKeeper ledgers.
  *
- * <p><b>Rolling.</b> When the segment is full, or when bookies came back and entries could be kept
- * better, the next segment is made while entries still go to the present one: its ledger, its
- * header, its place in the record. Then {@link AppendQueue#switchTo} holds entries back for as long
- * as the last ones of the old segment need, which is all that an appender notices. A roll that
- * fails leaves the journal in its old segment and is tried again some bytes later, so an outage of
- * ZooKeeper does not stop appends. From the roll's compare-and-set on, two segments may be open; a
- * recovery ends both.
+ * <p><b>Rolling.</b> When the segment is full, or returning bookies allow more replicas, the next
+ * segment is prepared while appends continue: its ledger, its header and its entry in the record.
+ * {@link AppendQueue#switchTo} then queues appends until the old segment's last ones are
+ * acknowledged, which is the only delay that callers see. A failed roll is retried after more bytes
+ * are appended, so a ZooKeeper outage does not stop appends. After the roll's compare-and-set, two
+ * segments may be open; recovery closes both.
  *
- * <p><b>Failures.</b> The loss of one bookie of an ensemble is mended by BookKeeper with a spare
- * one. Where there is none, the append fails and the journal is lost, as {@link AppendQueue}
- * argues; opening it again then takes the quorum that the remaining bookies allow.
+ * <p><b>Failures.</b> BookKeeper replaces a failed bookie of the ensemble with a spare. Without a
+ * spare, the append fails and the journal is lost (see {@link AppendQueue}). Reopening it uses the
+ * quorum that the remaining bookies allow.
  */
 final class BookKeeperJournal implements RangeJournal {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperJournal.class);
 
-  /** The part of a segment after which a failed roll is tried again. */
+  /**
+   * A failed roll is retried after the roll size divided by this value has been appended.
+   */
   private static final int ROLL_RETRY_FRACTION = 8;
 
   private final JournalSettings settings;
@@ -70,7 +71,9 @@ final class BookKeeperJournal implements RangeJournal {
   /** Bytes of entries appended so far. */
   private final LongAdder bytes = new LongAdder();
 
-  /** What {@link #bytesSinceSnapshot} has beyond these; negative after a snapshot. */
+  /**
+   * Added to {@link #bytes} to give {@link #bytesSinceSnapshot}; negative after a snapshot.
+   */
   private volatile long bytesOffset;
 
   BookKeeperJournal(
@@ -161,12 +164,16 @@ final class BookKeeperJournal implements RangeJournal {
         quorum.copies());
   }
 
-  /** Loses the journal if it waits for an answer in vain. */
+  /**
+   * Marks the journal as lost if appends have stalled for the given number of checks.
+   */
   void loseIfSilent(int intervals) {
     queue.loseIfSilent(intervals);
   }
 
-  /** Rolls when the bookies that there are now allow more copies than the present segment has. */
+  /**
+   * Rolls if the available bookies allow more replicas than the current segment has.
+   */
   void bookiesChanged() {
     int copies = queue.segment().quorum().copies();
     if (bookies.quorum().filter(better -> better.copies() > copies).isPresent()) {
@@ -228,7 +235,9 @@ final class BookKeeperJournal implements RangeJournal {
         failure.toString());
   }
 
-  /** A segment that cannot be ended now is ended by the next owner's recovery. */
+  /**
+   * Closes a segment. If that fails, the next owner's recovery closes it.
+   */
   private void end(Segment segment) {
     segment
         .ledger()
@@ -261,9 +270,9 @@ final class BookKeeperJournal implements RangeJournal {
     long bytesBefore = bytes.sum();
     return ledgers
         .create(Ledgers.Kind.SNAPSHOT, rangeId, record.epoch(), quorum)
-        .thenCompose(this::namePending)
+        .thenCompose(this::recordAsPending)
         .thenCompose(ledger -> SnapshotLedger.write(ledger, upTo, chunks))
-        // The place that the snapshot reaches to must be in a segment, where replays begin.
+        // The snapshot position must be in a segment, because replay starts there.
         .thenCombine(entries.join(), (written, joined) -> footprint.addTo(written))
         .thenCompose(
             written ->
@@ -340,19 +349,19 @@ final class BookKeeperJournal implements RangeJournal {
           BlockingLedger.await(
               ledgers
                   .create(Ledgers.Kind.HISTORY, rangeId, record.epoch(), quorum)
-                  .thenCompose(this::namePending)));
+                  .thenCompose(this::recordAsPending)));
     } catch (CompletionException e) {
       throw new HistoryException(
           "range " + rangeId + " cannot create a history file", Errors.unwrap(e));
     }
   }
 
-  private CompletableFuture<WriteHandle> namePending(WriteHandle ledger) {
+  private CompletableFuture<WriteHandle> recordAsPending(WriteHandle ledger) {
     return record
         .change(range -> JournalLayout.withPendingLedger(range, ledger.getId()))
         .whenComplete(
             (named, failure) -> {
-              // No snapshot will need it, so it can go even if the record does name it.
+              // No snapshot will need the ledger, so delete it even if the record lists it.
               if (failure != null) {
                 garbage.discard(ledger.getId());
               }
@@ -375,7 +384,9 @@ final class BookKeeperJournal implements RangeJournal {
         .whenComplete((closed, failure) -> onEnd.accept(this));
   }
 
-  /** What BookKeeper logs of a fenced writer is a page of stack traces; this line replaces it. */
+  /**
+   * Logs one line in place of BookKeeper's stack traces for a fenced writer.
+   */
   private void lost(Throwable cause) {
     entries.lost();
     if (Ledgers.isFenced(cause)) {

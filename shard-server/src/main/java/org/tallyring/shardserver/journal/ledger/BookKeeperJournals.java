@@ -31,22 +31,23 @@ import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 /**
  * The journals of all ranges on BookKeeper.
  *
- * <p>Connects to the bookies, begins journals and ends those that wait in vain. How a range's
- * journal is taken from its last owner is told in {@link BookKeeperFollower}. Once connected, no
- * thread waits anywhere here.
+ * <p>Connects to the bookies, opens journals and fails those whose appends stall. {@link
+ * BookKeeperFollower} describes the takeover protocol. Non-blocking once connected.
  */
 public final class BookKeeperJournals implements RangeJournals {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperJournals.class);
 
   /**
-   * After how many time-outs of a single bookie an answer is not to be expected any more: one may
-   * pass before a bookie is replaced, and the spare one can fail, too.
+   * The number of append timeouts after which a journal counts as stalled. One may elapse before a
+   * bookie is replaced, and the replacement can fail too.
    */
-  private static final int TIMEOUTS_OF_SILENCE = 4;
+  private static final int STALL_TIMEOUTS = 4;
 
-  /** Enough to keep a bookie and the loops busy. */
-  private static final int REPLAYS_AT_ONCE = 8;
+  /**
+   * Enough to saturate a bookie and the event loops.
+   */
+  private static final int MAX_CONCURRENT_REPLAYS = 8;
 
   private final JournalSettings settings;
   private final RangeStore store;
@@ -56,8 +57,8 @@ public final class BookKeeperJournals implements RangeJournals {
   private final AvailableBookies bookies;
   private final SharedLedgers sharedLedgers;
   private final LedgerHistory history;
-  private final SharedLedgerReader leftEntries;
-  private final ConcurrencyLimiter replays = new ConcurrencyLimiter(REPLAYS_AT_ONCE);
+  private final SharedLedgerReader sharedLedgerReader;
+  private final ConcurrencyLimiter replays = new ConcurrencyLimiter(MAX_CONCURRENT_REPLAYS);
   private final Set<BookKeeperJournal> journals = ConcurrentHashMap.newKeySet();
   private final LongAdder appendedBytes = new LongAdder();
 
@@ -83,23 +84,23 @@ public final class BookKeeperJournals implements RangeJournals {
             settings.singleMachine(),
             this::bookiesChanged);
     this.sharedLedgers = new SharedLedgers(ledgers, bookies, store, settings.rollBytes());
-    this.leftEntries = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
+    this.sharedLedgerReader = new SharedLedgerReader(ledgers, settings.replayChunkBytes());
   }
 
-  private void watchForSilence() {
+  private void scheduleStallChecks() {
     long interval = settings.appendTimeout().toMillis();
-    watch.scheduleWithFixedDelay(this::endSilence, interval, interval, TimeUnit.MILLISECONDS);
+    watch.scheduleWithFixedDelay(this::checkForStalls, interval, interval, TimeUnit.MILLISECONDS);
   }
 
-  private void endSilence() {
+  private void checkForStalls() {
     try {
       bookies.lookForRemoved();
-      sharedLedgers.failIfSilent(TIMEOUTS_OF_SILENCE);
+      sharedLedgers.failIfSilent(STALL_TIMEOUTS);
       sharedLedgers.expire(clock.millis());
-      journals.forEach(journal -> journal.loseIfSilent(TIMEOUTS_OF_SILENCE));
-    } catch (RuntimeException defect) {
-      // One that left this method would end the watch.
-      log.error("The check for stalled journals failed", defect);
+      journals.forEach(journal -> journal.loseIfSilent(STALL_TIMEOUTS));
+    } catch (RuntimeException e) {
+      // An uncaught exception would cancel the periodic task.
+      log.error("The check for stalled journals failed", e);
     }
   }
 
@@ -124,11 +125,10 @@ public final class BookKeeperJournals implements RangeJournals {
   }
 
   /**
-   * Connects to the bookies. Blocks until it knows which there are; there may be none yet.
-   *
-   * @param store where the ranges' records are
+   * Connects to BookKeeper. Blocks until the list of bookies, possibly empty, is loaded.
+   * @param store the store of range records
    * @throws IllegalStateException if the bookies' metadata cannot be reached, for instance because
-   *     no bookie has ever been started
+   * no bookie has ever been started
    */
   public static BookKeeperJournals connect(JournalSettings settings, RangeStore store) {
     return connect(settings, store, InstantSource.system());
@@ -148,7 +148,9 @@ public final class BookKeeperJournals implements RangeJournals {
         BookKeeperClient.connect(settings, bookie::inProcessClient));
   }
 
-  /** As {@link #connect(JournalSettings, RangeStore)}, with a clock that retention goes by. */
+  /**
+   * As {@link #connect(JournalSettings, RangeStore)}, with the clock used for retention.
+   */
   static BookKeeperJournals connect(
       JournalSettings settings, RangeStore store, InstantSource clock) {
     return connect(settings, store, clock, BookKeeperClient.connect(settings));
@@ -158,7 +160,7 @@ public final class BookKeeperJournals implements RangeJournals {
       JournalSettings settings, RangeStore store, InstantSource clock, BookKeeper client) {
     BookKeeperJournals journals = new BookKeeperJournals(settings, store, clock, client);
     journals.bookies.start().join();
-    journals.watchForSilence();
+    journals.scheduleStallChecks();
     return journals;
   }
 
@@ -181,7 +183,7 @@ public final class BookKeeperJournals implements RangeJournals {
         ledgers,
         bookies,
         sharedLedgers,
-        leftEntries,
+        sharedLedgerReader,
         clock,
         (claim, first, replayedBytes) -> begin(rangeId, claim, first, replayedBytes));
   }

@@ -11,30 +11,30 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.journal.Position;
 
 /**
- * Reads entries of ended ledgers in order, one chunk ahead: while the consumer works on a chunk,
- * the bookies send the next. BookKeeper asks for every entry by itself, so the size of a chunk
- * bounds the requests under way as much as the memory: two chunks at most.
+ * Reads ledger entries in order, prefetching one chunk while the consumer processes another.
+ * BookKeeper sends one request per entry, so the chunk size bounds both in-flight requests and
+ * memory: at most two chunks.
  */
 final class ChunkedReader {
 
   /**
-   * A stretch of entries.
-   *
-   * @param segment the number under which they are reported
-   * @param ledger where they are
-   * @param first the first one
-   * @param last the last one; before the first if there are none
+   * A contiguous run of entries in one ledger.
+   * @param segment the segment number to report in their positions
+   * @param last inclusive; less than {@code first} if the run is empty
    */
   record Stretch(long segment, ReadHandle ledger, long first, long last) {}
 
-  /** Takes entries. */
   interface EntryConsumer {
-    /** Takes the next one. What it throws ends the reading. */
+    /**
+     * Consumes the next entry. An exception aborts the read.
+     */
     void accept(Position position, byte[] entry);
   }
 
-  /** Small entries would make very many requests of few bytes. */
-  private static final long MOST_ENTRIES = 1_024;
+  /**
+   * Caps the number of requests when entries are small.
+   */
+  private static final long MAX_ENTRIES_PER_CHUNK = 1_024;
 
   private final List<Stretch> chunks;
   private final Executor executor;
@@ -48,9 +48,8 @@ final class ChunkedReader {
   }
 
   /**
-   * Reads stretches one after the other.
-   *
-   * @param chunkBytes about how much is asked for at once
+   * Reads the stretches in order.
+   * @param chunkBytes the approximate size of one read
    * @param executor where the consumer is called, one entry at a time
    */
   static CompletableFuture<Void> read(
@@ -72,11 +71,13 @@ final class ChunkedReader {
     return reader.done;
   }
 
-  /** How many entries of a ledger are asked for at once, so that they are about a chunk. */
+  /**
+   * Estimates the number of entries per chunk from the ledger's average entry size.
+   */
   static long entriesPerChunk(ReadHandle ledger, int chunkBytes) {
     long entries = ledger.getLastAddConfirmed() + 1;
     long average = Math.max(1, ledger.getLength() / Math.max(1, entries));
-    return Math.max(1, Math.min(MOST_ENTRIES, chunkBytes / average));
+    return Math.max(1, Math.min(MAX_ENTRIES_PER_CHUNK, chunkBytes / average));
   }
 
   private CompletableFuture<LedgerEntries> request(int chunk) {

@@ -6,47 +6,48 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Lets only so many tasks run at once; the others wait for their turn, in order. Thread-safe, and
- * no thread waits.
+ * Limits the number of concurrent asynchronous tasks and queues the rest in FIFO order. Thread-safe
+ * and non-blocking.
  *
- * <p>BookKeeper asks a bookie for each entry by itself. A shard that takes all of its ranges at
- * once would put hundreds of thousands of small reads before one bookie, most of which would time
- * out, fail their ranges and be put again: a start that never ends, on a machine that is only slow.
+ * <p>BookKeeper sends one request per entry. A shard that recovered all its ranges at once would
+ * queue hundreds of thousands of small reads on one bookie. On a slow machine most would time out
+ * and be retried, so startup would never finish.
  */
 final class ConcurrencyLimiter {
 
   private final Queue<Runnable> waiting = new ArrayDeque<>();
-  private int free;
+  private int permits;
 
-  /** So many at once. */
-  ConcurrencyLimiter(int atOnce) {
-    free = atOnce;
+  ConcurrencyLimiter(int maxConcurrency) {
+    permits = maxConcurrency;
   }
 
-  /** Runs a task when it is its turn, which ends when the task's future completes. */
+  /**
+   * Runs a task once a permit is free, and holds the permit until its future completes.
+   */
   <T> CompletableFuture<T> run(Supplier<CompletableFuture<T>> task) {
-    CompletableFuture<Void> turn = new CompletableFuture<>();
-    begin(() -> turn.complete(null));
-    return turn.thenCompose(began -> task.get()).whenComplete((result, failure) -> end());
+    CompletableFuture<Void> permit = new CompletableFuture<>();
+    acquire(() -> permit.complete(null));
+    return permit.thenCompose(acquired -> task.get()).whenComplete((result, failure) -> release());
   }
 
-  private void begin(Runnable start) {
+  private void acquire(Runnable start) {
     synchronized (this) {
-      if (free == 0) {
+      if (permits == 0) {
         waiting.add(start);
         return;
       }
-      free--;
+      permits--;
     }
     start.run();
   }
 
-  private void end() {
+  private void release() {
     Runnable next;
     synchronized (this) {
       next = waiting.poll();
       if (next == null) {
-        free++;
+        permits++;
         return;
       }
     }

@@ -14,9 +14,9 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.shardserver.journal.EntryBytes;
 
 /**
- * Several entries of a journal in one entry of a ledger, since each entry costs a bookie and its
- * client as much as some hundred increments do. On the wire it is a {@link JournalEntry} with
- * {@link JoinedEntries}; it is put together and taken apart without looking into the parts.
+ * Batches several journal entries into one ledger entry, because each ledger entry costs the bookie
+ * and its client as much as several hundred increments. The wire format is a {@link JournalEntry}
+ * with {@link JoinedEntries}, encoded and decoded without parsing the parts.
  */
 final class JoinedEntry {
 
@@ -36,7 +36,9 @@ final class JoinedEntry {
     return field << 3 | wireType;
   }
 
-  /** Writes one entry as it is, in memory that BookKeeper gives back to the pool. */
+  /**
+   * Serializes a single entry into a pooled buffer, which BookKeeper releases.
+   */
   static ByteBuf alone(EntryBytes entry, int size) {
     ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(size, size);
     try {
@@ -48,7 +50,9 @@ final class JoinedEntry {
     }
   }
 
-  /** Writes entries as one, in such memory, too. */
+  /**
+   * Serializes the parts as one entry into a pooled buffer, which BookKeeper releases.
+   */
   static ByteBuf of(List<byte[]> parts) {
     int size = 0;
     for (byte[] part : parts) {
@@ -56,12 +60,12 @@ final class JoinedEntry {
           CodedOutputStream.computeUInt32SizeNoTag(PART_TAG)
               + CodedOutputStream.computeByteArraySizeNoTag(part);
     }
-    int whole =
+    int totalSize =
         CodedOutputStream.computeUInt32SizeNoTag(JOINED_TAG)
             + CodedOutputStream.computeUInt32SizeNoTag(size)
             + size;
-    ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(whole, whole);
-    CodedOutputStream output = CodedOutputStream.newInstance(bytes.internalNioBuffer(0, whole));
+    ByteBuf bytes = PooledByteBufAllocator.DEFAULT.directBuffer(totalSize, totalSize);
+    CodedOutputStream output = CodedOutputStream.newInstance(bytes.internalNioBuffer(0, totalSize));
     try {
       output.writeUInt32NoTag(JOINED_TAG);
       output.writeUInt32NoTag(size);
@@ -70,14 +74,16 @@ final class JoinedEntry {
         output.writeByteArrayNoTag(part);
       }
       output.flush();
-    } catch (IOException noRoom) {
+    } catch (IOException e) {
       bytes.release();
-      throw new UncheckedIOException(noRoom);
+      throw new UncheckedIOException(e);
     }
-    return bytes.writerIndex(whole);
+    return bytes.writerIndex(totalSize);
   }
 
-  /** The entries that one holds: itself, if it is not joined. */
+  /**
+   * Splits a joined entry. An unjoined entry is its own only part.
+   */
   static List<byte[]> parts(byte[] entry) {
     if (entry.length < 2 || entry[0] != FIRST_BYTE || entry[1] != SECOND_BYTE) {
       return List.of(entry);
@@ -93,8 +99,8 @@ final class JoinedEntry {
         }
         parts.add(input.readByteArray());
       }
-    } catch (IOException cutOff) {
-      throw new UncheckedIOException("A joined entry is truncated", cutOff);
+    } catch (IOException e) {
+      throw new UncheckedIOException("A joined entry is truncated", e);
     }
     return parts;
   }

@@ -28,35 +28,31 @@ import org.tallyring.shardserver.journal.ledger.ChunkedReader.Stretch;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 
 /**
- * Rebuilds a range's state from its record: the newest snapshot that can be read, then every entry
- * after it.
+ * Rebuilds a range's state from its record: the newest readable snapshot, then every later entry.
  *
- * <p><b>Every segment is opened with recovery</b>, not only the last. A roll names the new segment
- * in the record while entries of the one before are still on their way, so the last two may be
- * open; and of a segment that was ended already, recovery only reads the metadata, as a plain open
- * would.
+ * <p><b>Every segment is opened with recovery</b>, not only the last. A roll publishes the new
+ * segment while appends to the previous one are in flight, so the last two may be open. For a
+ * closed segment, recovery only reads the metadata, like a plain open.
  *
- * <p><b>Falling back.</b> Segments are dropped only when the <em>previous</em> snapshot makes them
- * unnecessary. So if the newest snapshot cannot be read, the one before and a longer replay give
- * the same state; and if there was only one, the whole journal is still there.
+ * <p><b>Falling back.</b> Segments are dropped only when the <em>previous</em> snapshot covers
+ * them. If the newest snapshot is unreadable, the previous one and a longer replay give the same
+ * state. If there is only one snapshot, the whole journal still exists.
  *
- * <p><b>Following.</b> While another owner still writes, {@link #advance} goes as far as is safe
- * without disturbing it: up to what the writer has told the bookies to be confirmed, which every
- * recovery keeps, and not past a segment that is still open, whose end nobody knows. What a later
- * {@link #run} does begins where that ended.
+ * <p><b>Following.</b> While another owner still writes, {@link #advance} reads without fencing. It
+ * stops at the last add confirmed (LAC), which every recovery preserves, and never passes an open
+ * segment, whose end is unknown. A later {@link #run} resumes from there.
  */
 final class JournalRecovery {
 
   private static final Logger log = LoggerFactory.getLogger(JournalRecovery.class);
 
   /**
-   * What a recovery found.
-   *
-   * @param bytes how many bytes were replayed
-   * @param snapshot what the state was restored from; empty if the whole journal was replayed
-   * @param lost the snapshots that can never be read again; not those that cannot at the moment
+   * The result of a recovery.
+   * @param bytes the number of bytes replayed
+   * @param snapshot the restored snapshot; empty if the whole journal was replayed
+   * @param lost the permanently unreadable snapshots, excluding temporarily unavailable ones
    * @param headerOnly the ledgers of segments without entries
-   * @param lastEntries the index of the last entry of each segment, by its number
+   * @param lastEntries the index of each segment's last entry, by segment number
    */
   record Recovered(
       long bytes,
@@ -65,14 +61,18 @@ final class JournalRecovery {
       Set<Long> headerOnly,
       Map<Long, Long> lastEntries) {
 
-    /** The record without what the recovery found to be of no use. */
+    /**
+     * Returns the record without lost snapshots and trailing empty segments.
+     */
     RangeRecord cleaned(RangeRecord range) {
       return JournalLayout.withoutEmptyEnd(
           JournalLayout.withoutLostSnapshots(range, lost), headerOnly);
     }
   }
 
-  /** A segment that is open to be read, up to an entry. */
+  /**
+   * A segment opened for reading up to entry {@code last}.
+   */
   private record Opened(JournalSegment segment, ReadHandle ledger, long last) {}
 
   private final Ledgers ledgers;
@@ -80,19 +80,21 @@ final class JournalRecovery {
   private final int rangeId;
   private final JournalReplay replay;
   private final Executor executor;
-  private final ConcurrencyLimiter turns;
+  private final ConcurrencyLimiter limiter;
   private final Set<Long> headerOnly = new HashSet<>();
   private final Map<Long, Long> lastEntries = new HashMap<>();
   private final Set<SnapshotReference> lost = new HashSet<>();
   private Optional<SnapshotReference> snapshot = Optional.empty();
 
   /**
-   * The last entry that is in the state; null before a snapshot was looked for. A header does not
-   * move it: another owner may drop empty segments, and write to new ones with their numbers.
+   * The last entry applied; null until the restore step completes. Headers do not advance it,
+   * because another owner may drop empty segments and reuse their numbers.
    */
   private @Nullable Position reached;
 
-  /** The record as {@link #advance} saw it last. */
+  /**
+   * The record last passed to {@link #advance}.
+   */
   private @Nullable RangeRecord followed;
 
   /** The segments that {@link #runAhead} has fenced and replayed, if it has. */
@@ -109,20 +111,19 @@ final class JournalRecovery {
       int rangeId,
       JournalReplay replay,
       Executor executor,
-      ConcurrencyLimiter turns) {
+      ConcurrencyLimiter limiter) {
     this.ledgers = ledgers;
     this.chunkBytes = chunkBytes;
     this.rangeId = rangeId;
     this.replay = replay;
     this.executor = executor;
-    this.turns = turns;
+    this.limiter = limiter;
   }
 
   /**
-   * Fences and replays the segments that were followed, before the record is claimed. If the claim
-   * finds the same ones, which it mostly does, nothing is left for {@link #run}.
-   *
-   * @return completes when this is over; a failure is told by {@link #run}
+   * Fences and replays the followed segments before the record is claimed. If the claim finds the
+   * same segments, as it usually does, {@link #run} has nothing left to do.
+   * @return always completes normally; {@link #run} reports any failure
    */
   CompletableFuture<Void> runAhead() {
     RangeRecord range = followed;
@@ -132,7 +133,7 @@ final class JournalRecovery {
               .thenApply(replayed -> Optional.of(range.getSegmentsList()))
               .exceptionallyCompose(
                   failure ->
-                      // A segment may have been deleted since. What was replayed is whole entries.
+                      // A segment may have been deleted since. Only whole entries were replayed.
                       Errors.unwrap(failure) instanceof BKException
                           ? CompletableFuture.completedFuture(Optional.empty())
                           : CompletableFuture.failedFuture(failure));
@@ -140,7 +141,9 @@ final class JournalRecovery {
     return ahead.handle((segments, failure) -> null);
   }
 
-  /** Fences at once; restores and replays what is left when it is its turn. */
+  /**
+   * Fences immediately, then restores and replays the remainder, subject to the limiter.
+   */
   CompletableFuture<Recovered> run(RangeRecord range) {
     return ahead
         .thenCompose(
@@ -161,24 +164,23 @@ final class JournalRecovery {
     }
     Supplier<CompletableFuture<Void>> rebuild =
         () -> restoreOnce(range).thenCompose(restored -> replay(checked(fenced)));
-    // Little is left of a journal that was followed, and producers are waiting for it.
-    boolean atOnce = reached != null;
+    // Bypass the limiter for a followed journal: little is left, and producers are waiting.
+    boolean bypassLimiter = reached != null;
     return CompletableFuture.allOf(fenced.toArray(CompletableFuture[]::new))
-        .thenCompose(all -> atOnce ? rebuild.get() : turns.run(rebuild))
+        .thenCompose(all -> bypassLimiter ? rebuild.get() : limiter.run(rebuild))
         .whenComplete(
             (done, failure) ->
                 fenced.forEach(each -> each.thenAccept(opened -> opened.ledger().closeAsync())));
   }
 
   /**
-   * Restores and replays what is durable for certain, when it is its turn; disturbs nobody.
-   *
-   * @return how many entries were replayed
+   * Restores and replays confirmed entries without fencing, subject to the limiter.
+   * @return the number of entries replayed
    */
   CompletableFuture<Long> advance(RangeRecord range) {
     followed = range;
     List<Opened> opened = new ArrayList<>();
-    return turns.run(
+    return limiter.run(
         () ->
             restoreOnce(range)
                 .thenCompose(restored -> follow(range, 0, opened))
@@ -191,7 +193,9 @@ final class JournalRecovery {
                     (done, failure) -> opened.forEach(segment -> segment.ledger().closeAsync())));
   }
 
-  /** Opens the segments with what comes next, in order, up to the first that is still written. */
+  /**
+   * Opens the remaining segments in order, up to and including the first unclosed one.
+   */
   private CompletableFuture<Void> follow(RangeRecord range, int index, List<Opened> opened) {
     if (index == range.getSegmentsCount()) {
       return CompletableFuture.completedFuture(null);
@@ -204,7 +208,7 @@ final class JournalRecovery {
         .follow(segment.getLedgerId())
         .thenCompose(
             ledger -> {
-              // Asked before the last entry is: what was ended then has no later one.
+              // Check before reading the LAC, which is final only if the ledger was already closed.
               boolean ended = ledger.isClosed();
               return ledger
                   .readLastAddConfirmedAsync()
@@ -262,7 +266,7 @@ final class JournalRecovery {
         .thenApply(restored -> Optional.of(candidate))
         .exceptionallyCompose(
             failure -> {
-              String instead =
+              String fallback =
                   index + 1 < candidates.size() ? "the previous snapshot" : "the whole journal";
               if (SnapshotLedger.isLost(failure)) {
                 lost.add(candidate);
@@ -271,7 +275,7 @@ final class JournalRecovery {
                         + " The ledger is retained. Check the bookies' disks",
                     rangeId,
                     candidate.getLedgerId(),
-                    instead,
+                    fallback,
                     failure);
               } else {
                 log.warn(
@@ -279,7 +283,7 @@ final class JournalRecovery {
                         + " unreadable and is retained; falling back to {}",
                     rangeId,
                     candidate.getLedgerId(),
-                    instead,
+                    fallback,
                     failure.toString());
               }
               return restore(range, candidates, index + 1);
@@ -302,7 +306,9 @@ final class JournalRecovery {
     return CompletableFuture.completedFuture(Optional.empty());
   }
 
-  /** All segments of a journal that nobody writes any more. */
+  /**
+   * Checks that each fenced segment has a header, and records its last entry.
+   */
   private List<Opened> checked(List<CompletableFuture<Opened>> fenced) {
     List<Opened> segments = fenced.stream().map(CompletableFuture::join).toList();
     for (Opened opened : segments) {
@@ -318,8 +324,8 @@ final class JournalRecovery {
   }
 
   /**
-   * Replays what follows the last entry in the state; entry 0 of a segment is its header. What was
-   * reached is read again, as it may be a part of its entry that others follow.
+   * Replays everything after the last applied position. Rereads the entry at that position, because
+   * it may be a joined entry with further parts. Entry 0 of a segment is its header.
    */
   private CompletableFuture<Void> replay(List<Opened> segments) {
     Position from = from();
@@ -357,22 +363,21 @@ final class JournalRecovery {
     }
     int part = 0;
     for (byte[] each : JoinedEntry.parts(entry)) {
-      Position place = new Position(position.segment(), position.entry(), part++);
-      if (place.compareTo(from()) > 0) {
+      Position partPosition = new Position(position.segment(), position.entry(), part++);
+      if (partPosition.compareTo(from()) > 0) {
         bytes += each.length;
-        replay.replay(place, each);
+        replay.replay(partPosition, each);
         entries++;
-        reached = place;
+        reached = partPosition;
       }
     }
   }
 
   /**
-   * Replays what a shared ledger had and no segment, after {@link #run}.
-   *
-   * @param segment the number of the segment that has it now
-   * @param joined its first entries
-   * @return how many bytes that were
+   * Replays entries that were only in a shared ledger. Called after {@link #run}.
+   * @param segment the segment that they were copied to
+   * @param joined that segment's first entries
+   * @return the number of bytes replayed
    */
   CompletableFuture<Long> replay(long segment, List<List<byte[]>> joined) {
     return CompletableFuture.supplyAsync(

@@ -3,17 +3,25 @@ package org.tallyring.shardserver.journal.ledger;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** Where a journal is in its owner's hands. */
+/**
+ * The lifecycle of a journal under one owner.
+ */
 enum JournalState {
-  /** Entries go to the present segment. */
+  /**
+   * Entries go to the current segment.
+   */
   OPEN,
   /**
    * Entries queue until the last of the old segment is acknowledged; then they go to the new one.
    */
   SWITCHING,
-  /** Every entry taken is acknowledged, no more are, and the segment is being ended. */
+  /**
+   * All accepted entries are acknowledged, new ones are rejected, and the segment is closing.
+   */
   CLOSING,
-  /** Ended on purpose. */
+  /**
+   * Closed by its owner.
+   */
   CLOSED,
   /** Not writable any more: fenced, failed or taken. */
   LOST;
@@ -27,12 +35,16 @@ enum JournalState {
     };
   }
 
-  /** Whether a journal may go from here to there. */
+  /**
+   * Whether the transition to {@code state} is legal.
+   */
   boolean mayBecome(JournalState state) {
     return next().contains(state);
   }
 
-  /** Whether this is an end. */
+  /**
+   * Whether this state is terminal.
+   */
   boolean isFinal() {
     return next().isEmpty();
   }

@@ -17,16 +17,14 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
 /**
- * The ledgers of a range that are not needed. Thread-safe.
+ * Deletes a range's obsolete ledgers. Thread-safe.
  *
- * <p>What a record no longer needs is named in it as garbage, then deleted, then taken out. Each
- * step can be repeated, so a process that ends in between leaves nothing behind that the next owner
- * or the next snapshot does not finish. None of these ledgers has a writer: whoever opened the
- * journal ended them by recovery.
+ * <p>A ledger is listed as garbage in the record, then deleted, then removed from the list. Each
+ * step is idempotent, so the next owner or snapshot finishes the work after a crash. None of these
+ * ledgers has a writer: recovery closed them when the journal was opened.
  *
- * <p>A ledger that was made but did not get into the record is deleted only when it is certain that
- * no record names it. While that is unclear it stays: a ledger too many costs a few bytes, a ledger
- * too few costs the range.
+ * <p>A ledger whose record update failed is deleted only when it is certain that no record
+ * references it. Leaking a ledger costs a few bytes; deleting a live one loses the range.
  */
 final class LedgerCollector {
 
@@ -62,12 +60,16 @@ final class LedgerCollector {
     return pins.deletable(record.value());
   }
 
-  /** Deletes the unpinned garbage. Never fails: what cannot be deleted now stays named. */
+  /**
+   * Deletes the unpinned garbage. Never fails: undeleted ledgers stay listed.
+   */
   CompletableFuture<Void> collect() {
     return collectShared().thenCompose(done -> collectOwn());
   }
 
-  /** What other ranges may still need goes with the last of them. */
+  /**
+   * Deletes the shared ledgers that this range has left, unless another range references them.
+   */
   private CompletableFuture<Void> collectShared() {
     List<Long> left = record.value().getLeftSharedLedgerIdsList();
     if (left.isEmpty()) {
@@ -112,15 +114,17 @@ final class LedgerCollector {
   }
 
   private Void report(String what, Throwable failure) {
-    // Who has lost the range to another owner leaves it to him, which is as it should be.
+    // Losing the range is not an error: the new owner collects the garbage.
     if (failure != null && !(Errors.unwrap(failure) instanceof JournalLostException)) {
-      // As text: given as it is, its trace would follow, and nothing is wrong.
+      // Log the failure as a string, to omit the stack trace of a harmless error.
       log.info("Range {}: {}; retrying later: {}", rangeId, what, failure.toString());
     }
     return null;
   }
 
-  /** Deletes a ledger that was never to be named in the record. */
+  /**
+   * Deletes a ledger that the record does not need.
+   */
   void discard(long ledgerId) {
     discard(ledgers, rangeId, ledgerId);
   }
@@ -132,15 +136,14 @@ final class LedgerCollector {
         .whenComplete(
             (done, failure) -> {
               if (failure != null) {
-                leftOver(rangeId, ledgerId, failure);
+                warnOrphaned(rangeId, ledgerId, failure);
               }
             });
   }
 
   /**
-   * Deletes a ledger that should have been named in the record but may not be. Another epoch in the
-   * record ends all doubt: this owner's changes can no longer succeed, so what the record says of
-   * the ledger is final.
+   * Deletes a ledger whose record update is in doubt, if the update did not take effect. That is
+   * certain once the record has another epoch, because this owner's updates can no longer succeed.
    */
   void discardIfUnnamed(long ledgerId, Throwable cause) {
     discardIfUnnamed(
@@ -148,9 +151,8 @@ final class LedgerCollector {
   }
 
   /**
-   * Deletes a ledger if a record does not name it and never can.
-   *
-   * @param settled whether what a stored record says is final
+   * Deletes a ledger if the record does not and never will reference it.
+   * @param settled tests whether a stored record is final
    */
   static void discardIfUnnamed(
       Ledgers ledgers,
@@ -165,14 +167,14 @@ final class LedgerCollector {
             (stored, failure) -> {
               boolean certain = failure == null && settled.test(stored.value());
               if (!certain) {
-                leftOver(rangeId, ledgerId, cause);
+                warnOrphaned(rangeId, ledgerId, cause);
               } else if (!JournalLayout.refersTo(stored.value(), ledgerId)) {
                 discard(ledgers, rangeId, ledgerId);
               }
             });
   }
 
-  private static void leftOver(int rangeId, long ledgerId, Throwable cause) {
+  private static void warnOrphaned(int rangeId, long ledgerId, Throwable cause) {
     log.warn(
         "Range {}: ledger {} may be orphaned; it can be"
             + " deleted once no range record lists it: {}",

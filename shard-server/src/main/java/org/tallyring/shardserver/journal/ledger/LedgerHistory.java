@@ -156,7 +156,7 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     try {
       return action.apply(handles.get(file, id -> BlockingLedger.await(ledgers().read(id))));
     } catch (RuntimeException e) {
-      // The handle may know replicas that have moved since.
+      // The handle may point to replicas that have since moved.
       handles.invalidate(file);
       throw failed(file, Errors.unwrap(e));
     }
@@ -182,7 +182,9 @@ final class LedgerHistory implements HistoryStore, AutoCloseable {
     return new Writer(new BlockingLedger(ledger));
   }
 
-  /** Frees what is cached of files that no snapshot names any more. */
+  /**
+   * Evicts files that no snapshot references any more.
+   */
   void evict(Set<Long> files) {
     handles.invalidateAll(files);
     cache.evict(files);
