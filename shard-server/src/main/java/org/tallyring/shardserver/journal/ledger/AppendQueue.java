@@ -13,36 +13,35 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournals;
 
 /**
- * The appends of one journal, in order, across segments and up to the first failure.
+ * Orders a journal's appends across segments, and stops at the first failure.
  *
- * <p><b>Order within a segment</b> is BookKeeper's: the appends of one ledger handle complete in
- * the order in which they were made, and after one has failed all later ones fail.
+ * <p><b>Within a segment</b>, BookKeeper completes appends in order, and fails all later ones after
+ * a failure.
  *
- * <p><b>Order across segments</b> is kept by never having two segments under way. {@link #switchTo}
- * holds new entries back until every entry of the old segment is acknowledged, and only then sends
- * them to the new one. Were they sent earlier, an entry could reach stable storage although one
- * before it did not; the next owner would replay a sequence with a gap in it, take the producer's
- * repeat of the lost batch for a duplicate, and an increment would be gone.
+ * <p><b>Across segments</b>, only one segment has appends in flight. {@link #switchTo} queues new
+ * entries until the old segment is fully acknowledged. Otherwise an entry could become durable
+ * although an earlier one did not. The next owner would replay a sequence with a gap, treat the
+ * producer's retry of the lost batch as a duplicate, and lose increments.
  *
- * <p><b>After a failure nothing is tried again.</b> A failed entry may be in the ledger or not:
- * some bookies may have it. Only the recovery of the ledger by the next {@link RangeJournals#open}
- * settles that, the same way for everybody. Writing on in a new ledger, as might be tempting when a
- * bookie died and the others would do, would fix the order of the doubtful entries and of those
- * after them before anyone knows whether the doubtful ones exist. So the first failure is the end
- * of this journal, whatever its cause.
+ * <p><b>Failed appends are never retried.</b> A failed entry is in doubt, because some bookies may
+ * have it. Only ledger recovery in the next {@link RangeJournals#open} resolves that consistently.
+ * Continuing in a new ledger would order later entries after ones that may not exist. The first
+ * failure therefore ends the journal, whatever its cause.
  *
- * <p><b>Silence is a failure, too.</b> BookKeeper's client can lose an answer when a bookie fails
- * while others answer, and then gives none for any later entry of the ledger. Whoever waits would
- * wait for ever, so after a while the journal is lost: {@link #loseIfSilent}.
+ * <p><b>A stall is also a failure.</b> BookKeeper's client can lose a response when one bookie
+ * fails, and then completes no later append to that ledger. {@link #loseIfStalled} ends the journal
+ * so that callers do not wait forever.
  *
- * <p><b>Threads.</b> One thread appends; acknowledgements come from BookKeeper's; switching,
- * closing and losing come from any. The lock guards the fields and is never held while BookKeeper
- * or a waiting future is called. Sending is nevertheless in order: while entries wait, only the
- * thread that empties the queue sends, and the appending thread queues behind.
+ * <p><b>Threads.</b> One thread appends, BookKeeper's threads acknowledge, and any thread may
+ * switch, close or fail the journal. The lock guards the fields and is never held while calling
+ * BookKeeper or completing a caller's future. Sends stay ordered because, while entries are queued,
+ * only the draining thread sends and new appends queue behind them.
  */
 final class AppendQueue {
 
-  /** An entry and, as it is BookKeeper's once it is sent, its size. */
+  /**
+   * A pending append. The size is saved because BookKeeper owns the buffer once it is sent.
+   */
   private record Waiting(ByteBuf entry, int size, CompletableFuture<Position> done) {
 
     Waiting(ByteBuf entry) {
@@ -56,16 +55,18 @@ final class AppendQueue {
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
   private JournalState state = JournalState.OPEN;
   private Segment segment;
-  private @Nullable Segment following;
+  private @Nullable Segment nextSegment;
   private @Nullable Runnable onSwitched;
   private @Nullable JournalLostException loss;
-  private boolean closeAsked;
+  private boolean closeRequested;
   private boolean busy;
 
-  /** Entries that are sent and not answered. */
+  /**
+   * Entries in flight.
+   */
   private final List<Waiting> sent = new ArrayList<>();
 
-  private final StallDetector silence = new StallDetector();
+  private final StallDetector stallDetector = new StallDetector();
 
   private long nextEntry;
   private long segmentBytes;
@@ -94,30 +95,36 @@ final class AppendQueue {
     }
   }
 
-  /** Bytes acknowledged in the present segment. */
+  /**
+   * Bytes acknowledged in the current segment.
+   */
   long segmentBytes() {
     synchronized (lock) {
       return segmentBytes;
     }
   }
 
-  /** The place that the next entry will have; null if that is not certain. */
+  /**
+   * The position of the next entry; null unless the journal is open and not switching.
+   */
   @Nullable Position next() {
     synchronized (lock) {
-      return state == JournalState.OPEN && !closeAsked
+      return state == JournalState.OPEN && !closeRequested
           ? new Position(segment.number(), nextEntry)
           : null;
     }
   }
 
-  /** Appends an entry, and releases it when it is not needed any more. */
+  /**
+   * Appends an entry and takes ownership of its buffer.
+   */
   CompletableFuture<Position> append(ByteBuf entry) {
     Waiting append = new Waiting(entry);
     Segment target;
     synchronized (lock) {
-      if (closeAsked) {
+      if (closeRequested) {
         entry.release();
-        return CompletableFuture.failedFuture(refusal());
+        return CompletableFuture.failedFuture(rejection());
       }
       if (state == JournalState.OPEN) {
         noteSent(append);
@@ -136,49 +143,54 @@ final class AppendQueue {
   }
 
   /**
-   * Goes on in another segment once every entry of the present one is acknowledged.
-   *
-   * @param then called when that has happened; never called if the journal ends before
-   * @return false if the journal is ending, so that nothing will be written to the new segment
+   * Switches to another segment once the current one is fully acknowledged.
+   * @param then called after the switch; never called if the journal ends first
+   * @return false if the journal is not open, in which case the new segment stays unused
    */
   boolean switchTo(Segment next, Runnable then) {
     synchronized (lock) {
-      if (state != JournalState.OPEN || closeAsked) {
+      if (state != JournalState.OPEN || closeRequested) {
         return false;
       }
-      become(JournalState.SWITCHING);
-      following = next;
+      transitionTo(JournalState.SWITCHING);
+      nextSegment = next;
       onSwitched = then;
     }
     advance();
     return true;
   }
 
-  /** Takes no more entries; completes when those taken are answered. */
+  /**
+   * Rejects further entries; completes when all accepted ones have completed.
+   */
   CompletableFuture<Void> drain() {
     synchronized (lock) {
-      closeAsked = true;
+      closeRequested = true;
     }
     advance();
     return drained;
   }
 
-  /** Notes that the segment was ended after {@link #drain}. */
+  /**
+   * Records that the segment was closed after {@link #drain}.
+   */
   void closed() {
     synchronized (lock) {
       if (state.mayBecome(JournalState.CLOSED)) {
-        become(JournalState.CLOSED);
+        transitionTo(JournalState.CLOSED);
       }
     }
   }
 
-  /** Ends the journal: entries not yet acknowledged fail, and every later one. */
+  /**
+   * Marks the journal as lost, failing all unacknowledged and future entries.
+   */
   void lose(Throwable cause) {
     synchronized (lock) {
       if (state.isFinal()) {
         return;
       }
-      become(JournalState.LOST);
+      transitionTo(JournalState.LOST);
       loss =
           cause instanceof JournalLostException lost
               ? lost
@@ -198,41 +210,39 @@ final class AppendQueue {
 
   private void noteSent(Waiting append) {
     if (sent.isEmpty()) {
-      silence.end();
+      stallDetector.end();
     }
     sent.add(append);
     nextEntry++;
   }
 
   /**
-   * Loses the journal if entries are under way and none is answered. To be called at even
-   * intervals.
-   *
-   * @param intervals how many without an answer are enough: more than bookies take that fail and
-   *     are replaced
+   * Marks the journal as lost if in-flight appends have stalled. Call at a fixed interval.
+   * @param intervals the number of checks without progress that counts as a stall; must exceed the
+   * time needed to replace failed bookies
    */
-  void loseIfSilent(int intervals) {
-    List<Waiting> unanswered;
+  void loseIfStalled(int intervals) {
+    List<Waiting> stalled;
     Segment target;
     synchronized (lock) {
-      if (silence.look(!sent.isEmpty()) < intervals) {
+      if (stallDetector.check(!sent.isEmpty()) < intervals) {
         return;
       }
-      unanswered = List.copyOf(sent);
+      stalled = List.copyOf(sent);
       target = segment;
     }
-    JournalLostException unheard = new JournalLostException("the bookies stopped responding");
-    unanswered.forEach(append -> answered(append, target, null, unheard));
+    JournalLostException stallError = new JournalLostException("the bookies stopped responding");
+    stalled.forEach(append -> onAppendComplete(append, target, null, stallError));
   }
 
   private void send(Waiting append, Segment target) {
     target
         .ledger()
         .appendAsync(append.entry())
-        .whenComplete((entry, failure) -> answered(append, target, entry, failure));
+        .whenComplete((entry, failure) -> onAppendComplete(append, target, entry, failure));
   }
 
-  private void answered(
+  private void onAppendComplete(
       Waiting append, Segment target, @Nullable Long entry, @Nullable Throwable failure) {
     if (failure != null) {
       lose(failure);
@@ -240,24 +250,27 @@ final class AppendQueue {
     JournalLostException lost;
     synchronized (lock) {
       lost = loss;
-      silence.end();
+      stallDetector.end();
       if (lost == null) {
         segmentBytes += append.size();
       }
     }
     if (lost != null || entry == null) {
-      append.done().completeExceptionally(lost != null ? lost : refusal());
+      append.done().completeExceptionally(lost != null ? lost : rejection());
     } else {
       append.done().complete(new Position(target.number(), entry));
     }
-    // Only now, so that after a switch no later entry can complete before this one.
+    // Remove it last, so that after a switch no later entry can complete before this one.
     synchronized (lock) {
       sent.removeIf(each -> each == append);
     }
     advance();
   }
 
-  /** Does what can be done while nothing is under way. One thread at a time; the others pass by. */
+  /**
+   * Runs pending state transitions while nothing is in flight. If another thread is already doing
+   * so, returns immediately.
+   */
   private void advance() {
     while (true) {
       Runnable step;
@@ -281,16 +294,16 @@ final class AppendQueue {
   private @Nullable Runnable nextStep() {
     switch (state) {
       case OPEN -> {
-        if (closeAsked) {
-          become(JournalState.CLOSING);
+        if (closeRequested) {
+          transitionTo(JournalState.CLOSING);
           return () -> drained.complete(null);
         }
         return null;
       }
       case SWITCHING -> {
-        if (following != null) {
-          segment = following;
-          following = null;
+        if (nextSegment != null) {
+          segment = nextSegment;
+          nextSegment = null;
           nextEntry = segment.next();
           segmentBytes = 0;
           return onSwitched;
@@ -301,7 +314,7 @@ final class AppendQueue {
         if (!waiting.isEmpty()) {
           return this::failWaiting;
         }
-        return closeAsked && !drained.isDone() ? () -> drained.complete(null) : null;
+        return closeRequested && !drained.isDone() ? () -> drained.complete(null) : null;
       }
       default -> {
         return null;
@@ -309,7 +322,9 @@ final class AppendQueue {
     }
   }
 
-  /** Sends what queued during a switch, and ends the switch when the queue is empty. */
+  /**
+   * Sends the entries queued during a switch, and ends the switch when the queue is empty.
+   */
   private void sendWaiting() {
     while (true) {
       Waiting append;
@@ -320,7 +335,7 @@ final class AppendQueue {
         }
         append = waiting.poll();
         if (append == null) {
-          become(JournalState.OPEN);
+          transitionTo(JournalState.OPEN);
           return;
         }
         noteSent(append);
@@ -340,11 +355,11 @@ final class AppendQueue {
         return;
       }
       append.entry().release();
-      append.done().completeExceptionally(refusal());
+      append.done().completeExceptionally(rejection());
     }
   }
 
-  private void become(JournalState next) {
+  private void transitionTo(JournalState next) {
     if (!state.mayBecome(next)) {
       throw new IllegalStateException(
           "illegal journal state transition from %s to %s".formatted(state, next));
@@ -352,7 +367,7 @@ final class AppendQueue {
     state = next;
   }
 
-  private JournalLostException refusal() {
+  private JournalLostException rejection() {
     synchronized (lock) {
       return loss != null ? loss : new JournalLostException("The journal is closed");
     }

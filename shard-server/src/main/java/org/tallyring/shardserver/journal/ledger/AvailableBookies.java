@@ -8,26 +8,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many bookies there are, kept up to date by the metadata service. Choosing a quorum asks
- * nobody, so that opening all ranges of a shard at once costs no round trips for it. Thread-safe.
+ * Caches the number of registered and writable bookies, updated by a metadata watch, so that
+ * choosing a quorum needs no round trip. Thread-safe.
  */
 final class AvailableBookies implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(AvailableBookies.class);
 
-  private record Census(int registered, int writable) {}
+  private record BookieCounts(int registered, int writable) {}
 
   private final RegistrationClient registration;
   private final boolean singleMachine;
   private final Runnable changed;
   private final RegistrationListener listener;
   private final CompletableFuture<Void> counted = new CompletableFuture<>();
-  private volatile Census census = new Census(0, 0);
+  private volatile BookieCounts counts = new BookieCounts(0, 0);
 
   /**
-   * Begins to count.
-   *
-   * @param changed called after each change, on a thread of the metadata service's; must not block
+   * Creates the cache; {@link #start} registers the watch.
+   * @param changed called on a metadata thread after each change; must not block
    */
   AvailableBookies(RegistrationClient registration, boolean singleMachine, Runnable changed) {
     this.registration = registration;
@@ -51,22 +50,28 @@ final class AvailableBookies implements AutoCloseable {
 
   /** The quorum for a new ledger. */
   Optional<Quorum> quorum() {
-    Census now = census;
+    BookieCounts now = counts;
     return Quorum.writable(now.registered(), now.writable(), singleMachine);
   }
 
-  /** Whether a quorum keeps as many copies as the cluster's bookies are there for. */
+  /**
+   * Whether a quorum has the replica count expected for the registered bookies.
+   */
   boolean suffices(Quorum quorum) {
-    return quorum.copies() >= Quorum.wantedCopies(census.registered());
+    return quorum.copies() >= Quorum.wantedCopies(counts.registered());
   }
 
-  /** What there is, for an operator. */
+  /**
+   * Summarizes bookie availability for log and error messages.
+   */
   String describe() {
-    Census now = census;
+    BookieCounts now = counts;
     return now.writable() + " of " + now.registered() + " bookies writable";
   }
 
-  /** A bookie stays registered by its cookie when its process is gone: what is missing is known. */
+  /**
+   * A stopped bookie stays registered through its cookie, so missing bookies can be counted.
+   */
   private void recount(int writable) {
     registration
         .getAllBookies()
@@ -76,31 +81,31 @@ final class AvailableBookies implements AutoCloseable {
                 log.warn(
                     "Cannot list the registered bookies; counting only the writable ones", failure);
               }
-              int known = all == null ? census.registered() : all.getValue().size();
-              take(known, writable);
+              int known = all == null ? counts.registered() : all.getValue().size();
+              update(known, writable);
               counted.complete(null);
             });
   }
 
-  private synchronized void take(int registered, int writable) {
-    census = new Census(Math.max(registered, writable), writable);
+  private synchronized void update(int registered, int writable) {
+    counts = new BookieCounts(Math.max(registered, writable), writable);
     report();
     changed.run();
   }
 
   /**
-   * Notices that a missing bookie was removed, so that nobody waits for it any more: of that the
-   * watch does not tell. Asks only while one is missing.
+   * Polls for decommissioned bookies, which the watch does not report. Does nothing unless a
+   * registered bookie is not writable.
    */
-  void lookForRemoved() {
-    if (census.registered() > census.writable()) {
+  void pollForRemoved() {
+    if (counts.registered() > counts.writable()) {
       registration
           .getAllBookies()
           .thenAccept(
               all -> {
                 synchronized (this) {
-                  if (all.getValue().size() < census.registered()) {
-                    take(all.getValue().size(), census.writable());
+                  if (all.getValue().size() < counts.registered()) {
+                    update(all.getValue().size(), counts.writable());
                   }
                 }
               });
@@ -118,7 +123,7 @@ final class AvailableBookies implements AutoCloseable {
           "{}: new segments get {} replicas instead of {}. Start the missing bookies",
           describe(),
           quorum.get().copies(),
-          Quorum.wantedCopies(census.registered()));
+          Quorum.wantedCopies(counts.registered()));
     } else if (quorum.get().copies() == 1) {
       log.info(
           "One replica: data survives a process or system crash, but not the loss of the disk");

@@ -19,7 +19,9 @@ final class BlockingLedger {
   /** BookKeeper's client can lose a response when a bookie fails, so no wait is unbounded. */
   private static final long TIMEOUT_SECONDS = 30;
 
-  /** Increments wait in the same queues of the bookies. */
+  /**
+   * Bounded because increments share the bookies' queues.
+   */
   private static final int BYTES_IN_FLIGHT = 2 << 20;
 
   private record Append(CompletableFuture<Long> done, int bytes) {}
@@ -34,8 +36,7 @@ final class BlockingLedger {
 
   /**
    * Waits for a result.
-   *
-   * @throws CompletionException if there is none in time
+   * @throws CompletionException on failure, timeout or interruption
    */
   static <T> T await(CompletableFuture<T> future) {
     try {

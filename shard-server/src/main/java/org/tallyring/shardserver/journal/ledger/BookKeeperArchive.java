@@ -11,7 +11,9 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.SnapshotArchive;
 
-/** Parts of named snapshots, each in a ledger of its own. */
+/**
+ * Stores each part of a named snapshot in its own ledger.
+ */
 final class BookKeeperArchive implements SnapshotArchive {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperArchive.class);
@@ -24,9 +26,8 @@ final class BookKeeperArchive implements SnapshotArchive {
   private final int readBytes;
 
   /**
-   * An archive on some bookies.
-   *
-   * @param readBytes about how much is read at once
+   * Creates the archive.
+   * @param readBytes the approximate size of one read
    */
   BookKeeperArchive(Ledgers ledgers, AvailableBookies bookies, int readBytes) {
     this.ledgers = ledgers;

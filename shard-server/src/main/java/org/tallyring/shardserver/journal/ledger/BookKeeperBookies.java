@@ -36,30 +36,32 @@ import org.tallyring.shardserver.journal.placement.BookieZone;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
 /**
- * The bookies by what BookKeeper has stored of them in ZooKeeper.
+ * Lists and removes bookies through BookKeeper's metadata in ZooKeeper.
  *
- * <p>Their copies are made by the bookies themselves ({@code ReplicaRecovery}), which begin a
- * minute after one has gone. Here only is seen whether they are done.
+ * <p>The bookies re-replicate ledgers themselves ({@code ReplicaRecovery}), starting one minute
+ * after a bookie is lost. This class only checks whether they have finished.
  */
 final class BookKeeperBookies implements RegisteredBookies {
 
   private static final Logger log = LoggerFactory.getLogger(BookKeeperBookies.class);
 
-  private static final long PATIENCE_SECONDS = 10;
+  private static final long TIMEOUT_SECONDS = 10;
 
   private final JournalSettings settings;
   private final BookKeeper client;
   private final RegistrationClient registration;
-  private final AvailableBookies counted;
+  private final AvailableBookies availableBookies;
 
-  BookKeeperBookies(JournalSettings settings, BookKeeper client, AvailableBookies counted) {
+  BookKeeperBookies(JournalSettings settings, BookKeeper client, AvailableBookies availableBookies) {
     this.settings = settings;
     this.client = client;
     this.registration = client.getMetadataClientDriver().getRegistrationClient();
-    this.counted = counted;
+    this.availableBookies = availableBookies;
   }
 
-  /** The ids of all, of those that take entries, and of those that only give them. */
+  /**
+   * The ids of all, writable and read-only bookies.
+   */
   private record Ids(Set<BookieId> all, Set<BookieId> writable, Set<BookieId> readOnly) {
 
     BookieState state(BookieId id) {
@@ -85,7 +87,7 @@ final class BookKeeperBookies implements RegisteredBookies {
 
   @Override
   public CompletableFuture<List<Bookie>> list() {
-    return reached(ids().thenCompose(this::describe));
+    return withTimeout(ids().thenCompose(this::describe));
   }
 
   private CompletableFuture<List<Bookie>> describe(Ids ids) {
@@ -109,22 +111,24 @@ final class BookKeeperBookies implements RegisteredBookies {
     }
     return registration
         .getBookieServiceInfo(id)
-        // It may have gone since.
-        .handle((info, failure) -> failure == null ? told(row, info.getValue()) : row)
+        // The bookie may have stopped since it was listed.
+        .handle((info, failure) -> failure == null ? withServiceInfo(row, info.getValue()) : row)
         .thenApply(Bookie.Builder::build);
   }
 
-  private static Bookie.Builder told(Bookie.Builder row, BookieServiceInfo info) {
+  private static Bookie.Builder withServiceInfo(Bookie.Builder row, BookieServiceInfo info) {
     for (BookieServiceInfo.Endpoint endpoint : info.getEndpoints()) {
       row.setAddress(endpoint.getHost() + ":" + endpoint.getPort());
     }
     return row.setZone(BookieZone.of(info));
   }
 
-  /** Without ZooKeeper there is no answer, or none before it is back. */
-  private static <T> CompletableFuture<T> reached(CompletableFuture<T> answer) {
-    return answer
-        .orTimeout(PATIENCE_SECONDS, TimeUnit.SECONDS)
+  /**
+   * Adds a timeout, because a request can hang while ZooKeeper is unreachable.
+   */
+  private static <T> CompletableFuture<T> withTimeout(CompletableFuture<T> future) {
+    return future
+        .orTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .exceptionallyCompose(
             thrown -> {
               Throwable failure = Errors.unwrap(thrown);
@@ -147,12 +151,12 @@ final class BookKeeperBookies implements RegisteredBookies {
               "bookie_id",
               String.valueOf(malformed.getMessage())));
     }
-    return reached(ids().thenCompose(ids -> requireGone(bookie, ids)).thenCompose(this::ledgersOn))
+    return withTimeout(ids().thenCompose(ids -> requireGone(bookie, ids)).thenCompose(this::ledgersOn))
         .thenApplyAsync(
             left -> {
               if (left == 0) {
-                forget(bookie);
-                counted.lookForRemoved();
+                unregister(bookie);
+                availableBookies.pollForRemoved();
               }
               return left;
             });
@@ -179,15 +183,17 @@ final class BookKeeperBookies implements RegisteredBookies {
         "cannot remove bookie " + id + " while it is running. Stop it first");
   }
 
-  /** Counts the ledgers that a bookie has entries of which nobody has copied yet. */
+  /**
+   * Counts the ledgers whose entries on a bookie are not yet re-replicated.
+   */
   private CompletableFuture<Integer> ledgersOn(BookieId bookie) {
-    CompletableFuture<Integer> answer = new CompletableFuture<>();
+    CompletableFuture<Integer> future = new CompletableFuture<>();
     BookKeeperAdmin admin = new BookKeeperAdmin(client);
     admin.asyncGetLedgersContainBookies(
         Set.of(bookie),
         (code, ledgers) -> {
           if (code != BKException.Code.OK) {
-            answer.completeExceptionally(BKException.create(code));
+            future.completeExceptionally(BKException.create(code));
             return;
           }
           int left = 0;
@@ -197,18 +203,18 @@ final class BookKeeperBookies implements RegisteredBookies {
               left++;
             }
           }
-          answer.complete(left);
+          future.complete(left);
         });
-    return answer;
+    return future;
   }
 
-  private void forget(BookieId bookie) {
-    ServerConfiguration keys = new ServerConfiguration();
-    keys.setMetadataServiceUri(BookKeeperClient.metadataUri(settings.zooKeeper()));
-    keys.setZkTimeout((int) settings.zooKeeperSessionTimeout().toMillis());
+  private void unregister(BookieId bookie) {
+    ServerConfiguration config = new ServerConfiguration();
+    config.setMetadataServiceUri(BookKeeperClient.metadataUri(settings.zooKeeper()));
+    config.setZkTimeout((int) settings.zooKeeperSessionTimeout().toMillis());
     try {
       MetadataDrivers.runFunctionWithRegistrationManager(
-          keys, manager -> removeCookie(manager, bookie));
+          config, manager -> removeCookie(manager, bookie));
     } catch (MetadataException | ExecutionException e) {
       throw new IllegalStateException("Bookie " + bookie + " could not be removed", e);
     }

@@ -15,45 +15,42 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
 /**
- * The way of a range's journal from its last owner to this one, whether it begins with following or
- * with taking.
+ * Transfers a range's journal from its previous owner to this shard, with or without following it
+ * first.
  *
- * <p>Taking a range is five steps, of which the fourth runs beside the second and third:
- *
- * <ol>
- *   <li>raise the epoch in the record, so that no earlier owner can change it any more;
- *   <li>open every segment with recovery, so that no earlier owner can append any more;
- *   <li>restore the newest readable snapshot and replay what follows it;
- *   <li>make a ledger with a header, which nobody knows of yet;
- *   <li>name it in the record as the last segment, and this owner as serving.
+ * <p>A takeover has five steps; step 4 runs concurrently with steps 2 and 3: <ol>
+ * <li>raise the epoch in the record, so that no earlier owner can update it;
+ * <li>open every segment with recovery, so that no earlier owner can append;
+ * <li>restore the newest readable snapshot and replay the entries after it;
+ * <li>create an unpublished ledger with a header;
+ * <li>publish it in the record as the last segment, and mark this owner as serving.
  * </ol>
  *
- * <p>The order of 1, 2 and 3 is what makes the replay complete: after 2 no entry can be
- * acknowledged to anybody, and after 1 none can be in a ledger that the record does not name.
- * Between 1 and 5 the record changes only by another owner's step 1, which makes 5 fail.
+ * <p>The order of steps 1 to 3 makes the replay complete: after step 2 no entry can be
+ * acknowledged, and after step 1 none can be in a ledger that the record does not list. Between
+ * steps 1 and 5, only another owner's step 1 can change the record, which makes step 5 fail.
  *
- * <p>A range that its owner has handed off and whose journal was followed is taken in one change of
- * the record, see {@link JournalFollower#takeHandedOff}.
+ * <p>A followed range that its owner handed off needs only one record update; see {@link
+ * JournalFollower#takeHandedOff}.
  *
- * <p>Costs, beside the replay: three operations on the record and one new ledger, so that many
- * ranges can be taken at once.
+ * <p>Apart from the replay, a takeover costs three record operations and one new ledger, so many
+ * ranges can be taken concurrently.
  */
 final class BookKeeperFollower implements JournalFollower {
 
   /**
-   * What an owner has from the moment that the record names it.
-   *
-   * @param segments begins the journal's segments
+   * The state that an owner holds once it has claimed the record.
    */
   record Claim(OwnedRecord record, LedgerCollector garbage, SegmentStarter segments) {}
 
-  /** Begins to write the journal of a range that was taken. */
-  interface Beginning {
+  /**
+   * Creates the writable journal after a takeover.
+   */
+  interface JournalFactory {
     /**
-     * Begins.
-     *
-     * @param first the new segment, which the record names already
-     * @param replayedBytes how much was replayed since the snapshot
+     * Creates the journal.
+     * @param first the new segment, already published in the record
+     * @param replayedBytes the bytes replayed since the snapshot
      */
     RangeJournal begin(Claim claim, Segment first, long replayedBytes);
   }
@@ -66,13 +63,12 @@ final class BookKeeperFollower implements JournalFollower {
   private final Ledgers ledgers;
   private final AvailableBookies bookies;
   private final SharedLedgers sharedLedgers;
-  private final SharedLedgerReader leftEntries;
+  private final SharedLedgerReader sharedLedgerReader;
   private final InstantSource clock;
-  private final Beginning beginning;
+  private final JournalFactory journalFactory;
   private @Nullable PreparedSegment spare;
   private boolean ended;
 
-  /** Nothing is read, fenced or made yet. */
   BookKeeperFollower(
       int rangeId,
       String owner,
@@ -82,9 +78,9 @@ final class BookKeeperFollower implements JournalFollower {
       Ledgers ledgers,
       AvailableBookies bookies,
       SharedLedgers sharedLedgers,
-      SharedLedgerReader leftEntries,
+      SharedLedgerReader sharedLedgerReader,
       InstantSource clock,
-      Beginning beginning) {
+      JournalFactory journalFactory) {
     this.rangeId = rangeId;
     this.owner = owner;
     this.executor = executor;
@@ -93,9 +89,9 @@ final class BookKeeperFollower implements JournalFollower {
     this.ledgers = ledgers;
     this.bookies = bookies;
     this.sharedLedgers = sharedLedgers;
-    this.leftEntries = leftEntries;
+    this.sharedLedgerReader = sharedLedgerReader;
     this.clock = clock;
-    this.beginning = beginning;
+    this.journalFactory = journalFactory;
   }
 
   @Override
@@ -124,10 +120,10 @@ final class BookKeeperFollower implements JournalFollower {
   }
 
   private synchronized @Nullable PreparedSegment end() {
-    PreparedSegment kept = spare;
+    PreparedSegment reserved = spare;
     spare = null;
     ended = true;
-    return kept;
+    return reserved;
   }
 
   private void discard(PreparedSegment prepared) {
@@ -136,28 +132,28 @@ final class BookKeeperFollower implements JournalFollower {
 
   @Override
   public void stop() {
-    PreparedSegment kept = end();
-    if (kept != null) {
-      discard(kept);
+    PreparedSegment reserved = end();
+    if (reserved != null) {
+      discard(reserved);
     }
   }
 
   @Override
   public CompletableFuture<RangeJournal> take() {
-    PreparedSegment kept = end();
+    PreparedSegment reserved = end();
     return OwnedRecord.claim(store, rangeId, owner)
         .whenComplete(
             (record, failure) -> {
-              if (kept != null && (failure != null || record.epoch() != kept.epoch())) {
-                discard(kept);
+              if (reserved != null && (failure != null || record.epoch() != reserved.epoch())) {
+                discard(reserved);
               }
             })
         .thenCompose(
             record ->
                 take(
                     record,
-                    kept != null && record.epoch() == kept.epoch()
-                        ? CompletableFuture.completedFuture(kept)
+                    reserved != null && record.epoch() == reserved.epoch()
+                        ? CompletableFuture.completedFuture(reserved)
                         : newSegment(record.epoch())));
   }
 
@@ -165,30 +161,30 @@ final class BookKeeperFollower implements JournalFollower {
       OwnedRecord record, CompletableFuture<PreparedSegment> prepared) {
     Claim claim = claim(record);
     RangeRecord before = record.value();
-    CompletableFuture<List<SharedEntry>> shared = leftEntries.begin(rangeId, before, executor);
+    CompletableFuture<List<SharedEntry>> shared = sharedLedgerReader.begin(rangeId, before, executor);
     CompletableFuture<Recovered> recovered = recovery.run(before);
     return CompletableFuture.allOf(prepared, recovered, shared)
         .thenCompose(
             all -> withSharedTail(prepared.join(), before, recovered.join(), shared.join()))
         .whenComplete(
-            (whole, failure) -> {
-              leftEntries.end(before);
+            (result, failure) -> {
+              sharedLedgerReader.end(before);
               if (failure != null) {
                 prepared.thenAccept(this::discard);
               }
             })
         .thenCompose(
-            whole ->
+            result ->
                 claim
                     .segments()
                     .publish(
-                        whole.segment(),
+                        result.segment(),
                         range ->
                             JournalLayout.withoutSharedTail(recovered.join().cleaned(range))
                                 .toBuilder()
                                 .setServing(true)
                                 .build())
-                    .thenApply(segment -> beginning.begin(claim, segment, whole.replayedBytes())));
+                    .thenApply(segment -> journalFactory.begin(claim, segment, result.replayedBytes())));
   }
 
   private Claim claim(OwnedRecord record) {
@@ -197,78 +193,82 @@ final class BookKeeperFollower implements JournalFollower {
         record, garbage, new SegmentStarter(ledgers, bookies, rangeId, record, garbage, clock));
   }
 
-  /** A segment that has everything that the ones before it lack. */
-  private record Whole(PreparedSegment segment, long replayedBytes) {}
+  /**
+   * A prepared segment that includes the entries recovered from the shared ledger.
+   */
+  private record RecoveredSegment(PreparedSegment segment, long replayedBytes) {}
 
   /**
-   * Writes what the last owner had not brought to its segment yet to the new one, before that is
-   * named in the record: from then on nobody needs the shared ledger for this range.
+   * Copies the previous owner's shared tail into the new segment before it is published. After
+   * that, this range no longer needs the shared ledger.
    */
-  private CompletableFuture<Whole> withSharedTail(
+  private CompletableFuture<RecoveredSegment> withSharedTail(
       PreparedSegment prepared, RangeRecord before, Recovered recovered, List<SharedEntry> all) {
     List<List<byte[]>> tail = SharedTail.missing(all, recovered.lastEntries());
     if (tail.isEmpty()) {
-      return CompletableFuture.completedFuture(new Whole(prepared, recovered.bytes()));
+      return CompletableFuture.completedFuture(new RecoveredSegment(prepared, recovered.bytes()));
     }
     long number = JournalLayout.nextSegmentNumber(recovered.cleaned(before));
     return prepared
         .with(tail)
         .thenCombine(
             recovery.replay(number, tail),
-            (segment, bytes) -> new Whole(segment, recovered.bytes() + bytes));
+            (segment, bytes) -> new RecoveredSegment(segment, recovered.bytes() + bytes));
   }
 
   /**
    * {@inheritDoc}
    *
-   * <p>That the record names the new segment before the others are fenced does no harm: nothing is
-   * written to it before they are and have been replayed, and whoever takes the range meanwhile
-   * ends and replays all of them. What is of no use in the record stays there until the next owner.
+   * <p>Publishing the new segment before the others are fenced is safe: nothing is appended to it
+   * until they are fenced and replayed, and a competing owner closes and replays all of them.
+   * Obsolete items stay in the record until the next takeover.
    *
-   * <p>Producers wait meanwhile, so the segments are fenced and replayed beside the claim. That is
-   * complete if the claimed record names no others, and otherwise it is done for those afterwards.
+   * <p>Because producers are waiting, the segments are fenced and replayed concurrently with the
+   * claim. If the claimed record lists further segments, those are processed afterwards.
    */
   @Override
   public CompletableFuture<RangeJournal> takeHandedOff() {
-    PreparedSegment kept = end();
-    if (kept == null) {
+    PreparedSegment reserved = end();
+    if (reserved == null) {
       return take();
     }
-    long ledgerId = kept.ledger().getId();
+    long ledgerId = reserved.ledger().getId();
     return OwnedRecord.claim(
             store,
             rangeId,
             owner,
-            range -> range.getEpoch() == kept.epoch() ? handedOff(range, ledgerId) : range)
+            range -> range.getEpoch() == reserved.epoch() ? handedOff(range, ledgerId) : range)
         .whenComplete(
             (record, failure) -> {
               if (failure != null) {
-                discardIfUnnamed(kept, failure);
+                discardIfUnnamed(reserved, failure);
               }
             })
         .thenCombine(recovery.runAhead(), (record, over) -> record)
         .thenCompose(
             record -> {
-              if (record.epoch() != kept.epoch()) {
-                discard(kept);
+              if (record.epoch() != reserved.epoch()) {
+                discard(reserved);
                 return take(record, newSegment(record.epoch()));
               }
               if (!JournalLayout.refersTo(record.value(), ledgerId)) {
-                return take(record, CompletableFuture.completedFuture(kept));
+                return take(record, CompletableFuture.completedFuture(reserved));
               }
               Claim claim = claim(record);
               return recovery
                   .run(JournalLayout.withoutSegment(record.value(), ledgerId))
                   .thenApply(
                       recovered ->
-                          beginning.begin(
+                          journalFactory.begin(
                               claim,
-                              kept.segment(JournalLayout.segmentNumber(record.value(), ledgerId)),
+                              reserved.segment(JournalLayout.segmentNumber(record.value(), ledgerId)),
                               recovered.bytes()));
             });
   }
 
-  /** An owner that has left a shared ledger behind has not handed off in order. */
+  /**
+   * Skips publishing if a shared tail remains, which means that the hand-off was not clean.
+   */
   private RangeRecord handedOff(RangeRecord range, long ledgerId) {
     RangeRecord named =
         JournalLayout.hasSharedTail(range)
@@ -278,7 +278,9 @@ final class BookKeeperFollower implements JournalFollower {
     return named.toBuilder().setServing(true).build();
   }
 
-  /** The claim may have been made although its answer says otherwise. */
+  /**
+   * The claim may have been applied even though it reported a failure.
+   */
   private void discardIfUnnamed(PreparedSegment prepared, Throwable cause) {
     LedgerCollector.discardIfUnnamed(
         ledgers,

@@ -167,8 +167,8 @@ final class BookKeeperJournal implements RangeJournal {
   /**
    * Marks the journal as lost if appends have stalled for the given number of checks.
    */
-  void loseIfSilent(int intervals) {
-    queue.loseIfSilent(intervals);
+  void loseIfStalled(int intervals) {
+    queue.loseIfStalled(intervals);
   }
 
   /**

@@ -94,10 +94,10 @@ public final class BookKeeperJournals implements RangeJournals {
 
   private void checkForStalls() {
     try {
-      bookies.lookForRemoved();
-      sharedLedgers.failIfSilent(STALL_TIMEOUTS);
+      bookies.pollForRemoved();
+      sharedLedgers.failIfStalled(STALL_TIMEOUTS);
       sharedLedgers.expire(clock.millis());
-      journals.forEach(journal -> journal.loseIfSilent(STALL_TIMEOUTS));
+      journals.forEach(journal -> journal.loseIfStalled(STALL_TIMEOUTS));
     } catch (RuntimeException e) {
       // An uncaught exception would cancel the periodic task.
       log.error("The check for stalled journals failed", e);

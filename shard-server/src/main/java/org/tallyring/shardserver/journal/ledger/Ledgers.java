@@ -13,18 +13,26 @@ import org.apache.bookkeeper.client.api.DigestType;
 import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.api.WriteHandle;
 
-/** The ledgers of a cluster's ranges. Thread-safe. */
+/**
+ * Creates, opens and deletes a cluster's ledgers. Thread-safe.
+ */
 final class Ledgers {
 
-  /** What a ledger holds. */
+  /**
+   * The type of a ledger's content.
+   */
   enum Kind {
     /** A segment of a journal. */
     JOURNAL("journal"),
-    /** A snapshot that its range begins from. */
+    /**
+     * A snapshot from which its range recovers.
+     */
     SNAPSHOT("snapshot"),
     /** A part of a named snapshot. */
     NAMED_SNAPSHOT("named snapshot"),
-    /** Counts or event ids that the snapshots of a range name. */
+    /**
+     * Counts or event ids referenced by a range's snapshots.
+     */
     HISTORY("history"),
     /** Small entries of many ranges. */
     SHARED("shared");
@@ -36,7 +44,9 @@ final class Ledgers {
     }
   }
 
-  /** Ledgers are guarded by who reaches the bookies, not by a password. */
+  /**
+   * Access to the bookies protects ledgers; passwords are not used.
+   */
   private static final byte[] NO_PASSWORD = {};
 
   private final BookKeeper client;
@@ -47,20 +57,26 @@ final class Ledgers {
     this.cluster = cluster;
   }
 
-  /** A new, empty ledger, labelled so that an operator can tell whose it is. */
+  /**
+   * Creates a ledger, with metadata that identifies its range and epoch for operators.
+   */
   CompletableFuture<WriteHandle> create(Kind kind, int rangeId, long epoch, Quorum quorum) {
     return create(
         kind, quorum, Map.of("range", Integer.toString(rangeId), "epoch", Long.toString(epoch)));
   }
 
-  /** The thread on which a ledger's answers come; the caller's, if the client has none. */
+  /**
+   * The ledger's callback executor, or a direct executor if the client has none.
+   */
   Executor threadOf(WriteHandle ledger) {
     return client instanceof org.apache.bookkeeper.client.BookKeeper threaded
         ? threaded.getMainWorkerPool().chooseThread(ledger.getId())
         : Runnable::run;
   }
 
-  /** A new, empty ledger for ranges to share. */
+  /**
+   * Creates a shared ledger.
+   */
   CompletableFuture<WriteHandle> createShared(Quorum quorum) {
     return create(Kind.SHARED, quorum, Map.of());
   }
@@ -84,16 +100,15 @@ final class Ledgers {
   }
 
   /**
-   * Ends a ledger for whoever still writes it, settles what its last entry is, and opens it to be
-   * read. Of a ledger that was ended already only the metadata are read.
+   * Fences a ledger, recovers its last entry and opens it for reading. For a closed ledger this
+   * only reads the metadata.
    */
   CompletableFuture<ReadHandle> recover(long ledgerId) {
     return open(ledgerId, true);
   }
 
   /**
-   * Opens a ledger to be read without disturbing whoever writes it. To be closed, as it watches the
-   * ledger's metadata.
+   * Opens a ledger without fencing it. Close the handle, because it watches the metadata.
    */
   CompletableFuture<ReadHandle> follow(long ledgerId) {
     return open(ledgerId, false);
@@ -110,8 +125,7 @@ final class Ledgers {
   }
 
   /**
-   * Opens a ledger to be read beside whoever writes it, who notices nothing. How far it has been
-   * written is known of an ended ledger only.
+   * Opens a ledger without fencing it. Its last entry is known only if it is closed.
    */
   CompletableFuture<ReadHandle> read(long ledgerId) {
     return client
@@ -123,7 +137,9 @@ final class Ledgers {
         .execute();
   }
 
-  /** Deletes a ledger; one that is gone already is fine. */
+  /**
+   * Deletes a ledger. Idempotent.
+   */
   CompletableFuture<Void> delete(long ledgerId) {
     return client
         .newDeleteLedgerOp()
@@ -148,14 +164,16 @@ final class Ledgers {
   }
 
   /**
-   * Whether a failure to read says that what was to be read is gone for good: every bookie that has
-   * a copy was asked and has none. Any other failure may pass by itself.
+   * Whether a read failed permanently: the ledger does not exist, or no replica has the entry. Any
+   * other failure may be transient.
    */
   static boolean isGone(Throwable failure) {
     return isMissing(failure) || code(failure) == BKException.Code.NoSuchEntryException;
   }
 
-  /** Whether a failure says that somebody else ended the ledger. */
+  /**
+   * Whether a failure means that another client fenced or closed the ledger.
+   */
   static boolean isFenced(Throwable failure) {
     int code = code(failure);
     return code == BKException.Code.LedgerFencedException

@@ -9,21 +9,19 @@ import org.tallyring.proto.internal.v1.JournalEntry;
 import org.tallyring.proto.internal.v1.SegmentHeader;
 
 /**
- * A ledger that can become a segment: its header is on stable storage, and nobody knows of it yet.
- *
- * @param ledger where the entries will go
- * @param quorum how they will be spread
- * @param epoch of the owner that the header names
+ * A ledger with a durable segment header that is not yet published in the range record.
+ * @param epoch the owner's epoch, as written in the header
  * @param next the index of the next entry
  */
 record PreparedSegment(WriteHandle ledger, Quorum quorum, long epoch, long next) {
 
-  /** The segment that it becomes. */
   Segment segment(long number) {
     return new Segment(number, ledger, quorum, next);
   }
 
-  /** This one with entries that another ledger has, several as one. */
+  /**
+   * Appends each group of parts as one joined entry, and returns the advanced segment.
+   */
   CompletableFuture<PreparedSegment> with(List<List<byte[]>> entries) {
     List<CompletableFuture<?>> written = new ArrayList<>();
     entries.forEach(parts -> written.add(ledger.appendAsync(JoinedEntry.of(parts))));
@@ -31,7 +29,9 @@ record PreparedSegment(WriteHandle ledger, Quorum quorum, long epoch, long next)
         .thenApply(all -> new PreparedSegment(ledger, quorum, epoch, next + entries.size()));
   }
 
-  /** Makes one with as many copies as the bookies allow. */
+  /**
+   * Creates a segment with as many replicas as the bookies allow.
+   */
   static CompletableFuture<PreparedSegment> prepare(
       Ledgers ledgers, AvailableBookies bookies, int rangeId, String owner, long epoch) {
     return bookies

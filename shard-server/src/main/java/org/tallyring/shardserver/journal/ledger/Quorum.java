@@ -3,16 +3,15 @@ package org.tallyring.shardserver.journal.ledger;
 import java.util.Optional;
 
 /**
- * How a ledger spreads its entries.
+ * The replication settings of a ledger.
  *
- * <p>An ensemble can replace a failed bookie only if a spare writable one exists; with none to
- * spare the ledger fails although enough copies could be written. So three bookies take ensembles
- * of two, not of three: the loss of any one then costs no append. Measured with one bookie killed
- * under load: 3/3/2 on three bookies failed within 0.2 s, 2/2/2 on three and 3/3/2 on four went on.
- *
- * @param ensemble over how many bookies
- * @param copies on how many of them each entry is written
- * @param acks how many of the copies must be on stable storage before an entry counts as written
+ * <p>A failed bookie can be replaced only by a writable spare; without one, the ledger fails even
+ * if enough replicas could be written. Three bookies therefore use ensembles of two, so that losing
+ * one fails no append. Measured with one bookie killed under load: 3/3/2 on three bookies failed
+ * within 0.2 s, while 2/2/2 on three and 3/3/2 on four continued.
+ * @param ensemble the ensemble size
+ * @param copies the write quorum: the number of replicas of each entry
+ * @param acks the ack quorum: the replicas that must be durable before an entry is acknowledged
  */
 record Quorum(int ensemble, int copies, int acks) {
 
@@ -21,12 +20,11 @@ record Quorum(int ensemble, int copies, int acks) {
   private static final Quorum THREE = new Quorum(3, 3, 2);
 
   /**
-   * The best quorum that can be written now; empty if none that is safe can. One copy is safe only
-   * where the whole cluster has one bookie and its operator has agreed to that.
-   *
-   * @param registered how many bookies the cluster has, reachable or not
-   * @param writable how many of them take entries now
-   * @param singleMachine whether the operator agreed to one copy
+   * The strongest quorum that is writable now; empty if none is safe. One replica is allowed only
+   * if the cluster has a single bookie and the operator has opted in.
+   * @param registered the number of bookies, reachable or not
+   * @param writable the number of writable bookies
+   * @param singleMachine whether the operator allows a single replica
    */
   static Optional<Quorum> writable(int registered, int writable, boolean singleMachine) {
     if (writable >= 4) {
@@ -39,7 +37,9 @@ record Quorum(int ensemble, int copies, int acks) {
     return singleMachine && onlyOne ? Optional.of(ONE) : Optional.empty();
   }
 
-  /** How many copies there are when all registered bookies are writable. */
+  /**
+   * The replica count when all registered bookies are writable.
+   */
   static int wantedCopies(int registered) {
     return registered >= 4 ? 3 : Math.min(2, Math.max(1, registered));
   }

@@ -8,12 +8,11 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
 /**
- * Begins the segments of one owner of a range, in two steps: a new ledger with its header, which
- * nobody knows of yet; then its place in the record, which makes it the journal's last.
+ * Starts an owner's segments in two steps: creates a ledger with a header, then publishes it in the
+ * range record as the last segment.
  *
- * <p>The header is acknowledged before the record names the ledger, because a ledger without a
- * first entry is hard to recover while a bookie is down, and because an empty segment in a record
- * is then proof of damage.
+ * <p>The header is acknowledged first, because an empty ledger is hard to recover while a bookie is
+ * down, and because an empty published segment then proves corruption.
  */
 final class SegmentStarter {
 
@@ -39,16 +38,17 @@ final class SegmentStarter {
     this.clock = clock;
   }
 
-  /** A ledger for the next segment; nobody knows of it yet. */
+  /**
+   * Creates an unpublished ledger for the next segment.
+   */
   CompletableFuture<PreparedSegment> prepare() {
     return PreparedSegment.prepare(
         ledgers, bookies, rangeId, record.value().getOwner(), record.epoch());
   }
 
   /**
-   * Makes a prepared ledger the journal's last segment.
-   *
-   * @param before what changes in the record first, in the same step
+   * Publishes a prepared ledger as the journal's last segment.
+   * @param before a change applied to the record first, in the same atomic update
    */
   CompletableFuture<Segment> publish(PreparedSegment prepared, UnaryOperator<RangeRecord> before) {
     long ledgerId = prepared.ledger().getId();

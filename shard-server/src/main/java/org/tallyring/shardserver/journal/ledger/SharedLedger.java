@@ -19,50 +19,49 @@ import org.tallyring.proto.internal.v1.SharedEntry;
 import org.tallyring.shardserver.loop.Loop;
 
 /**
- * A ledger that takes small entries of all ranges of a process, as many at once as have come while
- * the bookies wrote the ones before. So a message to a bookie, its fsync and the way back serve all
- * ranges that have something at the time. Thread-safe.
+ * Group-commits small entries from all ranges of a process. Entries that arrive during a write are
+ * bundled into the next one, and share its round trip and fsync. Thread-safe.
  *
- * <p>Entries are acknowledged in the order in which they came. After one has failed all later ones
- * fail; whether a failed one is in the ledger is not known. No answer for a while is a failure, see
- * {@link AppendQueue}.
+ * <p>Entries are acknowledged in arrival order. After one fails, all later ones fail, and a failed
+ * entry is in doubt. A stall counts as a failure; see {@link AppendQueue}.
  */
 final class SharedLedger {
 
   private static final int BUNDLE_BYTES = 64 << 10;
-  private static final int MOST_IN_FLIGHT = 8;
+  private static final int MAX_IN_FLIGHT = 8;
 
   private record Waiting(SharedEntry entry, CompletableFuture<Void> written) {}
 
   private final WriteHandle ledger;
   private final Quorum quorum;
-  private final Executor answering;
-  private final Consumer<SharedLedger> onAnswer;
+  private final Executor callbackExecutor;
+  private final Consumer<SharedLedger> onCompletion;
   private List<Waiting> waiting = new ArrayList<>();
   private int waitingBytes;
   private boolean sending;
 
-  /** What is sent and not answered. */
+  /**
+   * Bundles in flight.
+   */
   private final List<List<Waiting>> sent = new ArrayList<>();
 
-  private final StallDetector silence = new StallDetector();
+  private final StallDetector stallDetector = new StallDetector();
 
   private long bytes;
   private @Nullable Throwable failure;
 
   /**
-   * Takes entries into a new ledger.
-   *
-   * @param answering handles the bookies' answers, in order. BookKeeper tells them while it holds
-   *     locks that an append may want, and what ranges do with an answer includes appends
-   * @param onAnswer called after each answer of the bookies
+   * Wraps a new ledger.
+   * @param callbackExecutor runs append callbacks in order. BookKeeper invokes them while holding locks
+   * that an append may need, and ranges append from their callbacks
+   * @param onCompletion called after each bundle completes
    */
   SharedLedger(
-      WriteHandle ledger, Quorum quorum, Executor answering, Consumer<SharedLedger> onAnswer) {
+      WriteHandle ledger, Quorum quorum, Executor callbackExecutor, Consumer<SharedLedger> onCompletion) {
     this.ledger = ledger;
     this.quorum = quorum;
-    this.answering = answering;
-    this.onAnswer = onAnswer;
+    this.callbackExecutor = callbackExecutor;
+    this.onCompletion = onCompletion;
   }
 
   long id() {
@@ -83,8 +82,8 @@ final class SharedLedger {
   }
 
   /**
-   * Writes an entry, with those that other ranges have in this turn; completes when the ack quorum
-   * has it on stable storage.
+   * Appends an entry, bundled with those of other ranges from this event loop turn. Completes when
+   * the ack quorum has it on stable storage.
    */
   CompletableFuture<Void> append(SharedEntry entry) {
     Waiting append = new Waiting(entry, new CompletableFuture<>());
@@ -107,47 +106,53 @@ final class SharedLedger {
     return append.written();
   }
 
-  /** Completes when the ledger has taken an entry that was sent after this call. */
+  /**
+   * Appends an empty entry to prove that the ledger is still writable.
+   */
   CompletableFuture<Void> confirm() {
-    Waiting nothing = new Waiting(SharedEntry.getDefaultInstance(), new CompletableFuture<>());
-    List<Waiting> bundle = List.of(nothing);
+    Waiting probe = new Waiting(SharedEntry.getDefaultInstance(), new CompletableFuture<>());
+    List<Waiting> bundle = List.of(probe);
     synchronized (this) {
       noteSent(bundle);
     }
     ledger
         .appendAsync(SharedEntries.getDefaultInstance().toByteArray())
-        .whenCompleteAsync((entryId, failed) -> answered(bundle, failed), answering);
-    return nothing.written();
+        .whenCompleteAsync((entryId, failed) -> onBundleComplete(bundle, failed), callbackExecutor);
+    return probe.written();
   }
 
   private void noteSent(List<Waiting> bundle) {
     if (sent.isEmpty()) {
-      silence.end();
+      stallDetector.end();
     }
     sent.add(bundle);
   }
 
-  /** Fails if entries are under way and none is answered, see {@link AppendQueue#loseIfSilent}. */
-  void failIfSilent(int intervals) {
-    List<List<Waiting>> unanswered;
+  /**
+   * Fails the in-flight entries if they have stalled; see {@link AppendQueue#loseIfStalled}.
+   */
+  void failIfStalled(int intervals) {
+    List<List<Waiting>> stalled;
     synchronized (this) {
-      if (silence.look(!sent.isEmpty()) < intervals) {
+      if (stallDetector.check(!sent.isEmpty()) < intervals) {
         return;
       }
-      unanswered = List.copyOf(sent);
+      stalled = List.copyOf(sent);
     }
-    Throwable unheard =
+    Throwable stallError =
         new IllegalStateException("shared ledger " + id() + ": the bookies stopped responding");
-    unanswered.forEach(bundle -> answered(bundle, unheard));
+    stalled.forEach(bundle -> onBundleComplete(bundle, stallError));
   }
 
-  /** One thread at a time sends, so that the ledger has the entries in the order they came. */
+  /**
+   * Only one thread sends at a time, which preserves arrival order.
+   */
   private void send() {
     while (true) {
       List<Waiting> bundle;
       synchronized (this) {
         boolean due =
-            sent.isEmpty() || (waitingBytes >= BUNDLE_BYTES && sent.size() < MOST_IN_FLIGHT);
+            sent.isEmpty() || (waitingBytes >= BUNDLE_BYTES && sent.size() < MAX_IN_FLIGHT);
         if (sending || waiting.isEmpty() || !due) {
           return;
         }
@@ -164,7 +169,7 @@ final class SharedLedger {
         bytes += size;
         sending = false;
       }
-      appended.whenCompleteAsync((entryId, failed) -> answered(bundle, failed), answering);
+      appended.whenCompleteAsync((entryId, failed) -> onBundleComplete(bundle, failed), callbackExecutor);
     }
   }
 
@@ -178,36 +183,36 @@ final class SharedLedger {
     try {
       message.writeTo(output);
       output.flush();
-    } catch (IOException noRoom) {
+    } catch (IOException e) {
       bytes.release();
-      throw new UncheckedIOException(noRoom);
+      throw new UncheckedIOException(e);
     }
     return bytes.writerIndex(size);
   }
 
-  private void answered(List<Waiting> bundle, @Nullable Throwable failed) {
-    List<Waiting> hopeless = List.of();
+  private void onBundleComplete(List<Waiting> bundle, @Nullable Throwable failed) {
+    List<Waiting> rejected = List.of();
     Throwable cause;
     synchronized (this) {
       if (!sent.removeIf(each -> each == bundle)) {
-        // It was answered as failed for want of an answer.
+        // The stall check has already failed this bundle.
         return;
       }
-      silence.end();
+      stallDetector.end();
       if (failure == null) {
         failure = failed;
       }
       cause = failure;
       if (cause != null) {
-        hopeless = waiting;
+        rejected = waiting;
         waiting = new ArrayList<>();
         waitingBytes = 0;
       }
     }
-    Loop.together(bytesOf(bundle), () -> bundle.forEach(each -> answer(each, failed)));
-    hopeless.forEach(each -> answer(each, cause));
+    Loop.together(bytesOf(bundle), () -> bundle.forEach(each -> completeAppend(each, failed)));
+    rejected.forEach(each -> completeAppend(each, cause));
     send();
-    onAnswer.accept(this);
+    onCompletion.accept(this);
   }
 
   private static int bytesOf(List<Waiting> bundle) {
@@ -218,7 +223,7 @@ final class SharedLedger {
     return bytes;
   }
 
-  private static void answer(Waiting append, @Nullable Throwable failed) {
+  private static void completeAppend(Waiting append, @Nullable Throwable failed) {
     if (failed == null) {
       append.written().complete(null);
     } else {
@@ -226,12 +231,13 @@ final class SharedLedger {
     }
   }
 
-  /** Content that is not copied; the array must not change any more. */
+  /**
+   * Wraps an array without copying; the caller must not modify it afterwards.
+   */
   static ByteString content(byte[] bytes) {
     return UnsafeByteOperations.unsafeWrap(bytes);
   }
 
-  /** Ends the ledger. */
   CompletableFuture<Void> close() {
     return ledger.closeAsync();
   }

@@ -15,19 +15,19 @@ import org.tallyring.proto.internal.v1.SharedLedgerUse;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 
 /**
- * Reads what owners left in shared ledgers. Those of a shard that died are taken by a few others at
- * the same time, so each ledger is read once for all ranges that are under way. Reading ends the
- * ledger for whoever still writes it: nothing can be acknowledged there afterwards. Thread-safe.
+ * Reads the entries that previous owners left in shared ledgers. A dead shard's ranges are taken
+ * over concurrently, so concurrent takeovers share one read per ledger. Reading fences the ledger,
+ * so no later append can be acknowledged. Thread-safe.
  */
 final class SharedLedgerReader {
 
-  private record Whose(int rangeId, long epoch) {}
+  private record RangeEpoch(int rangeId, long epoch) {}
 
-  private record Reading(CompletableFuture<Map<Whose, List<SharedEntry>>> entries, int readers) {}
+  private record SharedRead(CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> entries, int readers) {}
 
   private final Ledgers ledgers;
   private final int chunkBytes;
-  private final Map<Long, Reading> readings = new HashMap<>();
+  private final Map<Long, SharedRead> readings = new HashMap<>();
 
   SharedLedgerReader(Ledgers ledgers, int chunkBytes) {
     this.ledgers = ledgers;
@@ -35,9 +35,8 @@ final class SharedLedgerReader {
   }
 
   /**
-   * Reads the entries of the epoch that a range's record names with a shared ledger, in order; to
-   * be followed by {@link #end} when they have been taken.
-   *
+   * Reads a range's entries, in order, for the shared ledger and epoch in its record. Call {@link
+   * #end} after consuming them.
    * @param executor where entries are decoded
    */
   CompletableFuture<List<SharedEntry>> begin(int rangeId, RangeRecord range, Executor executor) {
@@ -45,18 +44,20 @@ final class SharedLedgerReader {
       return CompletableFuture.completedFuture(List.of());
     }
     SharedLedgerUse use = range.getSharedLedger();
-    CompletableFuture<Map<Whose, List<SharedEntry>>> entries;
+    CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> entries;
     synchronized (this) {
-      Reading reading = readings.get(use.getLedgerId());
+      SharedRead reading = readings.get(use.getLedgerId());
       entries = reading == null ? read(use.getLedgerId(), executor) : reading.entries();
       int readers = reading == null ? 0 : reading.readers();
-      readings.put(use.getLedgerId(), new Reading(entries, readers + 1));
+      readings.put(use.getLedgerId(), new SharedRead(entries, readers + 1));
     }
     return entries.thenApply(
-        all -> all.getOrDefault(new Whose(rangeId, use.getEpoch()), List.of()));
+        all -> all.getOrDefault(new RangeEpoch(rangeId, use.getEpoch()), List.of()));
   }
 
-  /** Lets go of what {@link #begin} began. */
+  /**
+   * Releases the reference acquired by {@link #begin}.
+   */
   synchronized void end(RangeRecord range) {
     if (JournalLayout.hasSharedTail(range)) {
       readings.computeIfPresent(
@@ -64,26 +65,26 @@ final class SharedLedgerReader {
           (ledger, reading) ->
               reading.readers() == 1
                   ? null
-                  : new Reading(reading.entries(), reading.readers() - 1));
+                  : new SharedRead(reading.entries(), reading.readers() - 1));
     }
   }
 
-  private CompletableFuture<Map<Whose, List<SharedEntry>>> read(long ledgerId, Executor executor) {
-    Map<Whose, List<SharedEntry>> entries = new HashMap<>();
+  private CompletableFuture<Map<RangeEpoch, List<SharedEntry>>> read(long ledgerId, Executor executor) {
+    Map<RangeEpoch, List<SharedEntry>> entries = new HashMap<>();
     return ledgers
         .recover(ledgerId)
         .thenCompose(
             ledger ->
                 ChunkedReader.read(
-                        List.of(whole(ledger)),
+                        List.of(allEntries(ledger)),
                         chunkBytes,
                         executor,
-                        (position, entry) -> sort(entry, entries))
+                        (position, entry) -> groupByRange(entry, entries))
                     .whenComplete((read, failure) -> ledger.closeAsync()))
         .thenApply(read -> entries);
   }
 
-  private static ChunkedReader.Stretch whole(ReadHandle ledger) {
+  private static ChunkedReader.Stretch allEntries(ReadHandle ledger) {
     if (ledger.getLastAddConfirmed() < 0) {
       throw new IllegalStateException(
           "Shared ledger %d has no entries, but a range record refers to one"
@@ -92,12 +93,12 @@ final class SharedLedgerReader {
     return new ChunkedReader.Stretch(0, ledger, 0, ledger.getLastAddConfirmed());
   }
 
-  private static void sort(byte[] entry, Map<Whose, List<SharedEntry>> entries) {
+  private static void groupByRange(byte[] entry, Map<RangeEpoch, List<SharedEntry>> entries) {
     try {
       for (SharedEntry each : SharedEntries.parseFrom(entry).getEntriesList()) {
         entries
             .computeIfAbsent(
-                new Whose(each.getRangeId(), each.getEpoch()), none -> new ArrayList<>())
+                new RangeEpoch(each.getRangeId(), each.getEpoch()), none -> new ArrayList<>())
             .add(each);
       }
     } catch (InvalidProtocolBufferException e) {

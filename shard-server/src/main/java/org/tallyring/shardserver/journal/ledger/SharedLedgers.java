@@ -18,24 +18,26 @@ import org.tallyring.shardserver.coordination.RangeStore;
 import org.tallyring.topology.window.Elapsed;
 
 /**
- * The shared ledgers of a process: the one that its ranges write to, and former ones that some of
- * them have not left yet. Thread-safe.
+ * Manages a process's shared ledgers: the current one, and retired ones that some ranges still
+ * reference. Thread-safe.
  *
- * <p>A ledger is given up when it is full, old, unused or has failed, and when bookies came that
- * allow more copies. Each range then brings what only that ledger has into its own segment and
- * takes its name out of its record. Nobody needs the ledger after that, and it is deleted.
+ * <p>A ledger is retired when it is full, old, unused or failed, or when new bookies allow more
+ * replicas. Each range then flushes its tail to its own segment and removes the ledger from its
+ * record. After that, the ledger is deleted.
  *
- * <p><b>A ledger that a lost journal used</b> is left to the next owner of that range, who reads it
- * and then deletes it if no other record names it ({@link #deleteUnlessNamed}). That cannot hit a
- * ledger that somebody is about to use: whoever wants to use one names it first, then sees it take
- * an entry, and by then nobody deletes it; or it is deleted, and takes none.
+ * <p><b>A ledger that a lost journal used</b> is left to the range's next owner, which reads it and
+ * deletes it unless another record references it ({@link #deleteUnlessNamed}). This is safe for a
+ * range that is about to use the ledger: it records the ledger first and then appends a probe
+ * entry. If the probe succeeds, the ledger will not be deleted; if it was deleted, the probe fails.
  */
 final class SharedLedgers implements AutoCloseable {
 
   private static final Logger log = LoggerFactory.getLogger(SharedLedgers.class);
 
-  /** How long a stop waits for ledgers to be deleted; a ledger left over costs some metadata. */
-  private static final long END_SECONDS = 3;
+  /**
+   * How long shutdown waits for deletions. A leaked ledger costs only metadata.
+   */
+  private static final long CLOSE_TIMEOUT_SECONDS = 3;
 
   /**
    * Part of the erasure deadline. A ledger holds keys of ranges that may have moved since, so the
@@ -49,18 +51,22 @@ final class SharedLedgers implements AutoCloseable {
   private final long fullBytes;
 
   /**
-   * Who may have named a ledger in the record of a range, by ledger, until it ends. It ends once: a
-   * journal that is lost while it tells its record that it leaves does both.
+   * The writers whose range records may reference each ledger. A set rather than a count, because a
+   * journal that is lost while leaving deregisters twice.
    */
   private final Map<SharedLedger, Set<SmallEntryWriter>> users = new HashMap<>();
 
-  /** Those that a lost journal used, and that are not this process's to delete. */
+  /**
+   * Ledgers that a lost journal used, which this process must not delete.
+   */
   private final Set<SharedLedger> leftToOthers = new HashSet<>();
 
   private final Map<Long, CompletableFuture<Boolean>> deletions = new HashMap<>();
 
-  /** Ledgers that nobody uses any more and that are being closed and deleted. */
-  private final Set<CompletableFuture<?>> endings = ConcurrentHashMap.newKeySet();
+  /**
+   * In-progress closes and deletions of unused ledgers.
+   */
+  private final Set<CompletableFuture<?>> cleanups = ConcurrentHashMap.newKeySet();
 
   /** Unused ledgers whose deletion has failed. No record names them. */
   private final Set<SharedLedger> undeleted = ConcurrentHashMap.newKeySet();
@@ -70,13 +76,12 @@ final class SharedLedgers implements AutoCloseable {
 
   private long agingSinceMillis;
 
-  private @Nullable CompletableFuture<SharedLedger> present;
+  private @Nullable CompletableFuture<SharedLedger> current;
   private boolean allowed;
 
   /**
-   * None yet, and none allowed.
-   *
-   * @param fullBytes at which size a ledger is given up
+   * Starts with sharing disabled.
+   * @param fullBytes the size at which a ledger is retired
    */
   SharedLedgers(Ledgers ledgers, AvailableBookies bookies, RangeStore store, long fullBytes) {
     this.ledgers = ledgers;
@@ -85,15 +90,17 @@ final class SharedLedgers implements AutoCloseable {
     this.fullBytes = fullBytes;
   }
 
-  /** Allows ranges to share ledgers, or makes all of them stop it. */
+  /**
+   * Enables or disables sharing. Disabling it retires the current ledger.
+   */
   void allow(boolean sharing) {
     CompletableFuture<SharedLedger> former;
     synchronized (this) {
       allowed = sharing;
-      former = present;
+      former = current;
     }
     if (!sharing && former != null) {
-      former.thenAccept(this::giveUp);
+      former.thenAccept(this::retire);
     }
   }
 
@@ -101,34 +108,36 @@ final class SharedLedgers implements AutoCloseable {
     return allowed;
   }
 
-  /** The ledger to write to, made if there is none; the journal is a user until it has left. */
+  /**
+   * Returns the current ledger, creating it if needed, and registers the journal as a user.
+   */
   synchronized CompletableFuture<SharedLedger> use(SmallEntryWriter journal) {
-    CompletableFuture<SharedLedger> ledger = present;
+    CompletableFuture<SharedLedger> ledger = current;
     if (!allowed) {
       return CompletableFuture.failedFuture(
           new IllegalStateException("shared ledgers are disabled"));
     }
     if (ledger == null || ledger.isCompletedExceptionally()) {
       ledger = create();
-      present = ledger;
+      current = ledger;
     }
     return ledger.thenApply(
-        made -> {
+        created -> {
           synchronized (this) {
-            Set<SmallEntryWriter> others = users.get(made);
+            Set<SmallEntryWriter> others = users.get(created);
             if (others == null) {
               throw new IllegalStateException("the shared ledger was already released");
             }
             others.add(journal);
           }
-          return made;
+          return created;
         });
   }
 
   private CompletableFuture<SharedLedger> create() {
     return bookies
         .quorum()
-        .map(quorum -> ledgers.createShared(quorum).thenApply(ledger -> begun(ledger, quorum)))
+        .map(quorum -> ledgers.createShared(quorum).thenApply(ledger -> register(ledger, quorum)))
         .orElseGet(
             () ->
                 CompletableFuture.failedFuture(
@@ -136,80 +145,87 @@ final class SharedLedgers implements AutoCloseable {
                         "cannot create a shared ledger: " + bookies.describe())));
   }
 
-  private synchronized SharedLedger begun(WriteHandle ledger, Quorum quorum) {
-    SharedLedger made =
-        new SharedLedger(ledger, quorum, ledgers.threadOf(ledger), this::giveUpIfSpent);
-    users.put(made, new HashSet<>());
-    return made;
+  private synchronized SharedLedger register(WriteHandle ledger, Quorum quorum) {
+    SharedLedger created =
+        new SharedLedger(ledger, quorum, ledgers.threadOf(ledger), this::retireIfFullOrFailed);
+    users.put(created, new HashSet<>());
+    return created;
   }
 
-  /** Whether a ledger is to be left by its users. */
-  synchronized boolean isGivenUp(SharedLedger ledger) {
-    return written() != ledger;
+  /**
+   * Whether the ledger is retired, so that its users must leave it.
+   */
+  synchronized boolean isRetired(SharedLedger ledger) {
+    return currentLedger() != ledger;
   }
 
-  private synchronized @Nullable SharedLedger written() {
-    return present == null || !present.isDone() || present.isCompletedExceptionally()
+  private synchronized @Nullable SharedLedger currentLedger() {
+    return current == null || !current.isDone() || current.isCompletedExceptionally()
         ? null
-        : present.join();
+        : current.join();
   }
 
-  /** Gives a ledger up if it is full or has failed. */
-  private void giveUpIfSpent(SharedLedger ledger) {
+  private void retireIfFullOrFailed(SharedLedger ledger) {
     if (ledger.hasFailed() || ledger.bytes() >= fullBytes) {
-      giveUp(ledger);
+      retire(ledger);
     }
   }
 
-  /** Gives up the ledgers whose users wait for an answer in vain. */
-  void failIfSilent(int intervals) {
+  /**
+   * Fails the ledgers whose appends have stalled.
+   */
+  void failIfStalled(int intervals) {
     List<SharedLedger> inUse;
     synchronized (this) {
       inUse = List.copyOf(users.keySet());
     }
-    inUse.forEach(ledger -> ledger.failIfSilent(intervals));
+    inUse.forEach(ledger -> ledger.failIfStalled(intervals));
   }
 
   /**
-   * Releases the current ledger if it is old, and retries failed deletions. Called periodically.
+   * Retires the current ledger if it is old, and retries failed deletions. Called periodically.
    */
   void expire(long nowMillis) {
-    SharedLedger ledger = written();
+    SharedLedger ledger = currentLedger();
     if (ledger != aging) {
       aging = ledger;
       agingSinceMillis = nowMillis;
     } else if (ledger != null && Elapsed.atLeast(MAX_AGE_MILLIS, agingSinceMillis, nowMillis)) {
-      giveUp(ledger);
+      retire(ledger);
     }
     for (SharedLedger failed : undeleted) {
       var unused = ledgers.delete(failed.id()).thenRun(() -> undeleted.remove(failed));
     }
   }
 
-  /** Gives the present ledger up if the bookies that there are now allow more copies. */
+  /**
+   * Retires the current ledger if the available bookies allow more replicas.
+   */
   void bookiesChanged() {
-    SharedLedger ledger = written();
+    SharedLedger ledger = currentLedger();
     if (ledger != null
         && bookies.quorum().filter(q -> q.copies() > ledger.quorum().copies()).isPresent()) {
-      giveUp(ledger);
+      retire(ledger);
     }
   }
 
-  private void giveUp(SharedLedger ledger) {
+  private void retire(SharedLedger ledger) {
     List<SmallEntryWriter> leaving;
     synchronized (this) {
-      if (isGivenUp(ledger)) {
+      if (isRetired(ledger)) {
         return;
       }
-      present = null;
+      current = null;
       leaving = List.copyOf(users.getOrDefault(ledger, Set.of()));
     }
     log.debug("Shared ledger {}: released after {} bytes", ledger.id(), ledger.bytes());
     leaving.forEach(SmallEntryWriter::leaveIfDue);
-    endIfUnused(ledger);
+    closeIfUnused(ledger);
   }
 
-  /** A range's record does not name a ledger any more, and what it had is in the own segment. */
+  /**
+   * Deregisters a range that has flushed its tail and removed the ledger from its record.
+   */
   void left(SharedLedger ledger, SmallEntryWriter journal) {
     boolean unused;
     synchronized (this) {
@@ -218,13 +234,15 @@ final class SharedLedgers implements AutoCloseable {
       unused = others.isEmpty();
     }
     if (unused) {
-      // No record may name it any more, so a crash would orphan it.
-      giveUp(ledger);
+      // No record references it any more, so a crash would orphan it.
+      retire(ledger);
     }
-    endIfUnused(ledger);
+    closeIfUnused(ledger);
   }
 
-  /** A journal was lost whose record may name a ledger. */
+  /**
+   * Deregisters a lost journal whose record may still reference the ledger.
+   */
   void lost(SharedLedger ledger, SmallEntryWriter journal) {
     synchronized (this) {
       if (users.containsKey(ledger)) {
@@ -234,17 +252,17 @@ final class SharedLedgers implements AutoCloseable {
     left(ledger, journal);
   }
 
-  private void endIfUnused(SharedLedger ledger) {
+  private void closeIfUnused(SharedLedger ledger) {
     boolean ours;
     synchronized (this) {
       Set<SmallEntryWriter> others = users.get(ledger);
-      if (!isGivenUp(ledger) || others == null || !others.isEmpty()) {
+      if (!isRetired(ledger) || others == null || !others.isEmpty()) {
         return;
       }
       users.remove(ledger);
       ours = !leftToOthers.remove(ledger);
     }
-    CompletableFuture<Void> ending =
+    CompletableFuture<Void> cleanup =
         ledger
             .close()
             .handle((closed, failure) -> ledger)
@@ -253,10 +271,10 @@ final class SharedLedgers implements AutoCloseable {
                     ours
                         ? ledgers.delete(ledger.id())
                         : CompletableFuture.<Void>completedFuture(null));
-    endings.add(ending);
-    ending.whenComplete(
+    cleanups.add(cleanup);
+    cleanup.whenComplete(
         (done, failure) -> {
-          endings.remove(ending);
+          cleanups.remove(cleanup);
           if (failure != null) {
             undeleted.add(ledger);
             log.info(
@@ -268,14 +286,13 @@ final class SharedLedgers implements AutoCloseable {
   }
 
   /**
-   * Deletes an ended ledger unless a record of a range names it.
-   *
-   * @return whether it is gone
+   * Deletes a closed ledger unless a range record references it.
+   * @return whether it was deleted
    */
   synchronized CompletableFuture<Boolean> deleteUnlessNamed(long ledgerId) {
-    CompletableFuture<Boolean> underWay = deletions.get(ledgerId);
-    if (underWay != null) {
-      return underWay;
+    CompletableFuture<Boolean> inFlight = deletions.get(ledgerId);
+    if (inFlight != null) {
+      return inFlight;
     }
     CompletableFuture<Boolean> deletion =
         store
@@ -296,15 +313,17 @@ final class SharedLedgers implements AutoCloseable {
     return deletion;
   }
 
-  /** Gives the present ledger up and waits a moment until those that nobody uses are deleted. */
+  /**
+   * Retires the current ledger and waits briefly for unused ledgers to be deleted.
+   */
   @Override
   public void close() {
     allow(false);
     try {
-      CompletableFuture.allOf(endings.toArray(CompletableFuture[]::new))
-          .get(END_SECONDS, TimeUnit.SECONDS);
+      CompletableFuture.allOf(cleanups.toArray(CompletableFuture[]::new))
+          .get(CLOSE_TIMEOUT_SECONDS, TimeUnit.SECONDS);
     } catch (TimeoutException late) {
-      log.info("Cleanup of {} shared ledgers is incomplete", endings.size());
+      log.info("Cleanup of {} shared ledgers is incomplete", cleanups.size());
     } catch (ExecutionException leftOver) {
       log.debug("Cannot clean up a shared ledger", leftOver);
     } catch (InterruptedException e) {

@@ -7,41 +7,41 @@ import org.tallyring.proto.internal.v1.SharedEntry;
 import org.tallyring.shardserver.journal.Position;
 
 /**
- * The end of a range's journal that its last segment lacks, because the owner had not brought it
- * there yet. Pure.
+ * Finds the entries that reached a shared ledger but not the range's own segment. Stateless.
  */
 final class SharedTail {
 
-  /** How much becomes one entry of the next segment. */
+  /**
+   * The target size of a joined entry in the next segment.
+   */
   private static final int JOINED_BYTES = 64 << 10;
 
   private SharedTail() {}
 
   /**
-   * Picks what is in no segment.
-   *
+   * Selects the entries that no segment contains.
    * @param shared the range's entries in the shared ledger, in order
-   * @param lastEntries the index of the last entry of each segment, by its number
-   * @return their contents in order, in groups that can be written as one entry each
-   * @throws IllegalStateException if an entry is missing in between, or follows in a segment on one
-   *     that is not there
+   * @param lastEntries the index of each segment's last entry, by segment number
+   * @return their contents in order, grouped into one list per joined entry
+   * @throws IllegalStateException if there is a gap, or a segment has entries although the previous
+   * one is incomplete
    */
   static List<List<byte[]>> missing(List<SharedEntry> shared, Map<Long, Long> lastEntries) {
     List<List<byte[]>> groups = new ArrayList<>();
     int bytes = JOINED_BYTES;
-    Position before = null;
+    Position previous = null;
     for (SharedEntry entry : shared) {
       Long last = lastEntries.get(entry.getSegment());
       if (last == null || entry.getEntry() <= last) {
         continue;
       }
-      Position place = new Position(entry.getSegment(), entry.getEntry(), entry.getPart());
-      if (before == null) {
-        before = Position.afterEntry(entry.getSegment(), last);
+      Position position = new Position(entry.getSegment(), entry.getEntry(), entry.getPart());
+      if (previous == null) {
+        previous = Position.afterEntry(entry.getSegment(), last);
         requireNothingAfter(entry.getSegment(), lastEntries);
       }
-      requireNext(before, place);
-      before = place;
+      requireNext(previous, position);
+      previous = position;
       byte[] content = entry.getContent().toByteArray();
       bytes += content.length;
       if (bytes > JOINED_BYTES) {
@@ -53,7 +53,9 @@ final class SharedTail {
     return groups;
   }
 
-  /** A segment gets its first entry when the one before it has everything. */
+  /**
+   * A segment receives entries only after the previous one is complete.
+   */
   private static void requireNothingAfter(long segment, Map<Long, Long> lastEntries) {
     Long next = lastEntries.get(segment + 1);
     if (next != null && next > 0) {
@@ -62,15 +64,15 @@ final class SharedTail {
     }
   }
 
-  private static void requireNext(Position before, Position place) {
+  private static void requireNext(Position previous, Position position) {
     boolean follows =
-        place.part() == 0
-            ? place.entry() == before.entry() + 1
-            : place.entry() == before.entry() && place.part() == before.part() + 1;
-    if (!follows || place.segment() != before.segment()) {
+        position.part() == 0
+            ? position.entry() == previous.entry() + 1
+            : position.entry() == previous.entry() && position.part() == previous.part() + 1;
+    if (!follows || position.segment() != previous.segment()) {
       throw new IllegalStateException(
           "the shared ledger has %s after %s (expected: the next position)"
-              .formatted(place, before));
+              .formatted(position, previous));
     }
   }
 }

@@ -24,36 +24,39 @@ import org.tallyring.shardserver.journal.record.OwnedRecord;
 import org.tallyring.topology.window.Elapsed;
 
 /**
- * The way of small entries into a range's journal: first into a {@link SharedLedger}, which makes
- * them durable together with those of other ranges, and later, many as one, into the range's own
- * segment, where every reader of the journal finds them. What is not there yet is the
- * <em>tail</em>.
+ * The write path for small entries. They first go to a {@link SharedLedger}, which group-commits
+ * them with those of other ranges. Later they are joined into one entry of the range's own segment,
+ * where readers find them. The entries not yet in the segment are the <em>tail</em>.
  *
- * <p><b>Places.</b> An entry gets its place before it is written anywhere: the tail will be the
- * next entry of the segment, and it the next part of that. So whoever takes the range from an owner
- * that died knows which entries of the shared ledger the segment lacks.
+ * <p><b>Positions.</b> An entry's position is assigned before it is written: the tail becomes the
+ * segment's next entry, and each small entry one of its parts. After a crash, the next owner can
+ * therefore tell which shared entries the segment lacks.
  *
- * <p><b>Order.</b> Entries are acknowledged in order: a shared ledger does so, and no entry goes
- * there while one is under way that was written by itself. An entry that is too large to share goes
- * to the segment behind the tail.
+ * <p><b>Order.</b> Entries are acknowledged in order: the shared ledger preserves order, and is not
+ * used while a direct append is in flight. A large entry goes to the segment after the tail.
  *
- * <p><b>When the shared ledger fails</b> nothing is lost, and the range need not be opened anew:
- * the tail is still here, and goes to the segment. An entry is in doubt only when both have failed.
+ * <p><b>If the shared ledger fails</b>, nothing is lost and the range stays open, because the tail
+ * is still in memory and goes to the segment. An entry is in doubt only if both writes fail.
  *
- * <p><b>The record names the shared ledger</b> as long as the tail may be in it alone. Telling it
- * takes two steps, see {@link SharedLedgers}; until then, and after, entries go to the segment.
+ * <p><b>The record references the shared ledger</b> while it may hold the only copy of the tail.
+ * Registration takes two steps (see {@link SharedLedgers}). While the range is not registered,
+ * entries go directly to the segment.
  *
- * <p><b>Threads.</b> One thread appends; the rest comes from any. The lock is never held while a
- * shared ledger is called, whose failure concerns other journals, too.
+ * <p><b>Threads.</b> One thread appends; other methods may be called from any. The lock is never
+ * held while calling a shared ledger, whose failure also affects other journals.
  */
 final class SmallEntryWriter {
 
   private static final Logger log = LoggerFactory.getLogger(SmallEntryWriter.class);
 
-  /** What is larger is worth an entry of its own. */
+  /**
+   * Larger entries are appended directly to the segment.
+   */
   private static final int SMALL_BYTES = 8 << 10;
 
-  /** How much becomes one entry of a segment, which has room for many of them. */
+  /**
+   * The tail size that triggers a flush; reduced if segments are small.
+   */
   private static final int TAIL_BYTES = 64 << 10;
 
   private static final int TAILS_IN_SEGMENT = 16;
@@ -62,26 +65,30 @@ final class SmallEntryWriter {
    * A follower reads neither the tail nor the segment's last entry before the hand-off. At low
    * rates each would have hundreds of parts.
    */
-  private static final int PARTS_OF_FOLLOWED_TAIL = 16;
+  private static final int MAX_FOLLOWED_TAIL_PARTS = 16;
 
-  /** After how long a range that could not use a shared ledger tries again. */
+  /**
+   * The minimum interval between attempts to start using a shared ledger.
+   */
   private static final long RETRY_MILLIS = 1_000;
 
-  /** An entry of the tail, written to two places of which one is enough. */
-  private static final class Small {
-    private final Position place;
+  /**
+   * A tail entry. It is written to the shared ledger and the segment; either success suffices.
+   */
+  private static final class TailEntry {
+    private final Position assignedPosition;
     private final byte[] content;
     private final CompletableFuture<Position> written = new CompletableFuture<>();
     private final AtomicInteger failures = new AtomicInteger();
 
-    Small(Position place, byte[] content) {
-      this.place = place;
+    TailEntry(Position assignedPosition, byte[] content) {
+      this.assignedPosition = assignedPosition;
       this.content = content;
     }
 
-    void answered(@Nullable Throwable failure) {
+    void onWriteComplete(@Nullable Throwable failure) {
       if (failure == null) {
-        written.complete(place);
+        written.complete(assignedPosition);
       } else if (failures.incrementAndGet() == 2) {
         written.completeExceptionally(
             failure instanceof JournalLostException
@@ -96,22 +103,28 @@ final class SmallEntryWriter {
   private final AppendQueue queue;
   private final SharedLedgers ledgers;
   private final InstantSource clock;
-  private final long mostTailBytes;
+  private final long maxTailBytes;
 
-  /** How many entries are under way that were written by themselves. */
+  /**
+   * The number of direct appends in flight.
+   */
   private final AtomicInteger alone = new AtomicInteger();
 
-  private List<Small> tail = new ArrayList<>();
+  private List<TailEntry> tail = new ArrayList<>();
   private int tailBytes;
   private CompletableFuture<Void> joined = CompletableFuture.completedFuture(null);
 
   /** Where small entries go; null while they go to the segment. */
   private @Nullable SharedLedger used;
 
-  /** What the record names, or may name. */
+  /**
+   * The shared ledger that the record references, or may reference.
+   */
   private @Nullable SharedLedger named;
 
-  /** Whether the record is being told. */
+  /**
+   * Whether a record update is in flight.
+   */
   private boolean changingRecord;
 
   private volatile boolean followed;
@@ -119,9 +132,8 @@ final class SmallEntryWriter {
   private long triedAtMillis = Elapsed.LONG_AGO;
 
   /**
-   * In front of a journal whose record names no shared ledger.
-   *
-   * @param segmentBytes at which size a segment is followed by another
+   * Creates a writer for a journal whose record references no shared ledger.
+   * @param segmentBytes the size at which a segment is rolled
    */
   SmallEntryWriter(
       int rangeId,
@@ -135,20 +147,22 @@ final class SmallEntryWriter {
     this.queue = queue;
     this.ledgers = ledgers;
     this.clock = clock;
-    this.mostTailBytes = Math.min(TAIL_BYTES, segmentBytes / TAILS_IN_SEGMENT);
+    this.maxTailBytes = Math.min(TAIL_BYTES, segmentBytes / TAILS_IN_SEGMENT);
   }
 
-  /** Appends an entry to the journal, whichever way. */
+  /**
+   * Appends an entry through the shared ledger or directly to the segment.
+   */
   CompletableFuture<Position> append(EntryBytes entry, int size) {
-    boolean small = size <= Math.min(SMALL_BYTES, mostTailBytes);
+    boolean small = size <= Math.min(SMALL_BYTES, maxTailBytes);
     SharedLedger ledger;
-    Small shared = null;
+    TailEntry shared = null;
     CompletableFuture<Position> written = null;
     synchronized (this) {
       ledger = small && alone.get() == 0 ? used : null;
       Position next = ledger == null ? null : queue.next();
       if (next != null) {
-        shared = intoTail(next, entry, size);
+        shared = addToTail(next, entry, size);
       } else {
         join();
         alone.incrementAndGet();
@@ -164,27 +178,27 @@ final class SmallEntryWriter {
     return requireNonNull(written).whenComplete((position, failure) -> alone.decrementAndGet());
   }
 
-  private Small intoTail(Position next, EntryBytes entry, int size) {
+  private TailEntry addToTail(Position next, EntryBytes entry, int size) {
     byte[] content = new byte[size];
     entry.writeTo(ByteBuffer.wrap(content));
-    Small small = new Small(new Position(next.segment(), next.entry(), tail.size()), content);
+    TailEntry small = new TailEntry(new Position(next.segment(), next.entry(), tail.size()), content);
     tail.add(small);
     tailBytes += size;
     return small;
   }
 
-  private CompletableFuture<Position> share(Small small, SharedLedger ledger) {
+  private CompletableFuture<Position> share(TailEntry small, SharedLedger ledger) {
     ledger
         .append(
             SharedEntry.newBuilder()
                 .setRangeId(rangeId)
                 .setEpoch(record.epoch())
-                .setSegment(small.place.segment())
-                .setEntry(small.place.entry())
-                .setPart(small.place.part())
+                .setSegment(small.assignedPosition.segment())
+                .setEntry(small.assignedPosition.entry())
+                .setPart(small.assignedPosition.part())
                 .setContent(UnsafeByteOperations.unsafeWrap(small.content))
                 .build())
-        .whenComplete((done, failure) -> small.answered(failure));
+        .whenComplete((done, failure) -> small.onWriteComplete(failure));
     if (isTailFull()) {
       join();
     }
@@ -192,23 +206,25 @@ final class SmallEntryWriter {
   }
 
   /**
-   * Brings the tail into the segment. Completes when everything is there that was in a tail so far.
+   * Flushes the tail to the segment. Completes when all tails so far are durable there.
    */
   synchronized CompletableFuture<Void> join() {
     if (!tail.isEmpty()) {
-      List<Small> parts = tail;
+      List<TailEntry> parts = tail;
       tail = new ArrayList<>();
       tailBytes = 0;
       joined =
           queue
               .append(JoinedEntry.of(parts.stream().map(small -> small.content).toList()))
-              .whenComplete((position, failure) -> parts.forEach(small -> small.answered(failure)))
+              .whenComplete((position, failure) -> parts.forEach(small -> small.onWriteComplete(failure)))
               .thenAccept(position -> {});
     }
     return joined;
   }
 
-  /** Changes the queue when the tail is on its way to the segment and nothing can follow it. */
+  /**
+   * Flushes the tail and then changes the queue, with no append in between.
+   */
   synchronized boolean afterTail(BooleanSupplier change) {
     join();
     return change.getAsBoolean();
@@ -220,12 +236,14 @@ final class SmallEntryWriter {
   }
 
   private synchronized boolean isTailFull() {
-    return tailBytes >= mostTailBytes || (followed && tail.size() >= PARTS_OF_FOLLOWED_TAIL);
+    return tailBytes >= maxTailBytes || (followed && tail.size() >= MAX_FOLLOWED_TAIL_PARTS);
   }
 
-  /** Begins to use a shared ledger, unless that is under way or has just failed. */
+  /**
+   * Starts using a shared ledger, unless an attempt is in progress or was made recently.
+   */
   private void startSharing() {
-    boolean anew;
+    boolean unregistered;
     synchronized (this) {
       if (changingRecord
           || ended
@@ -234,10 +252,10 @@ final class SmallEntryWriter {
         return;
       }
       triedAtMillis = clock.millis();
-      anew = named == null;
-      changingRecord = anew;
+      unregistered = named == null;
+      changingRecord = unregistered;
     }
-    if (!anew) {
+    if (!unregistered) {
       leaveIfDue();
       return;
     }
@@ -282,14 +300,16 @@ final class SmallEntryWriter {
     return ended;
   }
 
-  /** Leaves the shared ledger if it is given up, or could not be used, or the journal has ended. */
+  /**
+   * Leaves the shared ledger if it is retired or unusable, or the journal has ended.
+   */
   void leaveIfDue() {
     SharedLedger leaving;
     synchronized (this) {
       leaving = named;
       if (changingRecord
           || leaving == null
-          || (used != null && !ended && !ledgers.isGivenUp(leaving))) {
+          || (used != null && !ended && !ledgers.isRetired(leaving))) {
         return;
       }
       changingRecord = true;
@@ -298,8 +318,8 @@ final class SmallEntryWriter {
     join()
         .thenCompose(done -> record.change(SmallEntryWriter::withoutLedger))
         .whenComplete(
-            (told, failure) -> {
-              // First, while nothing can be shared anew: it could be the same ledger.
+            (updated, failure) -> {
+              // Deregister before sharing can restart, which might pick the same ledger.
               if (failure == null) {
                 ledgers.left(leaving, this);
               } else if (isEnded()) {
@@ -316,19 +336,25 @@ final class SmallEntryWriter {
     return range.toBuilder().clearSharedLedger().build();
   }
 
-  /** Brings what is left into the segment; after it nothing is shared any more. */
+  /**
+   * Flushes the tail and stops sharing permanently.
+   */
   synchronized void end() {
     ended = true;
     used = null;
     join();
   }
 
-  /** Takes the shared ledger out of the record of a journal that ends as it should. */
+  /**
+   * Removes the shared ledger from the record on a clean close.
+   */
   CompletableFuture<Void> leave() {
     return record.change(SmallEntryWriter::withoutLedger).thenRun(this::leaveIfDue);
   }
 
-  /** The journal is lost: what the record names is for the next owner to read. */
+  /**
+   * Handles the loss of the journal. The next owner reads the recorded shared ledger.
+   */
   void lost() {
     SharedLedger left;
     synchronized (this) {
@@ -336,8 +362,8 @@ final class SmallEntryWriter {
       used = null;
       left = named;
       named = null;
-      // It fails there. Otherwise an entry that fails in the shared ledger from now on would wait
-      // for ever for its second answer, and its range would never hear of the loss.
+      // This flush fails. Without it, an entry that later fails in the shared ledger would wait
+      // forever for its second result, and its range would never learn of the loss.
       join();
     }
     if (left != null) {

@@ -6,7 +6,8 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.Position;
 
 /**
- * Sums up the chunks of a snapshot, for its footer and its reference. See {@link SnapshotLedger}.
+ * Computes a snapshot's checksum and size, for its footer and its reference. See {@link
+ * SnapshotLedger}.
  */
 final class SnapshotChecksum {
 

@@ -10,15 +10,14 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.Position;
 
 /**
- * A snapshot in a ledger of its own: its chunks as entries, then a footer of 16 bytes with how many
- * chunks and bytes there are and the CRC-32C over all of them. The range's record says the same, so
- * a snapshot is checked against both: the footer tells an incomplete one, the record a wrong one.
+ * Stores a snapshot in its own ledger: one entry per chunk, then a 16-byte footer with the chunk
+ * count, byte count and CRC-32C. The range record repeats the size and checksum. The footer detects
+ * an incomplete snapshot, and the record detects the wrong one.
  */
 final class SnapshotLedger {
 
   /**
-   * How much is written at once. A snapshot must not fill the bookies' queues, in which the range's
-   * increments wait as well.
+   * Bounded so that a snapshot does not fill the bookies' queues, which increments share.
    */
   private static final int BYTES_IN_FLIGHT = 4 << 20;
 
@@ -31,7 +30,9 @@ final class SnapshotLedger {
     this.chunks = chunks;
   }
 
-  /** Writes chunks and footer and ends the ledger; the reference is what the record has to say. */
+  /**
+   * Writes the chunks and footer, closes the ledger and returns the reference for the record.
+   */
   static CompletableFuture<SnapshotReference> write(
       WriteHandle ledger, Position upTo, List<byte[]> chunks) {
     SnapshotLedger snapshot = new SnapshotLedger(ledger, chunks);
@@ -57,7 +58,7 @@ final class SnapshotLedger {
   }
 
   /**
-   * Reads a snapshot; fails with {@link DamagedSnapshotException} if it is not what was written.
+   * Reads a snapshot; fails with {@link DamagedSnapshotException} if it is corrupt.
    */
   static CompletableFuture<List<byte[]>> read(
       ReadHandle ledger, SnapshotReference reference, int chunkBytes, Executor executor) {
@@ -70,7 +71,9 @@ final class SnapshotLedger {
         .thenApply(read -> checked(entries, reference));
   }
 
-  /** The chunks among a snapshot's entries, if they and the footer fit what the record says. */
+  /**
+   * Verifies the entries against the footer and the reference, and returns the chunks.
+   */
   static List<byte[]> checked(List<byte[]> entries, SnapshotReference reference) {
     if (entries.isEmpty()) {
       throw damaged(reference, "no footer");
@@ -82,7 +85,9 @@ final class SnapshotLedger {
     return chunks;
   }
 
-  /** Whether a failure to read one proves that it can never be read, not only at the moment. */
+  /**
+   * Whether a read failure is permanent.
+   */
   static boolean isLost(Throwable failure) {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DamagedSnapshotException) {
@@ -97,7 +102,9 @@ final class SnapshotLedger {
         "Snapshot in ledger %d: %s".formatted(reference.getLedgerId(), what));
   }
 
-  /** A snapshot is not what was written. */
+  /**
+   * Thrown when a snapshot fails verification.
+   */
   static final class DamagedSnapshotException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;

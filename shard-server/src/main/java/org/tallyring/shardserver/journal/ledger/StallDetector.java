@@ -1,28 +1,30 @@
 package org.tallyring.shardserver.journal.ledger;
 
 /**
- * Notices that answers stay away, by looks at even intervals. Time itself says too little: after a
- * process was stopped for a while the answers are there, but not yet read. Not thread-safe.
+ * Detects stalled appends by counting periodic checks without an acknowledgement. A timeout would
+ * misfire after a process pause, when acknowledgements have arrived but are still unread. Not
+ * thread-safe.
  */
 final class StallDetector {
 
-  private boolean heard;
-  private int looks;
+  private boolean progressed;
+  private int stalledChecks;
 
-  /** An answer came, or something was sent while nothing was under way. */
+  /**
+   * Records progress: a response arrived, or an append was sent while none was in flight.
+   */
   void end() {
-    heard = true;
+    progressed = true;
   }
 
   /**
-   * Looks.
-   *
-   * @param underWay whether something waits for an answer
-   * @return how many looks in a row have found that, and no answer since the one before
+   * Runs one periodic check.
+   * @param inFlight whether any append awaits a response
+   * @return the number of consecutive checks with appends in flight and no progress
    */
-  int look(boolean underWay) {
-    looks = underWay && !heard ? looks + 1 : 0;
-    heard = false;
-    return looks;
+  int check(boolean inFlight) {
+    stalledChecks = inFlight && !progressed ? stalledChecks + 1 : 0;
+    progressed = false;
+    return stalledChecks;
   }
 }

@@ -17,10 +17,10 @@ import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 
 /**
- * A journal in ledgers, read without recovery.
+ * Reads a journal's ledgers without recovery.
  *
- * <p>What the bookies say of the last entry of a ledger that is being written lags behind, so the
- * caller says up to where it knows the entries to be acknowledged, and they are read on its word.
+ * <p>The last add confirmed (LAC) of an open ledger lags, so the caller supplies the last
+ * acknowledged position, and entries up to it are read unconfirmed.
  */
 final class StoredLedgers implements StoredJournal {
 
@@ -91,7 +91,7 @@ final class StoredLedgers implements StoredJournal {
       close();
       return failed("segment %d is not closed yet".formatted(segment));
     }
-    // The entry of the place is read again: others may be joined with it.
+    // Reread the entry at this position: it may be a joined entry with further parts.
     long first = segment == position.segment() ? Math.max(0, position.entry()) : 0;
     long last = segment == upTo.segment() ? upTo.entry() : ledger.getLastAddConfirmed();
     if (first > last) {
@@ -102,10 +102,10 @@ final class StoredLedgers implements StoredJournal {
         .readUnconfirmedAsync(first, end)
         .thenCompose(
             entries -> {
-              List<StoredEntry> taken = taken(segment, entries, position, upTo);
-              return taken.isEmpty()
+              List<StoredEntry> selected = selected(segment, entries, position, upTo);
+              return selected.isEmpty()
                   ? after(end < last ? Position.afterEntry(segment, end) : next(segment), upTo)
-                  : CompletableFuture.completedFuture(taken);
+                  : CompletableFuture.completedFuture(selected);
             });
   }
 
@@ -113,21 +113,21 @@ final class StoredLedgers implements StoredJournal {
     return new Position(segment + 1, -1);
   }
 
-  private static List<StoredEntry> taken(
+  private static List<StoredEntry> selected(
       long segment, LedgerEntries entries, Position position, Position upTo) {
-    List<StoredEntry> taken = new ArrayList<>();
+    List<StoredEntry> selected = new ArrayList<>();
     try (entries) {
       for (LedgerEntry entry : entries) {
         int part = 0;
         for (byte[] bytes : JoinedEntry.parts(entry.getEntryBytes())) {
-          Position place = new Position(segment, entry.getEntryId(), part++);
-          if (place.compareTo(position) > 0 && place.compareTo(upTo) <= 0) {
-            taken.add(new StoredEntry(place, bytes));
+          Position partPosition = new Position(segment, entry.getEntryId(), part++);
+          if (partPosition.compareTo(position) > 0 && partPosition.compareTo(upTo) <= 0) {
+            selected.add(new StoredEntry(partPosition, bytes));
           }
         }
       }
     }
-    return taken;
+    return selected;
   }
 
   private synchronized CompletableFuture<ReadHandle> open(JournalSegment segment) {

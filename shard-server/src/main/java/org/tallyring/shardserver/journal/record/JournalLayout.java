@@ -13,18 +13,16 @@ import org.tallyring.proto.internal.v1.SnapshotReference;
 import org.tallyring.shardserver.journal.Position;
 
 /**
- * What a range's record says of its journal, and how that changes. Pure. Every change can be made
- * again on a record that has it already.
+ * Pure functions that query and update the journal layout in a range record. Every update is
+ * idempotent.
  *
- * <p>Invariants: segment numbers are contiguous; the segments reach back to the previous snapshot
- * or further, or to the first segment ever while there is none; a ledger is a segment, a snapshot
- * or garbage, never two of them.
+ * <p>Invariants: segment numbers are contiguous; the segments reach back at least to the previous
+ * snapshot, or to segment 1 if there is none; a ledger is only one of segment, snapshot or garbage.
  */
 public final class JournalLayout {
 
   private JournalLayout() {}
 
-  /** The number that the next segment has. */
   public static long nextSegmentNumber(RangeRecord range) {
     int count = range.getSegmentsCount();
     return count > 0
@@ -33,9 +31,8 @@ public final class JournalLayout {
   }
 
   /**
-   * With a ledger as the last segment.
-   *
-   * @param begunAtMillis the present time
+   * Appends a ledger as the last segment.
+   * @param begunAtMillis the current time
    */
   public static RangeRecord withSegment(RangeRecord range, long ledgerId, long begunAtMillis) {
     if (refersTo(range, ledgerId)) {
@@ -50,7 +47,9 @@ public final class JournalLayout {
         .build();
   }
 
-  /** Without the segment in a ledger. */
+  /**
+   * Removes the segment stored in a ledger.
+   */
   public static RangeRecord withoutSegment(RangeRecord range, long ledgerId) {
     return range.toBuilder()
         .clearSegments()
@@ -69,11 +68,9 @@ public final class JournalLayout {
   }
 
   /**
-   * Without the segments at the end that hold only a header. Otherwise a range that nobody writes
-   * to would get longer with every restart. Their numbers are given again, which confuses nothing:
-   * no entry and no snapshot is at a position in them.
-   *
-   * @param headerOnly the ledgers that a recovery found with nothing but a header
+   * Marks trailing header-only segments as garbage, so that an idle range does not grow with every
+   * restart. Reusing their numbers is safe, because no entry or snapshot has a position in them.
+   * @param headerOnly the ledgers in which recovery found only a header
    */
   public static RangeRecord withoutEmptyEnd(RangeRecord range, Collection<Long> headerOnly) {
     int end = range.getSegmentsCount();
@@ -94,16 +91,17 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /** Which moment makes {@link #withSnapshot} keep nothing that is not needed. */
+  /**
+   * The retention cutoff that makes {@link #withSnapshot} retain only required segments.
+   */
   public static final long KEEP_NOTHING = Long.MAX_VALUE;
 
   /**
-   * With a newest snapshot. The one that was newest becomes the previous one, and the segments that
-   * end before it become garbage, as do the previous one before and the history files that neither
-   * remaining snapshot names.
-   *
-   * @param keepFromMillis what ended later than this stays, with everything after it; {@link
-   *     #KEEP_NOTHING} if only what is needed does
+   * Adds a snapshot and demotes the newest one to previous. Marks as garbage the segments that end
+   * before it, the old previous snapshot, and history files that neither remaining snapshot
+   * references.
+   * @param keepFromMillis the retention cutoff: a segment that ended later is retained, as are all
+   * after it; {@link #KEEP_NOTHING} for no extra retention
    */
   public static RangeRecord withSnapshot(
       RangeRecord range, SnapshotReference snapshot, long keepFromMillis) {
@@ -129,8 +127,7 @@ public final class JournalLayout {
   }
 
   /**
-   * With the segments that end before the previous snapshot as garbage.
-   *
+   * Marks the segments that end before the previous snapshot as garbage.
    * @param keepFromMillis as for {@link #withSnapshot}
    */
   public static RangeRecord withoutExpiredSegments(RangeRecord range, long keepFromMillis) {
@@ -147,14 +144,18 @@ public final class JournalLayout {
     return changed.addAllSegments(segments.subList(first, segments.size())).build();
   }
 
-  /** With a history file or snapshot that is about to be written, so that it is never orphaned. */
+  /**
+   * Records a history file or snapshot before it is written, so that it is never orphaned.
+   */
   public static RangeRecord withPendingLedger(RangeRecord range, long ledgerId) {
     return refersTo(range, ledgerId)
         ? range
         : range.toBuilder().addPendingHistoryLedgerIds(ledgerId).build();
   }
 
-  /** With the pending ledgers as garbage, except for the history files that the state needs. */
+  /**
+   * Marks the pending ledgers as garbage, except for the history files that the state needs.
+   */
   public static RangeRecord withoutPendingLedgers(RangeRecord range, Set<Long> needed) {
     RangeRecord.Builder changed = range.toBuilder().clearPendingHistoryLedgerIds();
     for (long ledgerId : range.getPendingHistoryLedgerIdsList()) {
@@ -167,7 +168,9 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /** The history files that the snapshots name. */
+  /**
+   * The history files that the snapshots reference.
+   */
   public static Set<Long> historyFiles(RangeRecordOrBuilder range) {
     Set<Long> files = new HashSet<>(range.getSnapshot().getHistoryLedgerIdsList());
     files.addAll(range.getPreviousSnapshot().getHistoryLedgerIdsList());
@@ -175,9 +178,9 @@ public final class JournalLayout {
   }
 
   /**
-   * Without snapshots that are lost. The segments still reach back to the one before them, or to
-   * the beginning, so nothing depends on them. Their ledgers do not become garbage: what says that
-   * one is gone may have been out of date.
+   * Removes lost snapshots. Nothing depends on them, because the segments reach back to the
+   * snapshot before or to the start. Their ledgers are not marked as garbage, because the report of
+   * the loss may have been stale.
    */
   public static RangeRecord withoutLostSnapshots(
       RangeRecord range, Collection<SnapshotReference> lost) {
@@ -192,7 +195,9 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /** Without garbage that is deleted. */
+  /**
+   * Removes deleted ledgers from the garbage list.
+   */
   public static RangeRecord withoutGarbage(RangeRecord range, Collection<Long> deleted) {
     List<Long> rest = new ArrayList<>(range.getGarbageLedgerIdsList());
     return rest.removeAll(deleted)
@@ -200,7 +205,9 @@ public final class JournalLayout {
         : range;
   }
 
-  /** Whether a ledger is named in the record. */
+  /**
+   * Whether the record references a ledger, not counting shared ledgers.
+   */
   public static boolean refersTo(RangeRecord range, long ledgerId) {
     return range.getSegmentsList().stream().anyMatch(s -> s.getLedgerId() == ledgerId)
         || (range.hasSnapshot() && range.getSnapshot().getLedgerId() == ledgerId)
@@ -222,7 +229,9 @@ public final class JournalLayout {
     return snapshots;
   }
 
-  /** The place before the first entry that is kept. */
+  /**
+   * The position before the first retained entry.
+   */
   public static Position beginning(RangeRecord range) {
     if (range.getSegmentsCount() == 0) {
       return snapshotPosition(range);
@@ -231,12 +240,16 @@ public final class JournalLayout {
     return first == 1 ? Position.START : new Position(first, -1);
   }
 
-  /** The place up to which the newest snapshot reaches. */
+  /**
+   * The last position that the newest snapshot covers.
+   */
   public static Position snapshotPosition(RangeRecord range) {
     return range.hasSnapshot() ? position(range.getSnapshot()) : Position.START;
   }
 
-  /** The place up to which a snapshot reaches. */
+  /**
+   * The last position that a snapshot covers.
+   */
   public static Position position(SnapshotReference snapshot) {
     return new Position(snapshot.getSegment(), snapshot.getEntry(), snapshot.getPart());
   }
@@ -246,7 +259,10 @@ public final class JournalLayout {
     return range.getSharedLedger().getInUse();
   }
 
-  /** With the shared ledger's entries in the segments; the ledger can go when no range needs it. */
+  /**
+   * Clears the shared ledger once its entries are in the segments. If it was in use, lists it for
+   * deletion when no range needs it.
+   */
   public static RangeRecord withoutSharedTail(RangeRecord range) {
     if (!range.hasSharedLedger()) {
       return range;
@@ -258,7 +274,9 @@ public final class JournalLayout {
     return changed.build();
   }
 
-  /** Without shared ledgers that are gone. */
+  /**
+   * Removes deleted shared ledgers from the record.
+   */
   public static RangeRecord withoutLeftShared(RangeRecord range, Collection<Long> deleted) {
     List<Long> rest = new ArrayList<>(range.getLeftSharedLedgerIdsList());
     return rest.removeAll(deleted)

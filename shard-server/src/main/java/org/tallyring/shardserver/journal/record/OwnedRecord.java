@@ -10,25 +10,28 @@ import org.tallyring.shardserver.coordination.Versioned;
 import org.tallyring.shardserver.journal.JournalLostException;
 
 /**
- * A range's record in the hands of the owner whose epoch it carries. Thread-safe.
+ * Updates a range record on behalf of the owner of its epoch. Thread-safe.
  *
- * <p><b>One change at a time.</b> Beginning a segment, storing a snapshot and removing garbage run
- * side by side but all change this record; queueing them here keeps them from conflicting with each
- * other. What is left as a conflict is another owner.
+ * <p><b>Updates are serialized.</b> Segment rolls, snapshots and garbage collection run
+ * concurrently and all update this record. Queueing them leaves another owner as the only source of
+ * conflicts.
  *
- * <p><b>Unclear outcomes.</b> A compare-and-set whose answer was lost may have been applied, and a
- * client that repeats it by itself then reports a conflict with its own write. But an epoch belongs
- * to exactly one {@link #claim}, and until the next claim only its winner writes the record. So a
- * stored record with this epoch is always this owner's own, whatever the answer was: it is adopted,
- * and the change is made again on top of it. Changes must therefore say what to reach, not what to
- * add twice.
+ * <p><b>Ambiguous outcomes.</b> A compare-and-set whose response was lost may have been applied,
+ * and the client's automatic retry then conflicts with its own write. Each epoch belongs to exactly
+ * one {@link #claim}, and only its winner writes until the next claim. A stored record with this
+ * epoch is therefore this owner's: it is adopted, and the change is reapplied. Changes must be
+ * idempotent.
  */
 public final class OwnedRecord {
 
-  /** How often a claim starts again because the owner before changed the record in between. */
+  /**
+   * The maximum attempts of a claim that conflicts with updates by the previous owner.
+   */
   private static final int CLAIM_ATTEMPTS = 8;
 
-  /** How often a change starts again on top of an own write whose answer was lost. */
+  /**
+   * The maximum attempts of a change whose outcome is ambiguous.
+   */
   private static final int CHANGE_ATTEMPTS = 3;
 
   private final RangeStore store;
@@ -45,17 +48,16 @@ public final class OwnedRecord {
   }
 
   /**
-   * Takes a range by raising its epoch. From then on no earlier owner can change the record. Fails
-   * with {@link JournalLostException} if somebody else took it at the same time.
+   * Takes a range by raising its epoch, after which no earlier owner can change the record. Fails
+   * with {@link JournalLostException} if a concurrent claim wins.
    */
   public static CompletableFuture<OwnedRecord> claim(RangeStore store, int rangeId, String owner) {
     return claim(store, rangeId, owner, UnaryOperator.identity());
   }
 
   /**
-   * Takes a range, and changes the record in the same step.
-   *
-   * @param change from the record with the new epoch and owner to what is wanted
+   * Takes a range and changes the record in one atomic update.
+   * @param change applied to the record with the new epoch and owner
    */
   public static CompletableFuture<OwnedRecord> claim(
       RangeStore store, int rangeId, String owner, UnaryOperator<RangeRecord> change) {
@@ -109,12 +111,10 @@ public final class OwnedRecord {
   }
 
   /**
-   * Changes the record, after the changes asked for before.
-   *
-   * @param change from what is stored to what is wanted; may be called several times, also on a
-   *     record that has the change already
+   * Updates the record after all previously queued changes.
+   * @param change must be idempotent, because it may be reapplied to its own result
    * @return the stored record; fails with {@link JournalLostException} if another owner has taken
-   *     the range, with any other exception if the outcome is unclear
+   * the range, or with another exception if the outcome is unknown
    */
   public synchronized CompletableFuture<RangeRecord> change(UnaryOperator<RangeRecord> change) {
     CompletableFuture<RangeRecord> changed =

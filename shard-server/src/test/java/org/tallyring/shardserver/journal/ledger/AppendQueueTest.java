@@ -113,11 +113,11 @@ final class AppendQueueTest {
     CompletableFuture<Position> one = queue.append(entry());
     queue.switchTo(new Segment(2, second.handle(), QUORUM), () -> {});
     CompletableFuture<Position> two = queue.append(entry());
-    queue.loseIfSilent(2);
-    queue.loseIfSilent(2);
+    queue.loseIfStalled(2);
+    queue.loseIfStalled(2);
     assertThat(one).as("sent in the first interval, silent in one").isNotDone();
 
-    queue.loseIfSilent(2);
+    queue.loseIfStalled(2);
 
     assertThat(one).isCompletedExceptionally();
     assertThat(two).isCompletedExceptionally();

@@ -59,10 +59,10 @@ final class SharedLedgerTest {
     CompletableFuture<Void> sent = ledger.append(SharedEntry.getDefaultInstance());
     CompletableFuture<Void> waiting = ledger.append(SharedEntry.getDefaultInstance());
     CompletableFuture<Void> confirmation = ledger.confirm();
-    ledger.failIfSilent(1);
+    ledger.failIfStalled(1);
     assertThat(sent).as("sent in this interval").isNotDone();
 
-    ledger.failIfSilent(1);
+    ledger.failIfStalled(1);
 
     assertThat(ledger.hasFailed()).isTrue();
     assertThat(answers).contains(ledger);

@@ -126,11 +126,11 @@ final class SharedLedgerUsersTest {
     SharedLedger ledger = used();
     ledgers.expire(0);
     ledgers.expire(SharedLedgers.MAX_AGE_MILLIS - 1);
-    assertThat(ledgers.isGivenUp(ledger)).isFalse();
+    assertThat(ledgers.isRetired(ledger)).isFalse();
 
     ledgers.expire(SharedLedgers.MAX_AGE_MILLIS);
 
-    assertThat(ledgers.isGivenUp(ledger)).isTrue();
+    assertThat(ledgers.isRetired(ledger)).isTrue();
   }
 
   /** When bookies fail, journals are lost while they tell their records that they leave. */
@@ -175,7 +175,7 @@ final class SharedLedgerUsersTest {
     assertThat(failed).isCompletedExceptionally();
     assertThat(ended).isEmpty();
 
-    journal.loseIfSilent(0);
+    journal.loseIfStalled(0);
 
     assertThat(unanswered).isCompletedExceptionally();
     assertThat(closed).isCompleted();

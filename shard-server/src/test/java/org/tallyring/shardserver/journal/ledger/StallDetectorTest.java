@@ -10,13 +10,13 @@ final class StallDetectorTest {
 
   @Test
   void onlyWhatWaitsInVainIsSilence() {
-    assertThat(silence.look(false)).isZero();
-    assertThat(silence.look(false)).as("nothing waits").isZero();
+    assertThat(silence.check(false)).isZero();
+    assertThat(silence.check(false)).as("nothing waits").isZero();
     silence.end();
-    assertThat(silence.look(true)).as("answered since").isZero();
-    assertThat(silence.look(true)).isEqualTo(1);
-    assertThat(silence.look(true)).isEqualTo(2);
+    assertThat(silence.check(true)).as("answered since").isZero();
+    assertThat(silence.check(true)).isEqualTo(1);
+    assertThat(silence.check(true)).isEqualTo(2);
     silence.end();
-    assertThat(silence.look(true)).as("an answer ends it").isZero();
+    assertThat(silence.check(true)).as("an answer ends it").isZero();
   }
 }
