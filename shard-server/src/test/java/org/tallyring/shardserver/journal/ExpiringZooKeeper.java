@@ -8,7 +8,9 @@ import java.util.Set;
 import org.apache.zookeeper.server.NIOServerCnxnFactory;
 import org.apache.zookeeper.server.ZooKeeperServer;
 
-/** A ZooKeeper in this process whose sessions can be ended as if they had expired. */
+/**
+ * An in-process ZooKeeper whose sessions can be expired on demand.
+ */
 public final class ExpiringZooKeeper implements AutoCloseable {
 
   private static final int TICK_MILLIS = 500;
@@ -32,14 +34,18 @@ public final class ExpiringZooKeeper implements AutoCloseable {
     return "127.0.0.1:" + connections.getLocalPort();
   }
 
-  /** Ends all sessions, and says which they were. */
+  /**
+   * Expires all sessions and returns their ids.
+   */
   public Set<Long> expireAllSessions() {
     Set<Long> sessions = new HashSet<>(server.getZKDatabase().getSessions());
     sessions.forEach(server::closeSession);
     return sessions;
   }
 
-  /** Whether something ephemeral lies under a path, of a session that is none of these. */
+  /**
+   * Whether a session not in {@code otherThan} has an ephemeral node under the path.
+   */
   public boolean hasEphemeral(String path, Set<Long> otherThan) {
     return server.getZKDatabase().getDataTree().getEphemerals().entrySet().stream()
         .filter(session -> !otherThan.contains(session.getKey()))

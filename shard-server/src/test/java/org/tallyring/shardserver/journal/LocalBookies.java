@@ -32,7 +32,9 @@ public final class LocalBookies implements AutoCloseable {
     return startBookie(id, zone, false);
   }
 
-  /** With {@code copying} it helps to restore what lost bookies had. */
+  /**
+   * Starts a bookie; {@code copying} enables re-replication.
+   */
   JournalBookie startBookie(String id, String zone, boolean copying) {
     JournalBookie bookie =
         JournalBookie.start(

@@ -22,7 +22,9 @@ import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.coordination.InjectedFault;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
-/** What every implementation of {@link RangeJournals} promises. */
+/**
+ * The contract of every {@link RangeJournals} implementation.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 public abstract class RangeJournalsContractTest {
 
@@ -96,7 +98,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void whatWasAcknowledgedIsReplayedInOrder() {
+  void replaysAcknowledgedEntriesInOrder() {
     int range = newRange();
     List<String> entries = appendMany(open(range), "entry-", 500);
 
@@ -109,7 +111,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void positionsRiseAndAreTheSameInReplay() {
+  void positionsIncreaseAndMatchOnReplay() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<Position> appended = new ArrayList<>();
@@ -125,7 +127,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void theEpochGrowsByOneAndTheRecordNamesTheOwner() {
+  void openIncrementsTheEpochAndRecordsTheOwner() {
     int range = newRange();
     RangeJournal first = open(range);
     RangeJournal second =
@@ -140,7 +142,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void anEarlierOwnerCannotAppendEverAgain() {
+  void fencedOwnerCannotAppend() {
     int range = newRange();
     RangeJournal earlier = open(range);
     append(earlier, "before");
@@ -204,7 +206,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void acknowledgementsComeInTheOrderOfTheAppends() {
+  void acknowledgesInAppendOrder() {
     RangeJournal journal = open(newRange());
     List<Integer> order = new ArrayList<>();
     List<CompletableFuture<?>> noted = new ArrayList<>();
@@ -218,7 +220,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aSnapshotReplacesTheReplayOfWhatItHolds() {
+  void skipsEntriesCoveredByTheSnapshot() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<String> state = new ArrayList<>(appendMany(journal, "a", 20));
@@ -239,7 +241,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void twoSnapshotsAreKeptAndWhatIsBeforeThemGoes() {
+  void retainsTwoSnapshotsAndDropsOlderData() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<String> state = new ArrayList<>();
@@ -342,7 +344,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void anEntryThatIsTooLargeIsRefusedAndHarmsNothing() {
+  void rejectsAnOversizedEntryAndStaysWritable() {
     int range = newRange();
     RangeJournal journal = open(range);
     byte[] large = new byte[journal.maxEntryBytes() + 1];
@@ -355,7 +357,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void theLargestEntryIsTaken() {
+  void acceptsAnEntryOfMaximumSize() {
     int range = newRange();
     RangeJournal journal = open(range);
     append(journal, "x".repeat(journal.maxEntryBytes()));
@@ -377,7 +379,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aReplayThatFailsFailsTheOpenAndTheNextOneWorks() {
+  void openCanBeRetriedAfterAFailedReplay() {
     int range = newRange();
     List<String> entries = appendMany(open(range), "entry-", 5);
     JournalReplay failing =
@@ -397,7 +399,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void ofManyOpensAtOnceOneOwnsTheRange() {
+  void concurrentOpensLeaveOneOwner() {
     int range = newRange();
     append(open(range), "first");
     List<CompletableFuture<RangeJournal>> opens = new ArrayList<>();
@@ -419,7 +421,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aLostAnswerOfTheRecordLosesNothing() {
+  void survivesALostRecordUpdateResponse() {
     for (InjectedFault mishap : InjectedFault.values()) {
       int range = newRange();
       RangeJournal journal = open(range);
@@ -451,7 +453,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aJournalIsReadToItsLastEntryBesideItsOwnerWhoGoesOn() {
+  void readsToTheLastEntryWithoutFencingTheOwner() {
     int range = newRange();
     List<String> entries = appendMany(open(range), "a" + "x".repeat(100), 60);
     RangeJournal owner = open(range);
@@ -475,7 +477,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aReadingBeginsAndEndsWhereItIsTold() {
+  void readsOnlyTheRequestedPositions() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<Position> places = new ArrayList<>();
@@ -496,7 +498,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void snapshotsAreReadBesideTheOwnerAndWhatTheyReplacedIsNot() {
+  void readsSnapshotsButNotTruncatedEntries() {
     int range = newRange();
     List<String> state = new ArrayList<>();
     List<Position> places = new ArrayList<>();
@@ -539,7 +541,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   /**
-   * One after the other, so that the bookies are told of all but the last that they are durable.
+   * Appends sequentially, so that the bookies' last add confirmed covers all but the last entry.
    */
   private static List<String> appendEach(RangeJournal journal, String prefix, int count) {
     List<String> entries = new ArrayList<>();
@@ -559,7 +561,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aFollowerDisturbsNobodyAndTakesEachEntryOnce() {
+  void followerReplaysEachEntryOnceWithoutFencing() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<String> entries = appendEach(journal, "first-", 60);
@@ -584,7 +586,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aFollowerTakesTheRangeFromAnOwnerThatWritesOn() {
+  void followerTakesOverFromAnActiveOwner() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<String> entries = appendEach(journal, "entry-", 5);
@@ -629,7 +631,7 @@ public abstract class RangeJournalsContractTest {
   }
 
   @Test
-  void aFollowerThatBeginsAtASnapshotReplaysOnlyWhatFollows() {
+  void followerReplaysOnlyEntriesAfterItsSnapshot() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<String> entries = appendEach(journal, "entry-", 20);

@@ -5,7 +5,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A state that is the list of all entries; its snapshot has each of them as a chunk. */
+/**
+ * Records all replayed entries. Its snapshot has one chunk per entry.
+ */
 public final class RecordingReplay implements JournalReplay {
 
   public final List<String> state = new ArrayList<>();

@@ -20,7 +20,9 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.InMemoryRangeStore;
 import org.tallyring.shardserver.journal.ledger.BookKeeperJournals;
 
-/** A bookie whose disk is lost, and another disk in its place. */
+/**
+ * Replacing a bookie whose disk is lost.
+ */
 final class RegisteredBookiesTest {
 
   private static final List<String> ENTRIES = List.of("one", "two", "three");
@@ -40,7 +42,7 @@ final class RegisteredBookiesTest {
   }
 
   @Test
-  void oneThatHasGoneCountsUntilOthersHaveItsCopiesAndItIsRemoved() throws Exception {
+  void lostBookieStaysRegisteredUntilReplicatedAndRemoved() throws Exception {
     InMemoryRangeStore store = new InMemoryRangeStore();
     try (LocalBookies cluster = new LocalBookies(directory)) {
       for (int i = 1; i <= 3; i++) {
@@ -75,7 +77,7 @@ final class RegisteredBookiesTest {
                         .containsExactly(
                             "bookie-1 WRITABLE", "bookie-2 GONE", "bookie-3 WRITABLE"));
         assertThat(get(bookies.remove("bookie-2"))).isPositive();
-        // They begin to copy now, and not after a minute.
+        // Start re-replication now instead of after a minute.
         admin.setLostBookieRecoveryDelay(0);
         await().atMost(Duration.ofMinutes(1)).until(() -> get(bookies.remove("bookie-2")) == 0);
         assertThat(states(bookies)).containsExactly("bookie-1 WRITABLE", "bookie-3 WRITABLE");

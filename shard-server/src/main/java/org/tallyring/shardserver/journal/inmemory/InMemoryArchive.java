@@ -22,7 +22,9 @@ public final class InMemoryArchive implements SnapshotArchive {
     return parts.size();
   }
 
-  /** Puts other bytes in the place of a part's. */
+  /**
+   * Overwrites the chunks of a stored part.
+   */
   public void replace(SnapshotReference reference, List<byte[]> chunks) {
     parts.put(reference.getLedgerId(), chunks);
   }

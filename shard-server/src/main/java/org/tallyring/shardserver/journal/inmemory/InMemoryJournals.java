@@ -38,15 +38,17 @@ import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
 /**
- * Journals in memory, with the promises of {@link RangeJournals}: an owner that ends without
- * closing leaves its entries behind, a later one fences it. Records are kept in the given store as
- * by the real one. Thread-safe. Futures complete on the acknowledging executor, in order.
+ * An in-memory implementation of the {@link RangeJournals} contract: entries survive an owner that
+ * does not close, and a later owner fences it. Stores range records like the real implementation.
+ * Thread-safe. Futures complete in order on the acknowledgement executor.
  */
 public final class InMemoryJournals implements RangeJournals {
 
   static final int MAX_ENTRY_BYTES = 1 << 20;
 
-  /** How many entries a reader gets at once. */
+  /**
+   * The page size of reads, in entries.
+   */
   private static final int PAGE = 8;
 
   private static final class Range {
@@ -81,9 +83,8 @@ public final class InMemoryJournals implements RangeJournals {
   }
 
   /**
-   * Makes the next append of a range fail, and with it the journal.
-   *
-   * @param isInJournal whether the entry is there nevertheless
+   * Fails the range's next append, and with it the journal.
+   * @param isInJournal whether the failed entry is stored anyway
    */
   public synchronized void failNextAppend(int rangeId, boolean isInJournal) {
     Range range = range(rangeId);
@@ -91,17 +92,23 @@ public final class InMemoryJournals implements RangeJournals {
     range.keepFailed = isInJournal;
   }
 
-  /** Whether there are too few bookies to prepare a segment. */
+  /**
+   * Simulates having too few bookies to prepare a segment.
+   */
   public void setWithoutBookies(boolean without) {
     withoutBookies = without;
   }
 
-  /** Keeps acknowledgements back until {@link #releaseAcks}. Entries are in the journal already. */
+  /**
+   * Delays acknowledgements until {@link #releaseAcks}. The entries are stored immediately.
+   */
   public synchronized void holdAcks(int rangeId) {
     range(rangeId).holding = true;
   }
 
-  /** Sends the acknowledgements that were kept back, in front of all later ones. */
+  /**
+   * Sends the delayed acknowledgements, before all later ones.
+   */
   public synchronized void releaseAcks(int rangeId) {
     Range range = range(rangeId);
     range.holding = false;
@@ -110,12 +117,16 @@ public final class InMemoryJournals implements RangeJournals {
     held.forEach(acks::execute);
   }
 
-  /** What the range's journal was told last. */
+  /**
+   * The last value passed to {@link RangeJournal#expectFollower} for the range.
+   */
   public synchronized boolean expectsFollower(int rangeId) {
     return range(rangeId).followerExpected;
   }
 
-  /** How many entries of a range are kept. */
+  /**
+   * The number of retained entries of a range.
+   */
   public synchronized int entryCount(int rangeId) {
     return range(rangeId).segments.values().stream().mapToInt(List::size).sum();
   }
@@ -256,7 +267,7 @@ public final class InMemoryJournals implements RangeJournals {
           restored
               .map(readable -> candidates.subList(0, candidates.indexOf(readable)))
               .orElse(candidates);
-      // A snapshot that is newer than the first look is not one that could not be read.
+      // Do not treat a snapshot stored after the first read as unreadable.
       cleaning =
           range ->
               range.getSnapshot().equals(value.getSnapshot())
@@ -312,7 +323,9 @@ public final class InMemoryJournals implements RangeJournals {
   @Override
   public void close() {}
 
-  /** Gives a few entries at a time, so that readers have to ask again. */
+  /**
+   * Returns small pages, to exercise pagination in readers.
+   */
   private final class Stored implements StoredJournal {
 
     private final int rangeId;
@@ -463,7 +476,7 @@ public final class InMemoryJournals implements RangeJournals {
       byte[] entry = StoredBytes.of(appended);
       checkSize("entry", entry);
       CompletableFuture<Position> done = new CompletableFuture<>();
-      // As from BookKeeper's, a failure comes wrapped.
+      // Wrap failures, as the BookKeeper implementation does.
       CompletableFuture<Position> passedOn = done.thenApply(position -> position);
       Runnable ack;
       synchronized (InMemoryJournals.this) {
@@ -492,7 +505,9 @@ public final class InMemoryJournals implements RangeJournals {
       return passedOn;
     }
 
-    /** A fence that came while an acknowledgement was kept back leaves the entry in doubt. */
+    /**
+     * An entry is in doubt if the journal was fenced while its acknowledgement was delayed.
+     */
     private void answer(CompletableFuture<Position> done, Position position, boolean failed) {
       boolean lost;
       boolean fenced;
@@ -624,7 +639,7 @@ public final class InMemoryJournals implements RangeJournals {
     @Override
     public CompletableFuture<Void> close() {
       synchronized (InMemoryJournals.this) {
-        // Acknowledgements kept back are answered as written: the real journal waits for them.
+        // Delayed acknowledgements succeed, because the real journal waits for them.
         Range range = range(rangeId);
         if (!ended && !range.heldAcks.isEmpty()) {
           CompletableFuture<Void> closed = new CompletableFuture<>();

@@ -4,9 +4,7 @@ import java.nio.ByteBuffer;
 import org.tallyring.shardserver.journal.EntryBytes;
 
 /**
- * An entry of bytes that nobody interprets.
- *
- * @param bytes the bytes
+ * An entry of opaque bytes.
  */
 public record StoredBytes(byte[] bytes) implements EntryBytes {
 

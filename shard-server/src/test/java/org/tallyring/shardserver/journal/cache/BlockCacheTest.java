@@ -59,7 +59,7 @@ final class BlockCacheTest {
   }
 
   @Test
-  void theLeastRecentlyUsedBlockMakesRoom() {
+  void evictsTheLeastRecentlyUsedBlock() {
     cache.put(1, 0, block(1));
     cache.put(2, 0, block(2));
     assertThat(isCached(1)).isTrue();

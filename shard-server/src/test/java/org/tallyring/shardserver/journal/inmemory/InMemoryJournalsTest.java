@@ -12,7 +12,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 
-/** The twin for tests keeps the same promises, and fails when it is told to. */
+/**
+ * Runs the contract against the in-memory fake, and tests its fault injection.
+ */
 final class InMemoryJournalsTest extends RangeJournalsContractTest {
 
   private final InMemoryJournals journals = new InMemoryJournals(store);

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.journal.JournalLostException;
 import org.tallyring.shardserver.journal.Position;
 
-/** Order across segments, on ledgers that answer when they are told to. */
+/**
+ * Tests ordering across segments with manually acknowledged ledgers.
+ */
 final class AppendQueueTest {
 
   private static final Quorum QUORUM = new Quorum(2, 2, 2);
@@ -27,7 +29,7 @@ final class AppendQueueTest {
   private record Sent(ByteBuf entry, CompletableFuture<Long> answer) {}
 
   /**
-   * A ledger whose appends stay unanswered until {@link #answer}, and which has the entries then.
+   * A ledger that stores and acknowledges appends only when {@link #answer} is called.
    */
   private static final class Ledger {
 
@@ -83,14 +85,16 @@ final class AppendQueueTest {
     return entry;
   }
 
-  /** Memory that is released twice, or never, is the ruin of a process that runs for long. */
+  /**
+   * Detects leaked and double-released buffers.
+   */
   @AfterEach
   void everyEntryWasReleasedOnce() {
     assertThat(entries).extracting(ByteBuf::refCnt).containsOnly(0);
   }
 
   @Test
-  void nothingIsSentToTheNextSegmentBeforeTheLastAnswerOfTheOld() {
+  void switchWaitsForTheOldSegmentsLastAck() {
     CompletableFuture<Position> one = queue.append(entry());
     List<String> events = new ArrayList<>();
     assertThat(queue.switchTo(new Segment(2, second.handle(), QUORUM), () -> events.add("then")))
@@ -109,7 +113,7 @@ final class AppendQueueTest {
   }
 
   @Test
-  void whoWaitsForAnAnswerInVainIsTold() {
+  void failsStalledAppends() {
     CompletableFuture<Position> one = queue.append(entry());
     queue.switchTo(new Segment(2, second.handle(), QUORUM), () -> {});
     CompletableFuture<Position> two = queue.append(entry());
@@ -142,9 +146,11 @@ final class AppendQueueTest {
     assertThat(queue.state()).isEqualTo(JournalState.LOST);
   }
 
-  /** The message reaches operators, who would fear for what was acknowledged. */
+  /**
+   * Operators see this message, so it must not suggest that acknowledged data is lost.
+   */
   @Test
-  void whyNothingCanBeAppendedDoesNotSoundAsIfEntriesWereLost() {
+  void errorMessageDoesNotSuggestDataLoss() {
     CompletableFuture<Position> one = queue.append(entry());
     queue.lose(new IllegalStateException("too few bookies"));
     first.answer();
@@ -160,7 +166,7 @@ final class AppendQueueTest {
   }
 
   @Test
-  void aLossFailsWhatIsInFlightEvenIfItIsAnsweredLater() {
+  void lossFailsInFlightAppendsDespiteLateAcks() {
     CompletableFuture<Position> one = queue.append(entry());
     queue.lose(new JournalLostException("taken"));
     CompletableFuture<Position> two = queue.append(entry());
@@ -172,7 +178,7 @@ final class AppendQueueTest {
   }
 
   @Test
-  void drainingWaitsForWhatQueuedDuringASwitch() {
+  void drainWaitsForEntriesQueuedDuringASwitch() {
     queue.append(entry());
     queue.switchTo(new Segment(2, second.handle(), QUORUM), () -> {});
     CompletableFuture<Position> two = queue.append(entry());
@@ -202,7 +208,7 @@ final class AppendQueueTest {
   }
 
   @Test
-  void anyMixOfAppendsSwitchesAndAnswersKeepsTheOrder() {
+  void preservesOrderForAnyMixOfAppendsSwitchesAndAcks() {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     for (int round = 0; round < 200; round++) {

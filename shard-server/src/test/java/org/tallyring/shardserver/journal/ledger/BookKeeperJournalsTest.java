@@ -45,7 +45,9 @@ import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.record.JournalLayout;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
-/** The promises on real bookies, and what only they can show. */
+/**
+ * Runs the contract and BookKeeper-specific tests against real bookies.
+ */
 final class BookKeeperJournalsTest extends RangeJournalsContractTest {
 
   @TempDir static Path directory;
@@ -68,7 +70,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
 
   @Override
   public long mostBehind() {
-    // Small entries get to the segment together.
+    // Small entries reach the segment as one joined entry.
     return 60;
   }
 
@@ -103,7 +105,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void theBytesOfEntriesAreAddedUp() {
+  void countsAppendedBytes() {
     RangeJournal journal = open(newRange());
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
     journals.register(registry);
@@ -116,7 +118,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void aFullSegmentIsFollowedByAnother() {
+  void rollsAFullSegment() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<String> entries = new ArrayList<>();
@@ -153,7 +155,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void whatIsStillToBeKeptOutlivesSnapshotsAndGoesWithTheFirstOneAfterThat() {
+  void retainsSegmentsUntilTheFirstSnapshotAfterExpiry() {
     AtomicLong now = new AtomicLong(1_000_000);
     JournalSettings settings = cluster.settings().withRetention(Duration.ofHours(1));
     try (BookKeeperJournals retaining =
@@ -221,7 +223,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void openingAgainAndAgainDoesNotLengthenAJournalThatNobodyWrites() {
+  void reopeningDoesNotGrowAnIdleJournal() {
     int range = newRange();
     append(open(range), "entry");
     for (int i = 0; i < 5; i++) {
@@ -248,12 +250,12 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void threeBookiesKeepTwoCopiesAndThatIsHealthy() {
+  void twoReplicasOnThreeBookiesAreHealthy() {
     assertThat(open(newRange()).health()).isEqualTo(new JournalHealth(JournalHealth.State.OK, 2));
   }
 
   @Test
-  void aFollowerWhoseNextSegmentIsGoneSaysSoAndAnotherOneBeginsAtTheSnapshot() {
+  void followerFailsAfterTruncationAndANewOneStartsAtTheSnapshot() {
     int range = newRange();
     RangeJournal journal = open(range);
     JournalFollower late =
@@ -276,9 +278,11 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     assertThat(replay.state).isEqualTo(entries);
   }
 
-  /** An answer of the record that is wrong must not cost a ledger that the record names. */
+  /**
+   * A misleading update response must not delete a ledger that the record references.
+   */
   @Test
-  void aHandOffWhoseClaimIsUnclearLosesNothing() {
+  void handOffSurvivesAnAmbiguousClaim() {
     for (InjectedFault how : InjectedFault.values()) {
       int range = newRange();
       RangeJournal journal = open(range);
@@ -296,7 +300,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void aHandOffWhoseEpochIsNotTheOnePreparedForTakesTheRangeAllTheSame() {
+  void handOffSucceedsWithAStalePreparedEpoch() {
     int range = newRange();
     open(range);
     RecordingReplay replay = new RecordingReplay();
@@ -313,7 +317,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void whatAFollowerPreparedIsDeletedWhenItStops() throws Exception {
+  void stoppingAFollowerDeletesItsPreparedSegment() throws Exception {
     int range = newRange();
     open(range);
     JournalFollower follower =
@@ -361,7 +365,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void aHistoryFileIsReadByOthersUntilNoSnapshotNamesIt() throws Exception {
+  void historyFileIsReadableWhileASnapshotReferencesIt() throws Exception {
     RangeJournal journal = open(newRange());
     byte[] bytes = new byte[1_300_000];
     new Random(1).nextBytes(bytes);
@@ -441,7 +445,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void aFollowerFindsEntriesInASegmentWhoseNumberAnEmptyOneHad() {
+  void followerHandlesAReusedSegmentNumber() {
     int range = newRange();
     RangeJournal journal = open(range);
     for (int i = 0; i < 3; i++) {
@@ -451,7 +455,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
     }
     RecordingReplay replay = new RecordingReplay();
     JournalFollower follower = followed(range, replay);
-    // Who takes a range without a hand-off drops the empty segments at the end.
+    // A takeover without a hand-off drops trailing empty segments.
     RangeJournal reopened = open(range);
     assertThat(append(reopened, "entry").segment()).isEqualTo(1);
     get(reopened.close());
@@ -462,7 +466,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void aHandOffFindsASegmentThatWasBegunAfterTheLastLook() {
+  void handOffFindsASegmentStartedAfterTheLastAdvance() {
     int range = newRange();
     RangeJournal journal = open(range);
     RecordingReplay replay = new RecordingReplay();
@@ -477,7 +481,7 @@ final class BookKeeperJournalsTest extends RangeJournalsContractTest {
   }
 
   @Test
-  void aHandOffDoesNotMindThatASegmentIsGoneWhichItHasReplayed() {
+  void handOffToleratesDeletionOfAReplayedSegment() {
     int range = newRange();
     RangeJournal journal = open(range);
     List<String> entries = new ArrayList<>();

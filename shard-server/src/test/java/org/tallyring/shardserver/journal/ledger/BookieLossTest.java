@@ -20,7 +20,9 @@ import org.tallyring.shardserver.journal.RangeJournalsContractTest;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
-/** Bookies that go and come back under a writer that never gives up. */
+/**
+ * Stops and restarts bookies under a writer that keeps retrying.
+ */
 final class BookieLossTest {
 
   @TempDir Path directory;
@@ -50,7 +52,9 @@ final class BookieLossTest {
       return replay.state;
     }
 
-    /** What was in doubt is settled by what the next open replays. */
+    /**
+     * The replay of the next open resolves entries that are in doubt.
+     */
     void append(String entry) {
       while (true) {
         try {
@@ -75,7 +79,7 @@ final class BookieLossTest {
   }
 
   @Test
-  void oneLostBookieOfThreeCostsNothingAcknowledged() throws Exception {
+  void losingOneOfThreeBookiesLosesNoAcknowledgedEntry() throws Exception {
     try (LocalBookies cluster = new LocalBookies(directory)) {
       for (int i = 1; i <= 3; i++) {
         cluster.startBookie("bookie-" + i);

@@ -7,7 +7,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Tasks that begin when their test lets them end. */
+/**
+ * Tests the limiter with manually completed tasks.
+ */
 final class ConcurrencyLimiterTest {
 
   private final ConcurrencyLimiter turns = new ConcurrencyLimiter(2);
@@ -23,7 +25,7 @@ final class ConcurrencyLimiterTest {
   }
 
   @Test
-  void onlySoManyRunAtOnceAndTheOthersFollowInOrder() {
+  void limitsConcurrencyAndStartsQueuedTasksInOrder() {
     List<CompletableFuture<String>> results = List.of(run(), run(), run(), run());
     assertThat(begun).hasSize(2);
 
@@ -36,7 +38,7 @@ final class ConcurrencyLimiterTest {
   }
 
   @Test
-  void aFailedTaskEndsItsTurnToo() {
+  void failedTaskReleasesItsPermit() {
     CompletableFuture<String> failed = run();
     CompletableFuture<String> thrown =
         turns.run(

@@ -19,7 +19,9 @@ import org.apache.bookkeeper.client.api.ReadHandle;
 import org.apache.bookkeeper.client.impl.LedgerEntriesImpl;
 import org.apache.bookkeeper.client.impl.LedgerEntryImpl;
 
-/** Ended ledgers in memory, whose reading or opening can fail with the codes of BookKeeper. */
+/**
+ * Closed in-memory ledgers whose opens and reads can fail with BookKeeper error codes.
+ */
 final class FakeLedgers {
 
   final Map<Long, Integer> readFailures = new HashMap<>();

@@ -30,7 +30,7 @@ final class JoinedEntryTest {
   }
 
   @Test
-  void itIsTheMessageThatTheSchemaDescribes() throws InvalidProtocolBufferException {
+  void encodingMatchesTheProtobufSchema() throws InvalidProtocolBufferException {
     List<byte[]> parts = new ArrayList<>();
     JoinedEntries.Builder expected = JoinedEntries.newBuilder();
     for (long uid = 1; uid < 300; uid++) {
@@ -43,7 +43,7 @@ final class JoinedEntryTest {
   }
 
   @Test
-  void itsPartsAreWhatWasJoinedAndAnyOtherEntryIsItsOnlyPart() {
+  void splitsJoinedEntriesAndPassesOthersThrough() {
     List<byte[]> parts = List.of(entry(1).toByteArray(), new byte[0], entry(2).toByteArray());
 
     assertThat(JoinedEntry.parts(joined(parts))).containsExactlyElementsOf(parts);

@@ -23,7 +23,9 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.ledger.JournalRecovery.Recovered;
 
-/** What a recovery makes of ledgers that cannot be opened or read. */
+/**
+ * Tests recovery with ledgers that cannot be opened or read.
+ */
 final class JournalRecoveryTest {
 
   private static final long FIRST_SEGMENT = 10;
@@ -99,7 +101,7 @@ final class JournalRecoveryTest {
         Code.ReadException,
         Code.DigestMatchException
       })
-  void aSnapshotThatCannotBeReadAtTheMomentIsKept(int code) {
+  void retainsATemporarilyUnreadableSnapshot(int code) {
     ledgers.readFailures.put(NEW_SNAPSHOT, code);
 
     assertThat(recover().cleaned(range)).isEqualTo(range);
@@ -108,7 +110,7 @@ final class JournalRecoveryTest {
   }
 
   @Test
-  void aLostSnapshotGoesAndTheOneBeforeStaysThoughItCannotBeReadAtTheMoment() {
+  void dropsALostSnapshotButRetainsATemporarilyUnreadableOne() {
     ledgers.openFailures.put(NEW_SNAPSHOT, Code.NoSuchLedgerExistsOnMetadataServerException);
     ledgers.readFailures.put(OLD_SNAPSHOT, Code.TimeoutException);
     RangeRecord cleaned = recover().cleaned(range);
@@ -121,7 +123,7 @@ final class JournalRecoveryTest {
 
   @ParameterizedTest
   @ValueSource(ints = {Code.NoSuchEntryException, Code.NoSuchLedgerExistsException})
-  void aSnapshotThatNoBookieHasIsGivenUp(int code) {
+  void dropsASnapshotThatNoBookieHas(int code) {
     ledgers.readFailures.put(NEW_SNAPSHOT, code);
 
     assertThat(recover().cleaned(range))
@@ -133,7 +135,7 @@ final class JournalRecoveryTest {
   }
 
   @Test
-  void aDamagedSnapshotIsGivenUp() {
+  void dropsACorruptSnapshot() {
     ledgers.put(NEW_SNAPSHOT, segment("something", "else"));
 
     assertThat(recover().cleaned(range))
@@ -145,7 +147,7 @@ final class JournalRecoveryTest {
   }
 
   @Test
-  void allLedgersAreClosedInTheEnd() {
+  void closesAllLedgers() {
     recover();
     assertThat(ledgers.open).isEmpty();
 

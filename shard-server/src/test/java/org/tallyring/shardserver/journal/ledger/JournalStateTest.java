@@ -22,7 +22,7 @@ final class JournalStateTest {
           LOST, Set.of());
 
   @Test
-  void exactlyTheListedMovesAreLegal() {
+  void allowsExactlyTheListedTransitions() {
     for (JournalState from : JournalState.values()) {
       for (JournalState to : JournalState.values()) {
         assertThat(from.mayBecome(to))

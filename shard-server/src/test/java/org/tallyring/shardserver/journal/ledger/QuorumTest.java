@@ -7,19 +7,19 @@ import org.junit.jupiter.api.Test;
 final class QuorumTest {
 
   @Test
-  void threeBookiesTakeEnsemblesOfTwoSoThatOneIsSpare() {
+  void threeBookiesUseEnsemblesOfTwoWithOneSpare() {
     assertThat(Quorum.writable(3, 3, false)).contains(new Quorum(2, 2, 2));
     assertThat(Quorum.writable(2, 2, false)).contains(new Quorum(2, 2, 2));
   }
 
   @Test
-  void fourBookiesTakeThreeCopies() {
+  void fourBookiesUseThreeReplicas() {
     assertThat(Quorum.writable(4, 4, false)).contains(new Quorum(3, 3, 2));
     assertThat(Quorum.writable(9, 5, false)).contains(new Quorum(3, 3, 2));
   }
 
   @Test
-  void missingBookiesLowerTheQuorumButNeverBelowTwoCopies() {
+  void missingBookiesLowerTheQuorumButNeverBelowTwoReplicas() {
     assertThat(Quorum.writable(4, 3, false)).contains(new Quorum(2, 2, 2));
     assertThat(Quorum.writable(4, 2, false)).contains(new Quorum(2, 2, 2));
     assertThat(Quorum.writable(4, 1, false)).isEmpty();
@@ -28,7 +28,7 @@ final class QuorumTest {
   }
 
   @Test
-  void oneCopyTakesOneBookieAndConsent() {
+  void singleReplicaRequiresOneBookieAndOptIn() {
     assertThat(Quorum.writable(1, 1, true)).contains(new Quorum(1, 1, 1));
     assertThat(Quorum.writable(1, 0, true)).isEmpty();
     assertThat(Quorum.writable(2, 1, true)).isEmpty();
@@ -36,7 +36,7 @@ final class QuorumTest {
   }
 
   @Test
-  void wantedIsWhatAllRegisteredBookiesWouldGive() {
+  void targetReplicaCountDependsOnRegisteredBookies() {
     for (int bookies = 1; bookies < 8; bookies++) {
       assertThat(Quorum.writable(bookies, bookies, true).orElseThrow().copies())
           .isEqualTo(Quorum.wantedCopies(bookies));

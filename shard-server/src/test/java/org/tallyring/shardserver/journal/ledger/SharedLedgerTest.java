@@ -11,7 +11,9 @@ import org.apache.bookkeeper.client.api.WriteHandle;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.SharedEntry;
 
-/** A ledger whose bookies answer when they are told to, or not at all. */
+/**
+ * Tests a shared ledger with manually controlled acknowledgements.
+ */
 final class SharedLedgerTest {
 
   private final List<CompletableFuture<Long>> unanswered = new ArrayList<>();
@@ -38,7 +40,7 @@ final class SharedLedgerTest {
   }
 
   @Test
-  void whatComesWhileTheBookiesWriteIsWrittenTogether() {
+  void bundlesEntriesThatArriveDuringAWrite() {
     CompletableFuture<Void> first = ledger.append(SharedEntry.getDefaultInstance());
     CompletableFuture<Void> second = ledger.append(SharedEntry.getDefaultInstance());
     CompletableFuture<Void> third = ledger.append(SharedEntry.getDefaultInstance());
@@ -55,7 +57,7 @@ final class SharedLedgerTest {
   }
 
   @Test
-  void whoWaitsForAnAnswerInVainIsTold() {
+  void failsStalledAppends() {
     CompletableFuture<Void> sent = ledger.append(SharedEntry.getDefaultInstance());
     CompletableFuture<Void> waiting = ledger.append(SharedEntry.getDefaultInstance());
     CompletableFuture<Void> confirmation = ledger.confirm();

@@ -28,7 +28,9 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.record.OwnedRecord;
 
-/** What becomes of a shared ledger and its users when they end, with bookies that are made up. */
+/**
+ * Tests the lifecycle of a shared ledger and its users, with fake bookies.
+ */
 final class SharedLedgerUsersTest {
 
   private static final long LEDGER = 7;
@@ -53,13 +55,17 @@ final class SharedLedgerUsersTest {
     ledgers.allow(true);
   }
 
-  /** One that appends nothing, and so needs nothing to append to. */
+  /**
+   * A writer that never appends, and so needs no queue.
+   */
   @SuppressWarnings("NullAway")
   private static SmallEntryWriter journal(int rangeId) {
     return new SmallEntryWriter(rangeId, null, null, null, 1 << 20, InstantSource.system());
   }
 
-  /** Anything that BookKeeper is asked for: what matters is whether it is asked to delete. */
+  /**
+   * Fakes any BookKeeper operation; only deletions matter here.
+   */
   private <T> T fake(Class<T> type) {
     Versioned<Set<BookieId>> bookies =
         new Versioned<>(Set.of(BookieId.parse("bookie")), new LongVersion(1));
@@ -105,7 +111,7 @@ final class SharedLedgerUsersTest {
   }
 
   @Test
-  void goesWithTheLastWhoLeavesIt() {
+  void isDeletedWhenTheLastUserLeaves() {
     SharedLedger ledger = used();
     ledgers.allow(false);
     ledgers.left(ledger, one);
@@ -133,7 +139,9 @@ final class SharedLedgerUsersTest {
     assertThat(ledgers.isRetired(ledger)).isTrue();
   }
 
-  /** When bookies fail, journals are lost while they tell their records that they leave. */
+  /**
+   * When bookies fail, a journal can be lost while it removes the ledger from its record.
+   */
   @Test
   void staysForTheNextOwnerOfALostJournalAlthoughAnotherLeavesItTwice() {
     SharedLedger ledger = used();
@@ -163,9 +171,11 @@ final class SharedLedgerUsersTest {
     assertThat(second).as("by which its range hears of the loss").isCompletedExceptionally();
   }
 
-  /** Until it has ended it is looked at for answers that stay away. */
+  /**
+   * The stall check covers a journal until it has ended.
+   */
   @Test
-  void aLostJournalEndsOnlyWhenAllItsEntriesAreAnswered() {
+  void lostJournalEndsOnlyWhenAllAppendsComplete() {
     BookKeeperJournal journal = sharingJournal();
     ledgers.allow(false);
     CompletableFuture<Position> unanswered = journal.append(entry());
@@ -182,7 +192,9 @@ final class SharedLedgerUsersTest {
     assertThat(ended).containsExactly(journal);
   }
 
-  /** It neither rolls nor stores a snapshot, and has nothing to do that with. */
+  /**
+   * This journal never rolls or snapshots, so it omits those dependencies.
+   */
   @SuppressWarnings("NullAway")
   private BookKeeperJournal sharingJournal() {
     OwnedRecord record = OwnedRecord.claim(new InMemoryRangeStore(), 0, "shard").join();

@@ -35,7 +35,9 @@ import org.tallyring.shardserver.journal.RecordingReplay;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 import org.tallyring.shardserver.journal.transport.BookKeeperClient;
 
-/** Ranges that share a ledger, and what becomes of it when some of them are taken. */
+/**
+ * Tests takeovers of ranges that share a ledger.
+ */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 final class SharedLedgersTest {
 
@@ -45,7 +47,9 @@ final class SharedLedgersTest {
   private final ExecutorService executor = Executors.newSingleThreadExecutor();
   private LocalBookies cluster;
 
-  /** Two processes for all tests, since a start and an end take longer than a test. */
+  /**
+   * All tests share two processes, because startup and shutdown take longer than a test.
+   */
   private BookKeeperJournals owner;
 
   private BookKeeperJournals heir;
@@ -113,7 +117,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void aDeadOwnersEntriesAreFoundAndTheLedgerGoesWithTheLastRange() throws Exception {
+  void recoversADeadOwnersEntriesAndDeletesTheLedgerAfterTheLastRange() throws Exception {
     int one = newRange();
     int other = newRange();
     List<String> ofOne = new ArrayList<>();
@@ -135,7 +139,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void aRangeThatIsGivenUpInOrderLeavesTheLedgerToTheOthers() {
+  void closingOneRangeLeavesTheLedgerToTheOthers() {
     int leaving = newRange();
     int staying = newRange();
     List<String> entries = new ArrayList<>();
@@ -152,7 +156,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void aProcessThatStopsInOrderLeavesNoLedgerBehind() throws Exception {
+  void cleanShutdownLeaksNoLedger() throws Exception {
     int range = newRange();
     BookKeeperJournals stopping = process();
     RangeJournal journal = sharing(stopping, range, new ArrayList<>());
@@ -166,7 +170,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void aRangeThatIsTakenFromALiveOwnerCostsTheOthersNothing() {
+  void takeoverFromALiveOwnerDoesNotFailOtherRanges() {
     int stolen = newRange();
     int kept = newRange();
     List<String> ofStolen = new ArrayList<>();
@@ -186,7 +190,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void aFullLedgerIsFollowedByAnotherAndDeleted() throws Exception {
+  void replacesAndDeletesAFullLedger() throws Exception {
     int busy = newRange();
     int idle = newRange();
     List<String> entries = new ArrayList<>();
@@ -211,7 +215,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void nothingIsSharedWhileSomebodyWouldNotUnderstandIt() {
+  void sharesNothingUntilAllShardsSupportIt() {
     int range = newRange();
     List<String> entries = new ArrayList<>();
     RangeJournal journal = sharing(owner, range, entries);
@@ -226,7 +230,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void snapshotsReachToAnyEntry() {
+  void snapshotsCanEndAtAnyEntry() {
     int range = newRange();
     List<String> entries = new ArrayList<>();
     RangeJournal journal = sharing(owner, range, entries);
@@ -245,9 +249,11 @@ final class SharedLedgersTest {
     assertThat(replay.state).isEqualTo(entries);
   }
 
-  /** Any mix of sizes, rolls, takings and endings loses nothing that was acknowledged. */
+  /**
+   * No mix of sizes, rolls, takeovers and closes loses an acknowledged entry.
+   */
   @Test
-  void whatWasAcknowledgedIsThereWhateverHappens() {
+  void acknowledgedEntriesSurviveAnyMixOfOperations() {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     int ranges = 4;
@@ -287,7 +293,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void aFollowerThatIsExpectedLacksTwoShortTailsAtMost() {
+  void expectedFollowerLagsByAtMostTwoShortTails() {
     int range = newRange();
     List<String> entries = new ArrayList<>();
     RangeJournal journal = sharing(owner, range, entries);
@@ -310,7 +316,7 @@ final class SharedLedgersTest {
   }
 
   @Test
-  void whatIsAppendedJustBeforeTheCloseGoesToTheSegmentBehindTheTail() {
+  void appendsJustBeforeCloseFollowTheTailInTheSegment() {
     int range = newRange();
     List<String> entries = new ArrayList<>();
     RangeJournal journal = sharing(owner, range, entries);

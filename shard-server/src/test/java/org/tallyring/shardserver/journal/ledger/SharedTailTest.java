@@ -10,7 +10,9 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.tallyring.proto.internal.v1.SharedEntry;
 
-/** What a segment lacks, by the places that its owner gave. */
+/**
+ * Tests finding the entries that a segment lacks, by their assigned positions.
+ */
 final class SharedTailTest {
 
   private static SharedEntry entry(long segment, long entry, int part, String content) {
@@ -30,7 +32,7 @@ final class SharedTailTest {
   }
 
   @Test
-  void onlyWhatComesAfterTheSegmentsLastEntryIsMissing() {
+  void selectsOnlyEntriesAfterTheSegmentsEnd() {
     assertThat(
             missing(
                 Map.of(3L, 7L),
@@ -44,12 +46,12 @@ final class SharedTailTest {
   }
 
   @Test
-  void whatWasUnderWayWhenTheNextSegmentWasNamedIsMissingToo() {
+  void selectsEntriesInFlightDuringARoll() {
     assertThat(missing(Map.of(3L, 7L, 4L, 0L), entry(3, 8, 0, "a"))).containsExactly("a");
   }
 
   @Test
-  void aGapIsDamage() {
+  void rejectsAGap() {
     assertThatThrownBy(() -> missing(Map.of(3L, 7L), entry(3, 9, 0, "b")))
         .hasMessageContaining("expected: the next position");
     assertThatThrownBy(() -> missing(Map.of(3L, 7L), entry(3, 8, 1, "b")))
@@ -60,13 +62,13 @@ final class SharedTailTest {
   }
 
   @Test
-  void aSegmentThatWentOnWithoutItsPredecessorsLastEntriesIsDamage() {
+  void rejectsEntriesAfterAnIncompleteSegment() {
     assertThatThrownBy(() -> missing(Map.of(3L, 7L, 4L, 1L), entry(3, 8, 0, "a")))
         .hasMessageContaining("segment 4 has entries");
   }
 
   @Test
-  void muchBecomesSeveralEntries() {
+  void splitsALargeTailIntoSeveralEntries() {
     String half = "x".repeat(40 << 10);
 
     assertThat(

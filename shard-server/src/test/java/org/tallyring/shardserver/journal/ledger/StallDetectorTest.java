@@ -9,7 +9,7 @@ final class StallDetectorTest {
   private final StallDetector silence = new StallDetector();
 
   @Test
-  void onlyWhatWaitsInVainIsSilence() {
+  void countsOnlyChecksWithPendingAppendsAndNoProgress() {
     assertThat(silence.check(false)).isZero();
     assertThat(silence.check(false)).as("nothing waits").isZero();
     silence.end();

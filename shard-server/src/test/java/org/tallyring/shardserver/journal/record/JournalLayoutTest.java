@@ -34,7 +34,7 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void theFirstSegmentEverIsNumberOneAlsoInLedgerZero() {
+  void firstSegmentIsNumberOneEvenInLedgerZero() {
     RangeRecord range = JournalLayout.withSegment(RangeRecord.getDefaultInstance(), 0, 0);
 
     assertThat(range).isEqualTo(segments(1, 0));
@@ -43,7 +43,7 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void segmentsGoOnAfterASnapshotWithoutSegments() {
+  void numberingContinuesAfterASnapshotWithoutSegments() {
     RangeRecord range = RangeRecord.newBuilder().setSnapshot(snapshot(9, 4, 7)).build();
 
     assertThat(JournalLayout.withSegment(range, 10, 0).getSegments(0).getNumber()).isEqualTo(5);
@@ -59,7 +59,7 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void theNextSnapshotDropsWhatEndsBeforeThePreviousOne() {
+  void snapshotDropsSegmentsBeforeThePreviousSnapshot() {
     RangeRecord first =
         JournalLayout.withSnapshot(segments(1, 10, 11, 12), snapshot(20, 3, 5), KEEP_NOTHING);
     RangeRecord second = JournalLayout.withSnapshot(first, snapshot(21, 3, 9), KEEP_NOTHING);
@@ -82,7 +82,7 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void segmentsThatEndedNotLongAgoAreKeptWithAllAfterThem() {
+  void retainsRecentSegmentsAndAllLaterOnes() {
     RangeRecord first =
         JournalLayout.withSnapshot(
             begunAt(100, 200, 300, 250, 400), snapshot(20, 5, 5), KEEP_NOTHING);
@@ -99,7 +99,7 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void aLostSnapshotMakesRoomForTheOneBefore() {
+  void previousSnapshotReplacesALostOne() {
     SnapshotReference old = snapshot(20, 2, 5);
     SnapshotReference lost = snapshot(21, 3, 1);
     RangeRecord range =
@@ -113,7 +113,7 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void whenBothSnapshotsAreLostBothGo() {
+  void dropsBothSnapshotsWhenBothAreLost() {
     RangeRecord range =
         segments(1, 11, 12).toBuilder()
             .setPreviousSnapshot(snapshot(20, 1, 5))
@@ -128,7 +128,7 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void onlySegmentsWithoutEntriesAtTheEndGo() {
+  void dropsOnlyTrailingEmptySegments() {
     RangeRecord range = segments(1, 10, 11, 12, 13);
     RangeRecord shorter = JournalLayout.withoutEmptyEnd(range, Set.of(10L, 12L, 13L));
 
@@ -138,14 +138,14 @@ final class JournalLayoutTest {
   }
 
   @Test
-  void aSegmentThatASnapshotIsInStays() {
+  void retainsTheSegmentAtASnapshotPosition() {
     RangeRecord range = segments(1, 10, 11).toBuilder().setSnapshot(snapshot(20, 2, 0)).build();
 
     assertThat(JournalLayout.withoutEmptyEnd(range, Set.of(11L))).isEqualTo(range);
   }
 
   @Test
-  void deletedGarbageIsNamedNoMore() {
+  void removesDeletedGarbageFromTheRecord() {
     RangeRecord range =
         segments(1, 10).toBuilder().addAllGarbageLedgerIds(List.of(1L, 2L, 3L)).build();
 

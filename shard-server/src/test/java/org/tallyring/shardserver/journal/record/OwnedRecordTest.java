@@ -50,7 +50,7 @@ final class OwnedRecordTest {
   }
 
   @Test
-  void changesAtTheSameTimeAllHappen() {
+  void appliesAllConcurrentChanges() {
     OwnedRecord record = claim("shard-1");
     List<CompletableFuture<?>> changes = new ArrayList<>();
     for (int i = 0; i < 20; i++) {
@@ -63,7 +63,7 @@ final class OwnedRecordTest {
   }
 
   @Test
-  void anUnclearAnswerIsSettledByReading() {
+  void resolvesAnAmbiguousUpdateByRereading() {
     OwnedRecord record = claim("shard-1");
     for (InjectedFault mishap : InjectedFault.values()) {
       store.nextGoesWrong(mishap);
@@ -76,7 +76,7 @@ final class OwnedRecordTest {
   }
 
   @Test
-  void aClaimWhoseAnswerSaysConflictIsGivenUpAndTheNextOneWorks() {
+  void claimFailsOnAReportedConflictAndCanBeRetried() {
     store.nextGoesWrong(InjectedFault.APPLIED_BUT_REPORTED_AS_CONFLICT);
 
     assertThatThrownBy(() -> claim("shard-1")).isInstanceOf(JournalLostException.class);
@@ -84,7 +84,7 @@ final class OwnedRecordTest {
   }
 
   @Test
-  void aClaimOutlastsAnOwnerThatChangesTheRecordMeanwhile() {
+  void claimRetriesAfterAConcurrentUpdateByTheOwner() {
     OwnedRecord owner = claim("shard-1");
     store.happensBeforeNext(() -> get(owner.change(range -> withGarbage(range, 5))));
     OwnedRecord next = claim("shard-2");
