@@ -113,7 +113,9 @@ final class AdminEndpoint extends AdminServiceImplBase {
   private final SnapshotCalls snapshots;
   private final RegisteredBookies bookies;
 
-  /** Without ZooKeeper some calls would wait for it longer than their callers do. */
+  /**
+   * Fails fast without ZooKeeper; some calls would otherwise block past their deadline.
+   */
   private final ReadGuard guard;
 
   AdminEndpoint(

@@ -11,14 +11,16 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 
 /**
- * On which threads calls are handled. {@code Record}, producers' streams and what other shards
- * forward stay on the transport's event loops: they hand batches to the ranges' loops and wait for
- * nothing, and for a small batch waking another thread costs more than all that is done on it. All
- * other calls, which may sort, copy or write down much, have threads beside the event loops.
+ * Selects the executor for each call. {@code Record}, producer streams and forwarded batches stay
+ * on the transport's event loops: they only pass batches to the ranges' loops and never block, and
+ * for a small batch a thread switch costs more than the work. All other calls may sort, copy or
+ * serialize a lot, and run on a separate pool.
  */
 final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
 
-  /** By name: a service may be bound with descriptors of its own ({@link CounterBinding}). */
+  /**
+   * Matched by name, because {@link CounterBinding} binds its own descriptors.
+   */
   private static final Set<String> ON_EVENT_LOOP =
       Set.of(
           CounterServiceGrpc.getRecordMethod().getFullMethodName(),
@@ -27,12 +29,13 @@ final class CallThreads implements ServerCallExecutorSupplier, AutoCloseable {
 
   private final ExecutorService others;
 
-  /** Starts no threads yet. */
   CallThreads(String shardId) {
     others = Executors.newCachedThreadPool(task -> new Thread(task, shardId + "-call"));
   }
 
-  /** The threads beside the event loops. */
+  /**
+   * The pool for calls that must not run on an event loop.
+   */
   Executor others() {
     return others;
   }

@@ -16,18 +16,17 @@ import io.grpc.netty.shaded.io.netty.util.concurrent.DefaultThreadFactory;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The open connections of a gRPC server, of which there may be so many: gRPC itself takes them all,
- * until the process can open no file any more. One too many is closed as soon as it is there.
- * Thread-safe.
+ * Limits a gRPC server's open connections by closing excess ones on accept. gRPC alone would accept
+ * them until the process runs out of file descriptors. Thread-safe.
  */
 final class ConnectionLimiter {
 
   private static final boolean EPOLL = Epoll.isAvailable();
 
   /**
-   * The threads that serve connections, for all servers of the process as gRPC's own would be: it
-   * takes no other channel to accept them unless it is given the threads as well. One a core: with
-   * twice as many, as Netty would have it, each wakes for half as many calls.
+   * Event loops shared by all servers of the process, like gRPC's default ones. gRPC requires them
+   * with a custom server channel. One per core: with Netty's default of two, each wake-up handles
+   * half as many calls.
    */
   private static final EventLoopGroup THREADS =
       new MultiThreadIoEventLoopGroup(
@@ -35,15 +34,16 @@ final class ConnectionLimiter {
           new DefaultThreadFactory("grpc-server", true),
           EPOLL ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
 
-  private final int most;
+  private final int maxConnections;
   private final AtomicInteger open = new AtomicInteger();
 
-  /** None yet, and at most so many. */
-  ConnectionLimiter(int most) {
-    this.most = most;
+  ConnectionLimiter(int maxConnections) {
+    this.maxConnections = maxConnections;
   }
 
-  /** Has them counted from the moment at which the server listens. */
+  /**
+   * Installs the limiter on a server builder.
+   */
   NettyServerBuilder of(NettyServerBuilder server) {
     return server
         .bossEventLoopGroup(THREADS)
@@ -61,13 +61,15 @@ final class ConnectionLimiter {
     return open.get();
   }
 
-  /** Stands before Netty's own handler, which gives an accepted connection to its thread. */
+  /**
+   * Runs before Netty's acceptor, which registers the connection with an event loop.
+   */
   private final class Count extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelRead(ChannelHandlerContext context, Object accepted) {
       Channel connection = (Channel) accepted;
-      if (open.incrementAndGet() > most) {
+      if (open.incrementAndGet() > maxConnections) {
         open.decrementAndGet();
         connection.unsafe().closeForcibly();
         return;

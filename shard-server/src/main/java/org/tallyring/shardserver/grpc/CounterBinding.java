@@ -8,9 +8,8 @@ import io.grpc.stub.ServerCalls;
 import org.tallyring.proto.recording.EncodedStream;
 
 /**
- * CounterService as its proto file says, but for how a producer's messages are read: as {@link
- * EncodedStream} has it. Whoever calls, and whoever asks the reflection service, sees no
- * difference.
+ * Binds CounterService with the request marshaller of {@link EncodedStream} for producer streams.
+ * Clients and the reflection service see no difference.
  */
 final class CounterBinding implements BindableService {
 

@@ -28,8 +28,10 @@ import org.tallyring.shardserver.loop.Loop;
 /** CounterService on a shard; served through {@link CounterBinding}. */
 final class CounterEndpoint extends CounterServiceImplBase {
 
-  /** So many are put into columns in less time than it takes to wake another thread. */
-  private static final int FEW = 20;
+  /**
+   * Converting this many increments to columns is cheaper than a thread switch.
+   */
+  private static final int MAX_INLINE_INCREMENTS = 20;
 
   private final RowRecorder rows;
   private final BatchRouter router;
@@ -39,10 +41,8 @@ final class CounterEndpoint extends CounterServiceImplBase {
   private final Executor executor;
 
   /**
-   * The service.
-   *
-   * @param executor for calls with many increments, which would hold up the event loop that they
-   *     came on
+   * Creates the service.
+   * @param executor runs large requests, which would stall the event loop
    */
   CounterEndpoint(
       RowRecorder rows,
@@ -63,7 +63,7 @@ final class CounterEndpoint extends CounterServiceImplBase {
   public void record(RecordRequest request, StreamObserver<RecordResponse> call) {
     Deadline given = Context.current().getDeadline();
     Deadline deadline = given == null ? Deadline.after(1, TimeUnit.DAYS) : given;
-    if (request.getIncrementsCount() <= FEW) {
+    if (request.getIncrementsCount() <= MAX_INLINE_INCREMENTS) {
       Loop.together(
           request.getSerializedSize(), () -> Calls.answer(call, rows.record(request, deadline)));
     } else {
@@ -74,7 +74,9 @@ final class CounterEndpoint extends CounterServiceImplBase {
     }
   }
 
-  /** {@link #recordStream}, with batches as they came; see {@link CounterBinding}. */
+  /**
+   * Serves {@link #recordStream} without decoding the batches; see {@link CounterBinding}.
+   */
   StreamObserver<EncodedStreamRequest> receiveStream(StreamObserver<RecordStreamResponse> call) {
     return new RecordStreamHandler(router, (ServerCallStreamObserver<RecordStreamResponse>) call);
   }

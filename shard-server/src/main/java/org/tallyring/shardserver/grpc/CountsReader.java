@@ -42,8 +42,7 @@ import org.tallyring.topology.window.Resolved;
 import org.tallyring.topology.window.TimeSelection;
 
 /**
- * Answers GetCounts for any keys: from the ranges held here and from the shards that hold the
- * others.
+ * Serves GetCounts from the local ranges and from the owners of the other ranges.
  */
 final class CountsReader {
 
@@ -54,9 +53,9 @@ final class CountsReader {
   private static final Duration INCOMPLETE_DELAY = Duration.ofMillis(200);
 
   /**
-   * How often buckets are chosen. The second time it is known what the ranges keep that could not
-   * answer the first time, and the others keep coarser buckets for longer; one more is for a bucket
-   * that is retired in between.
+   * Maximum rounds of bucket selection. The second round uses the retention reported by ranges that
+   * lacked the buckets; the other ranges retain coarser buckets for longer. The third covers a
+   * bucket that expires in between.
    */
   private static final int MAX_ROUNDS = 3;
 
@@ -103,7 +102,8 @@ final class CountsReader {
   }
 
   /**
-   * Ranges retire buckets by their own watermarks: only their answers say what all of them keep.
+   * Each range expires buckets by its own watermark, so only the responses reveal which buckets all
+   * ranges retain.
    */
   private CompletableFuture<GetCountsResponse> counts(
       GetCountsRequest request,
@@ -150,14 +150,16 @@ final class CountsReader {
       Interval interval,
       NamespaceDefinition namespace,
       Map<Integer, List<ByteString>> keys) {
-    AtomicBoolean unheard = new AtomicBoolean();
+    AtomicBoolean peerFailed = new AtomicBoolean();
     return wholeAnswers.ask(
-        () -> queryOnce(metric, interval, namespace, keys, unheard),
+        () -> queryOnce(metric, interval, namespace, keys, peerFailed),
         (earlier, newest) -> earlier.toBuilder().mergeFrom(newest).build(),
-        found -> unheard.get() || found.getNotKeptCount() > 0 || answered(found) == keys.size());
+        found -> peerFailed.get() || found.getNotKeptCount() > 0 || answered(found) == keys.size());
   }
 
-  /** How many ranges have answered, some of them maybe twice. */
+  /**
+   * Counts the distinct ranges that responded; a range may appear twice.
+   */
   private static long answered(QueryCountsResponse found) {
     return found.getRangesList().stream().map(RangeRevision::getRangeId).distinct().count();
   }
@@ -167,7 +169,7 @@ final class CountsReader {
       Interval interval,
       NamespaceDefinition namespace,
       Map<Integer, List<ByteString>> keys,
-      AtomicBoolean unheard) {
+      AtomicBoolean peerFailed) {
     List<CompletableFuture<QueryCountsResponse>> parts = new ArrayList<>();
     parts.add(reads.counts(namespace, metric, interval, keys));
     for (Map.Entry<Member, List<ByteString>> peer : byPeer(keys).entrySet()) {
@@ -180,7 +182,7 @@ final class CountsReader {
                   .setInterval(Intervals.toProto(interval))
                   .addAllKeys(peer.getValue())
                   .build(),
-              unheard));
+              peerFailed));
     }
     return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
         .thenApply(
@@ -202,9 +204,11 @@ final class CountsReader {
     return result;
   }
 
-  /** A peer that does not answer counts as ranges that are not included. */
+  /**
+   * If the peer fails to respond, its ranges are omitted from the result.
+   */
   private CompletableFuture<QueryCountsResponse> ask(
-      Member peer, QueryCountsRequest request, AtomicBoolean unheard) {
+      Member peer, QueryCountsRequest request, AtomicBoolean peerFailed) {
     return Calls.toFuture(
             peers
                 .ranges(peer.getAddress())
@@ -217,7 +221,7 @@ final class CountsReader {
                   peer.getId(),
                   peer.getAddress(),
                   failure.getMessage());
-              unheard.set(true);
+              peerFailed.set(true);
               return QueryCountsResponse.getDefaultInstance();
             });
   }

@@ -24,7 +24,7 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
 /**
- * Sums up what the metrics of a namespace hold: in the ranges held here, and by asking the peers.
+ * Sums the statistics of a namespace's metrics over the local ranges and all peers.
  */
 final class MetricStatsReader {
 
@@ -62,12 +62,12 @@ final class MetricStatsReader {
               if (request.getLocalOnly()) {
                 return sum(namespace, local(namespace));
               }
-              AtomicBoolean unheard = new AtomicBoolean();
+              AtomicBoolean peerFailed = new AtomicBoolean();
               return wholeAnswers
                   .<GetMetricStatsResponse>ask(
-                      () -> ofAllShards(namespace, unheard),
-                      // A range that has moved meanwhile may be in it twice.
-                      found -> unheard.get() || found.getRangesIncluded() == found.getRangesTotal())
+                      () -> ofAllShards(namespace, peerFailed),
+                      // A range that moved during the query may be counted twice.
+                      found -> peerFailed.get() || found.getRangesIncluded() == found.getRangesTotal())
                   .thenApply(MetricStatsReader::requireAnyRange);
             });
   }
@@ -91,15 +91,17 @@ final class MetricStatsReader {
   }
 
   private CompletableFuture<GetMetricStatsResponse> ofAllShards(
-      NamespaceDefinition namespace, AtomicBoolean unheard) {
+      NamespaceDefinition namespace, AtomicBoolean peerFailed) {
     List<CompletableFuture<GetMetricStatsResponse>> parts = local(namespace);
     watch.view().members().values().stream()
         .filter(member -> !member.getId().equals(shardId))
-        .forEach(member -> parts.add(remote(member, namespace.getName(), unheard)));
+        .forEach(member -> parts.add(remote(member, namespace.getName(), peerFailed)));
     return sum(namespace, parts);
   }
 
-  /** What a range that does not serve adds. */
+  /**
+   * A range that is not serving contributes an empty response.
+   */
   private static GetMetricStatsResponse orNone(@Nullable GetMetricStatsResponse read) {
     return read == null ? GetMetricStatsResponse.getDefaultInstance() : read;
   }
@@ -124,7 +126,7 @@ final class MetricStatsReader {
   }
 
   private CompletableFuture<GetMetricStatsResponse> remote(
-      Member member, String namespace, AtomicBoolean unheard) {
+      Member member, String namespace, AtomicBoolean peerFailed) {
     return Calls.toFuture(
             peers
                 .admin(member.getAddress())
@@ -141,7 +143,7 @@ final class MetricStatsReader {
                   member.getId(),
                   member.getAddress(),
                   failure.toString());
-              unheard.set(true);
+              peerFailed.set(true);
               return GetMetricStatsResponse.getDefaultInstance();
             });
   }

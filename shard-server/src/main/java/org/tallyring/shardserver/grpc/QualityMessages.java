@@ -6,12 +6,16 @@ import org.tallyring.proto.time.ProtoTimes;
 import org.tallyring.proto.v1.AnswerLabel;
 import org.tallyring.shardserver.engine.counts.CountQuality;
 
-/** How good counts are, on the wire. */
+/**
+ * Converts count quality (error bounds and completeness) to protobuf messages.
+ */
 final class QualityMessages {
 
   private QualityMessages() {}
 
-  /** Sets a field that stays unset for counts that are exact and whole. */
+  /**
+   * Sets the field, unless the counts are exact and complete.
+   */
   static void write(
       CountQuality quality, Consumer<org.tallyring.proto.internal.v1.CountQuality> field) {
     if (!quality.equals(CountQuality.EXACT)) {
@@ -19,7 +23,10 @@ final class QualityMessages {
     }
   }
 
-  /** Says in a label how good counts are that come from several ranges, each from one of them. */
+  /**
+   * Sets the response metadata to the worst quality of the ranges. Each count comes from one range,
+   * so errors do not add up.
+   */
   static void label(
       AnswerLabel.Builder label, List<org.tallyring.proto.internal.v1.CountQuality> ranges) {
     long since = CountQuality.NOTHING_MISSING;

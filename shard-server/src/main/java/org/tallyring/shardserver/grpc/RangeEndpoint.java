@@ -65,7 +65,9 @@ import org.tallyring.shardserver.ownership.EventSource;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.window.Interval;
 
-/** RangeService: what aggregators and other shards ask of the ranges held here. */
+/**
+ * Serves RangeService: requests from aggregators and other shards for the local ranges.
+ */
 final class RangeEndpoint extends RangeServiceImplBase {
 
   private final ShardRanges ranges;
@@ -163,7 +165,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   @Override
   public void queryTopK(QueryTopKRequest request, StreamObserver<QueryTopKResponse> call) {
     guard.check();
-    answerOf(
+    serveQuery(
         request.getNamespace(),
         request.getMetric(),
         call,
@@ -174,7 +176,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void queryRank(QueryRankRequest request, StreamObserver<QueryRankResponse> call) {
     guard.check();
     CountsReader.checkKeys(List.of(request.getKey()));
-    answerOf(
+    serveQuery(
         request.getNamespace(),
         request.getMetric(),
         call,
@@ -185,7 +187,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void queryRankingPage(
       QueryRankingPageRequest request, StreamObserver<QueryRankingPageResponse> call) {
     guard.check();
-    answerOf(
+    serveQuery(
         request.getNamespace(),
         request.getMetric(),
         call,
@@ -196,24 +198,26 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void queryBreakdown(
       QueryBreakdownRequest request, StreamObserver<QueryBreakdownResponse> call) {
     guard.check();
-    answerOf(
+    serveQuery(
         request.getNamespace(),
         request.getMetric(),
         call,
         namespace -> legacy.breakdown(namespace, request));
   }
 
-  /** Answers a read about a metric when its namespace is known. */
-  private <R> void answerOf(
+  /**
+   * Resolves the metric's namespace, runs the query and sends its result.
+   */
+  private <R> void serveQuery(
       String namespace,
       String metric,
       StreamObserver<R> call,
-      Function<NamespaceDefinition, CompletableFuture<R>> question) {
+      Function<NamespaceDefinition, CompletableFuture<R>> query) {
     Calls.answer(
         call,
         namespaces
             .findWithMetric(namespace, metric)
-            .thenCompose(question)
+            .thenCompose(query)
             .thenApply(guard::checked));
   }
 
@@ -221,7 +225,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void queryCounts(QueryCountsRequest request, StreamObserver<QueryCountsResponse> call) {
     guard.check();
     CountsReader.checkKeys(request.getKeysList());
-    answerOf(
+    serveQuery(
         request.getNamespace(),
         request.getMetric(),
         call,
@@ -237,7 +241,7 @@ final class RangeEndpoint extends RangeServiceImplBase {
   public void querySeries(QuerySeriesRequest request, StreamObserver<QuerySeriesResponse> call) {
     guard.check();
     CountsReader.checkKey("key", request.getKey());
-    answerOf(
+    serveQuery(
         request.getNamespace(),
         request.getMetric(),
         call,
@@ -268,7 +272,9 @@ final class RangeEndpoint extends RangeServiceImplBase {
     return stream;
   }
 
-  /** Ends what other shards forward here, so that none of it is in doubt when this one stops. */
+  /**
+   * Ends the forwarding streams, so that no batch is left in doubt when this shard stops.
+   */
   void close() {
     closing = true;
     forwarded.forEach(ForwardedBatches::end);

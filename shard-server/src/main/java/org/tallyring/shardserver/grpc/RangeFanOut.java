@@ -10,27 +10,31 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.ownership.OwnedRange;
 
-/** Puts one question to several ranges held here. */
+/**
+ * Runs one query on several local ranges.
+ */
 final class RangeFanOut {
 
   private RangeFanOut() {}
 
-  /** Asks ranges held here, then hands the answers of those that serve over, one by one. */
+  /**
+   * Queries all ranges, then passes the result of each serving range to the collector in turn.
+   */
   static <A, R> CompletableFuture<R> fromEach(
       Collection<OwnedRange> ranges,
-      Function<OwnedRange, CompletableFuture<@Nullable A>> question,
-      BiConsumer<OwnedRange, A> take,
+      Function<OwnedRange, CompletableFuture<@Nullable A>> query,
+      BiConsumer<OwnedRange, A> collector,
       Supplier<R> result) {
-    List<OwnedRange> asked = List.copyOf(ranges);
+    List<OwnedRange> queried = List.copyOf(ranges);
     List<CompletableFuture<@Nullable A>> answers = new ArrayList<>();
-    asked.forEach(range -> answers.add(question.apply(range)));
+    queried.forEach(range -> answers.add(query.apply(range)));
     return CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
-              for (int i = 0; i < asked.size(); i++) {
+              for (int i = 0; i < queried.size(); i++) {
                 A answer = answers.get(i).join();
                 if (answer != null) {
-                  take.accept(asked.get(i), answer);
+                  collector.accept(queried.get(i), answer);
                 }
               }
               return result.get();

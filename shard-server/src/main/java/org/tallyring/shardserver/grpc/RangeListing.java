@@ -21,22 +21,25 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.planning.RangeLoads;
 
-/** How all ranges are, as their owners say. */
+/**
+ * Collects the status of all ranges from their owners.
+ */
 public final class RangeListing implements LoadSource {
 
   private static final Logger log = LoggerFactory.getLogger(RangeListing.class);
 
   private static final long PEER_SECONDS = 5;
 
-  /** A rate over a shorter time says more about the moment than about the range. */
-  static final long LEAST_MEASURED_MILLIS = 30_000;
+  /**
+   * Rates measured over a shorter time are too noisy to represent a range's load.
+   */
+  static final long MIN_MEASURED_MILLIS = 30_000;
 
   private final String shardId;
   private final ClusterWatch watch;
   private final ShardRanges ranges;
   private final PeerChannels peers;
 
-  /** Asks the other owners through {@code peers}. */
   public RangeListing(String shardId, ClusterWatch watch, ShardRanges ranges, PeerChannels peers) {
     this.shardId = shardId;
     this.watch = watch;
@@ -44,7 +47,9 @@ public final class RangeListing implements LoadSource {
     this.peers = peers;
   }
 
-  /** The ranges that this shard serves, or those of all owners that answer; by id. */
+  /**
+   * Lists the ranges of this shard, or of all owners that respond, sorted by id.
+   */
   CompletableFuture<List<RangeStatus>> list(boolean localOnly) {
     List<CompletableFuture<List<RangeStatus>>> parts = new ArrayList<>();
     parts.add(local());
@@ -56,7 +61,7 @@ public final class RangeListing implements LoadSource {
     return CompletableFuture.allOf(parts.toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
-              // While a range moves two shards may report it: the newer owner's word counts.
+              // Two shards may report a range while it moves; the higher epoch wins.
               Map<Integer, RangeStatus> byId = new TreeMap<>();
               for (CompletableFuture<List<RangeStatus>> part : parts) {
                 for (RangeStatus status : part.join()) {
@@ -77,7 +82,7 @@ public final class RangeListing implements LoadSource {
   /** The loads, if every range was measured for long enough. */
   static Optional<RangeLoads> loads(List<RangeStatus> byId, int rangeCount) {
     if (byId.size() != rangeCount
-        || byId.stream().anyMatch(range -> range.getMeasuredMillis() < LEAST_MEASURED_MILLIS)) {
+        || byId.stream().anyMatch(range -> range.getMeasuredMillis() < MIN_MEASURED_MILLIS)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -87,15 +92,15 @@ public final class RangeListing implements LoadSource {
   }
 
   private CompletableFuture<List<RangeStatus>> local() {
-    List<CompletableFuture<@Nullable RangeStatus>> asked = new ArrayList<>();
+    List<CompletableFuture<@Nullable RangeStatus>> pending = new ArrayList<>();
     for (OwnedRange range : ranges.all()) {
-      asked.add(range.status());
+      pending.add(range.status());
     }
-    return CompletableFuture.allOf(asked.toArray(CompletableFuture[]::new))
+    return CompletableFuture.allOf(pending.toArray(CompletableFuture[]::new))
         .thenApply(
             all -> {
               List<RangeStatus> statuses = new ArrayList<>();
-              for (CompletableFuture<@Nullable RangeStatus> answer : asked) {
+              for (CompletableFuture<@Nullable RangeStatus> answer : pending) {
                 RangeStatus status = answer.join();
                 if (status != null) {
                   statuses.add(status);

@@ -15,25 +15,28 @@ import org.tallyring.proto.internal.v1.RangeVersion;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/** What aggregators merge to rankings of the cluster, from the ranges held here. */
+/**
+ * Serves the local ranges' rankings, which aggregators merge into cluster-wide rankings.
+ */
 final class RangeRankings {
 
-  private static final Duration MOST_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration MAX_POLL_TIMEOUT = Duration.ofSeconds(10);
 
   private final String shardId;
   private final ShardRanges ranges;
 
   private final InstantSource clock;
 
-  /** While nothing happens nobody has to ask the ranges again. */
-  private volatile @Nullable Quiet quiet;
+  /**
+   * Avoids querying the ranges again while nothing changes.
+   */
+  private volatile @Nullable IdleResponse idleResponse;
 
   /**
-   * The answer to a question after which nothing happened.
-   *
-   * @param latest the news before it
+   * The response to a long poll that saw no change.
+   * @param latest the change notifier's version before the response was built
    */
-  private record Quiet(long latest, CollectTopKRequest request, CollectTopKResponse response) {}
+  private record IdleResponse(long latest, CollectTopKRequest request, CollectTopKResponse response) {}
 
   RangeRankings(String shardId, ShardRanges ranges, InstantSource clock) {
     this.shardId = shardId;
@@ -43,36 +46,36 @@ final class RangeRankings {
   }
 
   /**
-   * The rankings of the open windows, as far as the caller does not have them. While he has all he
-   * is answered when something happens, or his patience ends.
+   * Returns the rankings of open windows that the caller lacks. If the caller is up to date, waits
+   * for a change or for its long-poll timeout.
    */
   CompletableFuture<CollectTopKResponse> collect(CollectTopKRequest request) {
     if (request.getPatienceMillis() == 0) {
-      return present(request);
+      return collectNow(request);
     }
-    Duration patience = Duration.ofMillis(Integer.toUnsignedLong(request.getPatienceMillis()));
-    // Listens before it looks, or would not hear of what happens in between.
+    Duration timeout = Duration.ofMillis(Integer.toUnsignedLong(request.getPatienceMillis()));
+    // Subscribe before reading, or a change in between would be missed.
     long latest = ranges.news().latest();
     CompletableFuture<Boolean> news =
-        ranges.news().next(patience.compareTo(MOST_PATIENCE) > 0 ? MOST_PATIENCE : patience);
-    Quiet before = quiet;
+        ranges.news().next(timeout.compareTo(MAX_POLL_TIMEOUT) > 0 ? MAX_POLL_TIMEOUT : timeout);
+    IdleResponse before = idleResponse;
     return (before != null && before.latest() == latest && before.request().equals(request)
             ? CompletableFuture.completedFuture(before.response())
-            : present(request))
+            : collectNow(request))
         .thenCompose(
             response -> {
-              if (knowsAll(request, response)) {
+              if (isUpToDate(request, response)) {
                 return news.thenCompose(
-                    told -> {
-                      // In this order, or something could have happened before the present moment.
+                    changed -> {
+                      // Read the clock first, so that no change before this timestamp is missed.
                       long now = clock.millis();
-                      if (told
+                      if (changed
                           || ranges.news().latest() != latest
                           || !isOfSameMinute(response, now)) {
-                        quiet = null;
-                        return present(request);
+                        idleResponse = null;
+                        return collectNow(request);
                       }
-                      quiet = new Quiet(latest, request, response);
+                      idleResponse = new IdleResponse(latest, request, response);
                       return CompletableFuture.completedFuture(asOf(now, response));
                     });
               }
@@ -81,14 +84,18 @@ final class RangeRankings {
             });
   }
 
-  /** With any minute a window may open that has counts already, of events that came ahead of it. */
+  /**
+   * Each new minute may open a window that already has counts from future-dated increments.
+   */
   private static boolean isOfSameMinute(CollectTopKResponse response, long nowMillis) {
     long minute = MILLISECONDS.toMinutes(nowMillis);
     return response.getRangesList().stream()
         .allMatch(range -> MILLISECONDS.toMinutes(range.getPublishedAtMillis()) == minute);
   }
 
-  /** The same rankings at a later moment. */
+  /**
+   * Copies the response with a later publication time.
+   */
   private static CollectTopKResponse asOf(long nowMillis, CollectTopKResponse response) {
     CollectTopKResponse.Builder later = response.toBuilder();
     later.getRangesBuilderList().forEach(range -> range.setPublishedAtMillis(nowMillis));
@@ -96,11 +103,10 @@ final class RangeRankings {
   }
 
   /**
-   * Not by a set of versions: the first hash code of a message builds the descriptors of its file
-   * and of all that it imports, for which a loop of a new process stands still for up to half a
-   * second.
+   * Avoids a set of versions: a message's first hashCode builds the descriptors of its file and all
+   * imports, which stalls an event loop of a new process for up to 500 ms.
    */
-  private static boolean knowsAll(CollectTopKRequest request, CollectTopKResponse response) {
+  private static boolean isUpToDate(CollectTopKRequest request, CollectTopKResponse response) {
     Map<Integer, RangeVersion> known = knownByRange(request);
     return response.getRangesCount() == request.getKnownCount()
         && response.getRangesList().stream()
@@ -114,7 +120,7 @@ final class RangeRankings {
     return known;
   }
 
-  private CompletableFuture<CollectTopKResponse> present(CollectTopKRequest request) {
+  private CompletableFuture<CollectTopKResponse> collectNow(CollectTopKRequest request) {
     Map<Integer, RangeVersion> known = knownByRange(request);
     RankingFloors floors = RankingMessages.floors(request.getFloorsList());
     CollectTopKResponse.Builder response = CollectTopKResponse.newBuilder().setShardId(shardId);

@@ -22,7 +22,9 @@ import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.KeptBuckets;
 
-/** Counts and series of keys from the ranges held here, each read on its range's loop. */
+/**
+ * Reads counts and series from the local ranges, each on its range's event loop.
+ */
 final class RangeReads {
 
   private final RangeTable table;
@@ -33,7 +35,9 @@ final class RangeReads {
     this.ranges = ranges;
   }
 
-  /** The keys by the range that each belongs to, in the order given. */
+  /**
+   * Groups the keys by range, preserving their order.
+   */
   Map<Integer, List<ByteString>> byRange(String namespace, List<ByteString> keys) {
     KeyHash hash = new KeyHash(namespace);
     Map<Integer, List<ByteString>> result = new TreeMap<>();
@@ -44,16 +48,14 @@ final class RangeReads {
     return result;
   }
 
-  /** The range that a key belongs to. */
   int rangeOf(String namespace, ByteString key) {
     return table.rangeOf(new KeyHash(namespace).hash(key.toByteArray()));
   }
 
   /**
-   * The counts of a key in the buckets of a period, as far as they are kept; {@code served} is not
-   * set if its range does not serve here.
-   *
-   * @return fails with WINDOW_NOT_RETAINED if none of the buckets is kept
+   * Reads a key's counts in the retained buckets of a period. {@code served} is unset if this shard
+   * does not serve the range.
+   * @return fails with WINDOW_NOT_RETAINED if no bucket is retained
    */
   CompletableFuture<QuerySeriesResponse> series(
       int rangeId, NamespaceDefinition namespace, String metric, Interval period, ByteString key) {
@@ -85,8 +87,8 @@ final class RangeReads {
   }
 
   /**
-   * Counts of the keys whose ranges serve here; the others are left out. A range that does not keep
-   * the interval says so instead.
+   * Reads the counts of keys whose ranges this shard serves, and omits the others. A range that
+   * does not retain the interval reports its retention instead.
    */
   CompletableFuture<QueryCountsResponse> counts(
       NamespaceDefinition namespace,

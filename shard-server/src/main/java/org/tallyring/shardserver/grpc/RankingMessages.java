@@ -18,12 +18,16 @@ import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.WindowKey;
 
-/** Rankings on the wire between shards and aggregators. */
+/**
+ * Converts rankings to and from the messages between shards and aggregators.
+ */
 final class RankingMessages {
 
   private RankingMessages() {}
 
-  /** What a collector needs; a floor that says nothing is passed over. */
+  /**
+   * Parses a collector's floors, skipping those without a positive count or a known window.
+   */
   static RankingFloors floors(List<RankingFloor> floors) {
     Map<WindowKey, Long> byWindow = new HashMap<>();
     for (RankingFloor floor : floors) {
@@ -43,7 +47,10 @@ final class RankingMessages {
     return new RankingFloors(byWindow);
   }
 
-  /** One range's answer to a collector that knows {@code known}, or nothing. */
+  /**
+   * Builds a range's changes since version {@code known}; all rankings if that is null or from
+   * another epoch.
+   */
   static CollectedRange collected(
       int rangeId, long epoch, PublishedRankings rankings, @Nullable RangeVersion known) {
     CollectedRange.Builder range =
@@ -76,7 +83,9 @@ final class RankingMessages {
     return range.build();
   }
 
-  /** A ranking on its way; which range's is to be added. */
+  /**
+   * Converts a ranking. The caller sets the range id.
+   */
   static RangeRanking.Builder ranking(WindowKey window, Ranking ranking) {
     RankingRows rows = rows(ranking);
     RangeRanking.Builder message =
@@ -93,7 +102,9 @@ final class RankingMessages {
     return message;
   }
 
-  /** The rows of a ranking, column by column. */
+  /**
+   * Encodes a ranking's rows in columnar form.
+   */
   static RankingRows rows(Ranking ranking) {
     RankingRows.Builder rows = RankingRows.newBuilder();
     ByteString.Output keys = ByteString.newOutput();

@@ -8,12 +8,11 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.SessionState;
 
 /**
- * Refuses reads while the session with the coordination service is not known to be alive: another
- * shard may own the ranges by then and have counted further. Writes need no such guard, the journal
- * fences them.
+ * Rejects reads unless the ZooKeeper session is known to be alive, because another shard may have
+ * taken over the ranges and counted more. Writes need no guard: the journal fences them.
  *
- * <p>Looked at before a read, and again when its answer is there: the process may have been stopped
- * in between for longer than its session, and what it read before that or labels after it is old.
+ * <p>Check both before and after a read. The process may pause in between for longer than the
+ * session timeout, which makes the result stale.
  */
 final class ReadGuard {
 
@@ -25,7 +24,9 @@ final class ReadGuard {
     this.session = session;
   }
 
-  /** Gives back an answer that is there, unless the session is not known to be alive any more. */
+  /**
+   * Returns the result, or throws if the session is no longer known to be alive.
+   */
   <T> T checked(T answer) {
     check();
     return answer;

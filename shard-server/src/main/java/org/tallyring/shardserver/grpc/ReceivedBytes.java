@@ -5,8 +5,8 @@ import io.grpc.ServerStreamTracer;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Adds up the messages that a server received, in the bytes they had on the wire: compressed,
- * without the frames of gRPC, HTTP/2 and TCP. Thread-safe.
+ * Counts the wire bytes of inbound messages: compressed, without gRPC, HTTP/2 and TCP framing.
+ * Thread-safe.
  */
 final class ReceivedBytes extends ServerStreamTracer.Factory {
 
@@ -25,7 +25,6 @@ final class ReceivedBytes extends ServerStreamTracer.Factory {
     return tracer;
   }
 
-  /** The bytes so far. */
   long sum() {
     return bytes.sum();
   }

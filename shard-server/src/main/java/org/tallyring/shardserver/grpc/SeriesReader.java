@@ -31,7 +31,9 @@ import org.tallyring.shardserver.grpc.peer.PeerChannels;
 import org.tallyring.shardserver.grpc.peer.RangeOwners;
 import org.tallyring.topology.window.Interval;
 
-/** Answers GetSeries for any key: from its range if it is held here, or from the shard that is. */
+/**
+ * Serves GetSeries from the key's range, locally or through its owner.
+ */
 final class SeriesReader {
 
   private static final Logger log = LoggerFactory.getLogger(SeriesReader.class);
@@ -101,7 +103,7 @@ final class SeriesReader {
                           namespace,
                           before,
                           query.toBuilder().setInterval(Intervals.toProto(before)).build())
-                      .exceptionally(SeriesReader::nothingKept),
+                      .exceptionally(SeriesReader::emptyIfExpired),
                   (answer, then) ->
                       compared(
                               answer,
@@ -115,22 +117,24 @@ final class SeriesReader {
 
   private CompletableFuture<QuerySeriesResponse> read(
       int rangeId, NamespaceDefinition namespace, Interval period, QuerySeriesRequest query) {
-    AtomicBoolean unheard = new AtomicBoolean();
+    AtomicBoolean peerFailed = new AtomicBoolean();
     return wholeAnswers.ask(
         () ->
             owners
                 .peerServing(rangeId)
-                .map(peer -> ask(peer, query, unheard))
+                .map(peer -> ask(peer, query, peerFailed))
                 .orElseGet(
                     () ->
                         reads.series(
                             rangeId, namespace, query.getMetric(), period, query.getKey())),
-        found -> found.getServed() || unheard.get());
+        found -> found.getServed() || peerFailed.get());
   }
 
-  /** A peer that does not answer serves nothing; what it refuses is refused. */
+  /**
+   * Propagates NOT_FOUND. Any other failure of the peer is treated as an unserved range.
+   */
   private CompletableFuture<QuerySeriesResponse> ask(
-      Member peer, QuerySeriesRequest query, AtomicBoolean unheard) {
+      Member peer, QuerySeriesRequest query, AtomicBoolean peerFailed) {
     return Calls.toFuture(
             peers
                 .ranges(peer.getAddress())
@@ -146,13 +150,15 @@ final class SeriesReader {
                   peer.getId(),
                   peer.getAddress(),
                   failure.toString());
-              unheard.set(true);
+              peerFailed.set(true);
               return CompletableFuture.completedFuture(QuerySeriesResponse.getDefaultInstance());
             });
   }
 
-  /** An earlier time of which nothing is kept any more has no counts to compare with. */
-  private static QuerySeriesResponse nothingKept(Throwable failure) {
+  /**
+   * Maps an expired comparison period to an empty series.
+   */
+  private static QuerySeriesResponse emptyIfExpired(Throwable failure) {
     if (Errors.reasonOf(Errors.unwrap(failure)) == ErrorReason.ERROR_REASON_WINDOW_NOT_RETAINED) {
       return QuerySeriesResponse.getDefaultInstance();
     }
@@ -160,20 +166,20 @@ final class SeriesReader {
   }
 
   /**
-   * Puts the counts of earlier buckets beside those of the present ones.
-   *
-   * @param places the earlier bucket of each present one, see {@link Selections#places}
-   * @param earlier how many there are
+   * Adds the comparison period's count to each point.
+   * @param places the index of the earlier bucket for each current one, see {@link
+   * Selections#places}
+   * @param earlier the number of earlier buckets
    */
   private static GetSeriesResponse.Builder compared(
       GetSeriesResponse.Builder answer, int[] places, int earlier, QuerySeriesResponse then) {
-    // Both may begin later than asked for, where earlier buckets are not kept.
-    int leftOut = places.length - answer.getPointsCount();
-    int leftOutThen = earlier - then.getCountsCount();
+    // Either series may start later than requested if its first buckets have expired.
+    int skipped = places.length - answer.getPointsCount();
+    int skippedEarlier = earlier - then.getCountsCount();
     for (int i = 0; i < answer.getPointsCount(); i++) {
-      int place = places[leftOut + i] - leftOutThen;
-      if (place >= 0 && place < then.getCountsCount()) {
-        answer.getPointsBuilder(i).setComparedCount(then.getCounts(place));
+      int index = places[skipped + i] - skippedEarlier;
+      if (index >= 0 && index < then.getCountsCount()) {
+        answer.getPointsBuilder(i).setComparedCount(then.getCounts(index));
       }
     }
     return answer;

@@ -28,16 +28,22 @@ import org.tallyring.topology.range.RangeTable;
 /** The gRPC server of a shard. */
 public final class ShardEndpoint implements AutoCloseable {
 
-  /** How long calls under way may take when the server stops. */
+  /**
+   * How long in-flight calls may take to finish at shutdown.
+   */
   private static final long GRACE_MILLIS = 500;
 
-  /** After how long without a byte a caller is asked for a sign, and how long that may take. */
-  private static final Duration QUIET = Duration.ofSeconds(30);
+  /**
+   * Idle time before the server sends a keepalive ping.
+   */
+  private static final Duration KEEPALIVE_TIME = Duration.ofSeconds(30);
 
-  private static final Duration ANSWER = Duration.ofSeconds(10);
+  private static final Duration KEEPALIVE_TIMEOUT = Duration.ofSeconds(10);
 
-  /** How often callers may ask; who asks more often is cut off. */
-  private static final Duration ASKED_AT_MOST_EVERY = Duration.ofSeconds(10);
+  /**
+   * Clients that ping more often than this are disconnected.
+   */
+  private static final Duration MIN_PING_INTERVAL = Duration.ofSeconds(10);
 
   private final ReceivedBytes received = new ReceivedBytes();
   private final InFlightCalls calls;
@@ -84,16 +90,16 @@ public final class ShardEndpoint implements AutoCloseable {
             callThreads.others(),
             security,
             calls);
-    // grpc-java's neutral builder knows ports only and would listen on every address.
+    // grpc-java's transport-neutral builder takes only a port and would bind every address.
     server =
         services
             .addTo(
-                noticingLoss(
+                withKeepalive(
                     connections.of(
                         NettyServerBuilder.forAddress(
                             new InetSocketAddress(host, port), security.forServer())),
-                    QUIET,
-                    ANSWER))
+                    KEEPALIVE_TIME,
+                    KEEPALIVE_TIMEOUT))
             // Added last, so it runs first.
             .intercept(new DeniedCallInterceptor(new DeniedCallLog(security, clock)))
             .maxInboundMetadataSize(limits.headerBytes())
@@ -104,67 +110,75 @@ public final class ShardEndpoint implements AutoCloseable {
   }
 
   /**
-   * Has the server let go of callers that are gone without a word, and answer those who want to
-   * know the same of it.
+   * Enables keepalive pings to detect dead clients, and permits clients to send their own.
    */
-  static NettyServerBuilder noticingLoss(
-      NettyServerBuilder builder, Duration quiet, Duration answer) {
+  static NettyServerBuilder withKeepalive(
+      NettyServerBuilder builder, Duration time, Duration timeout) {
     return builder
-        .keepAliveTime(quiet.toNanos(), TimeUnit.NANOSECONDS)
-        .keepAliveTimeout(answer.toNanos(), TimeUnit.NANOSECONDS)
-        .permitKeepAliveTime(ASKED_AT_MOST_EVERY.toNanos(), TimeUnit.NANOSECONDS)
+        .keepAliveTime(time.toNanos(), TimeUnit.NANOSECONDS)
+        .keepAliveTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
+        .permitKeepAliveTime(MIN_PING_INTERVAL.toNanos(), TimeUnit.NANOSECONDS)
         .permitKeepAliveWithoutCalls(true);
   }
 
   /**
-   * Listens.
-   *
-   * @return the port
-   * @throws IOException if it cannot be bound
+   * Starts listening.
+   * @return the bound port
+   * @throws IOException if the port cannot be bound
    */
   public int start() throws IOException {
     return server.start().getPort();
   }
 
-  /** Learns which shards this process has, this one among them. */
+  /**
+   * Registers the shards of this process, including this one.
+   */
   public void meet(List<ShardEndpoint> neighbours) {
     services.meet(neighbours.stream().map(each -> each.services).toList());
   }
 
-  /** Answers an aggregator of this process as the call of that name does. */
+  /**
+   * Serves CollectTopK to an aggregator in this process, bypassing gRPC.
+   */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return services.collectTopK(request);
   }
 
-  /** The port that is listened on. */
   public int port() {
     return server.getPort();
   }
 
-  /** The calls that are under way. */
   public InFlightCalls calls() {
     return calls;
   }
 
-  /** How many connections are open. */
+  /**
+   * The number of open connections.
+   */
   public int connections() {
     return connections.open();
   }
 
-  /** How many bytes of messages were received so far. */
+  /**
+   * The total wire bytes of received messages.
+   */
   public long receivedBytes() {
     return received.sum();
   }
 
-  /** Sets what the health service answers. */
+  /**
+   * Sets the status that the health service reports.
+   */
   public void healthy(boolean serving) {
     services.healthy(serving);
   }
 
-  /** Takes no new calls, lets those under way finish for a moment, ends the rest. */
+  /**
+   * Rejects new calls, gives in-flight calls a grace period, then cancels the rest.
+   */
   @Override
   public void close() {
-    services.sayGoodbye();
+    services.announceShutdown();
     server.shutdown();
     try {
       if (!server.awaitTermination(GRACE_MILLIS, TimeUnit.MILLISECONDS)) {

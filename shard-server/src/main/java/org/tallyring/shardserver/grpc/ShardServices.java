@@ -54,7 +54,9 @@ import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.range.RangeTable;
 
-/** All services of a shard, wired together, whatever transport serves them. */
+/**
+ * Wires together a shard's gRPC services, independently of the transport.
+ */
 final class ShardServices implements AutoCloseable {
 
   private final HealthStatusManager health = new HealthStatusManager();
@@ -65,7 +67,9 @@ final class ShardServices implements AutoCloseable {
   private final RangeScans scans;
   private final EventWatches events;
 
-  /** One thread for each call about snapshots, and for what such a call does at once. */
+  /**
+   * Runs blocking admin calls and their parallel tasks, one thread each.
+   */
   private final ExecutorService snapshotCalls;
 
   private final List<BindableService> services;
@@ -74,15 +78,16 @@ final class ShardServices implements AutoCloseable {
 
   private final CallLimitInterceptor limit;
 
-  /** Null if nobody wants to know. */
+  /**
+   * Null if audit logging is disabled.
+   */
   private final @Nullable AuditInterceptor audit;
 
   /**
-   * The services.
-   *
-   * @param executor for calls that would hold up the transport
-   * @param security whom to let in
-   * @param calls how many calls there are
+   * Creates the services.
+   * @param executor runs calls that would stall the transport
+   * @param security authenticates and audits callers
+   * @param calls counts and limits in-flight calls
    */
   ShardServices(
       String cluster,
@@ -195,7 +200,9 @@ final class ShardServices implements AutoCloseable {
     healthy(false);
   }
 
-  /** Learns which shards this process has, this one among them. */
+  /**
+   * Registers the shards of this process, including this one.
+   */
   void meet(List<ShardServices> neighbours) {
     router.meet(neighbours.stream().map(each -> each.router).toList());
     topology.meet(neighbours.stream().map(each -> each.shardId).toList());
@@ -205,12 +212,14 @@ final class ShardServices implements AutoCloseable {
     return rangeEndpoint.collectTopK(request);
   }
 
-  /** Adds everything that a shard serves. */
+  /**
+   * Adds all services and interceptors to a server builder.
+   */
   <B extends ServerBuilder<B>> B addTo(B builder) {
     if (audit != null) {
       builder.intercept(audit);
     }
-    // The one that is added last is asked first.
+    // The interceptor added last runs first.
     builder
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
         .intercept(limit)
@@ -222,7 +231,9 @@ final class ShardServices implements AutoCloseable {
     return builder;
   }
 
-  /** Sets what the health service answers, for the server and for each service. */
+  /**
+   * Sets the health status of the server and of each service.
+   */
   void healthy(boolean serving) {
     ServingStatus status = serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING;
     health.setStatus(HealthStatusManager.SERVICE_NAME_ALL_SERVICES, status);
@@ -231,8 +242,10 @@ final class ShardServices implements AutoCloseable {
             health.setStatus(service.bindService().getServiceDescriptor().getName(), status));
   }
 
-  /** Tells watchers and other shards that this is the end, so that they turn to another shard. */
-  void sayGoodbye() {
+  /**
+   * Ends watches and forwarding streams, so that clients and peers fail over to another shard.
+   */
+  void announceShutdown() {
     health.enterTerminalState();
     rangeEndpoint.close();
     topology.close();

@@ -25,7 +25,9 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 import org.tallyring.topology.name.KeyRules;
 
-/** Tells up to where all ranges have counted a source: those held here, and those of the peers. */
+/**
+ * Reads the counted positions of a source from the local ranges and all peers.
+ */
 final class SourcePositionsReader {
 
   private static final Logger log = LoggerFactory.getLogger(SourcePositionsReader.class);
@@ -55,7 +57,10 @@ final class SourcePositionsReader {
     this.guard = guard;
   }
 
-  /** The positions of all ranges. Who left one out would send again what it has counted. */
+  /**
+   * Fails unless every range responds (except for local-only requests): with a range missing, the
+   * caller would resend counted records.
+   */
   CompletableFuture<GetSourcePositionsResponse> positions(GetSourcePositionsRequest request) {
     guard.check();
     byte[] source = ByteString.copyFromUtf8(request.getSource()).toByteArray();
@@ -89,12 +94,12 @@ final class SourcePositionsReader {
             all -> {
               GetSourcePositionsResponse.Builder found = GetSourcePositionsResponse.newBuilder();
               found.setNamespaceUid(namespace.getUid());
-              // Both came with storage format 3.
+              // Assigned times and history files were both introduced with storage format 3.
               found.setReadsAssignedTimes(
                   watch.view().members().values().stream().allMatch(Member::getReadsHistoryFiles));
               int included = 0;
               for (CompletableFuture<GetSourcePositionsResponse> part : parts) {
-                // Positions of counts that a snapshot has replaced would be too high.
+                // Positions from a namespace that a restore has replaced would be too high.
                 if (isOf(namespace, part.join())) {
                   found.addAllPositions(part.join().getPositionsList());
                   included += part.join().getRangesIncluded();
@@ -112,12 +117,16 @@ final class SourcePositionsReader {
             });
   }
 
-  /** Whether positions are of this namespace; earlier releases did not say of which. */
+  /**
+   * Whether the positions belong to this namespace. Earlier releases send no uid.
+   */
   private static boolean isOf(NamespaceDefinition namespace, GetSourcePositionsResponse part) {
     return part.getNamespaceUid() == 0 || part.getNamespaceUid() == namespace.getUid();
   }
 
-  /** What a range that does not serve adds. */
+  /**
+   * A range that is not serving contributes an empty response.
+   */
   private static GetSourcePositionsResponse orNone(@Nullable GetSourcePositionsResponse read) {
     return read == null ? GetSourcePositionsResponse.getDefaultInstance() : read;
   }
@@ -131,7 +140,7 @@ final class SourcePositionsReader {
   }
 
   /**
-   * A shard of an earlier release, which would not remember positions, has no ranges to tell of.
+   * A peer that fails, or whose release does not store positions, contributes no ranges.
    */
   private CompletableFuture<GetSourcePositionsResponse> remote(
       Member member, String namespace, String source) {

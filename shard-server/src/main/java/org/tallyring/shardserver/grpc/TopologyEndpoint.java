@@ -14,8 +14,7 @@ import org.tallyring.proto.v1.WatchTopologyResponse;
 import org.tallyring.shardserver.coordination.Coordination;
 
 /**
- * Serves the topology from the newest view; a watcher that reads slowly gets only the newest
- * picture.
+ * Serves the topology from the latest cluster view. Slow watchers skip intermediate updates.
  */
 final class TopologyEndpoint extends TopologyServiceImplBase {
 
@@ -31,13 +30,15 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     coordination.listenToSession(state -> watchers.forEach(Watcher::offer));
   }
 
-  /** Learns which shards this process has, and tells the watchers. */
+  /**
+   * Registers the shards of this process and notifies the watchers.
+   */
   void meet(List<String> shardIds) {
     neighbours = Set.copyOf(shardIds);
     watchers.forEach(Watcher::offer);
   }
 
-  private Topology picture() {
+  private Topology currentTopology() {
     return TopologyMessages.of(
         cluster, coordination.watch().view(), coordination.sessionState(), neighbours);
   }
@@ -45,7 +46,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
   @Override
   public void getTopology(
       GetTopologyRequest request, StreamObserver<GetTopologyResponse> responses) {
-    responses.onNext(GetTopologyResponse.newBuilder().setTopology(picture()).build());
+    responses.onNext(GetTopologyResponse.newBuilder().setTopology(currentTopology()).build());
     responses.onCompleted();
   }
 
@@ -59,7 +60,9 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     watcher.offer();
   }
 
-  /** Ends all watches, so that watchers turn to another shard while this one stops. */
+  /**
+   * Ends all watches, so that watchers fail over to another shard.
+   */
   void close() {
     watchers.forEach(Watcher::end);
     watchers.clear();
@@ -75,7 +78,7 @@ final class TopologyEndpoint extends TopologyServiceImplBase {
     }
 
     synchronized void offer() {
-      Topology now = picture();
+      Topology now = currentTopology();
       if (!ended && !calls.isCancelled() && calls.isReady() && !now.equals(sent)) {
         sent = now;
         calls.onNext(WatchTopologyResponse.newBuilder().setTopology(now).build());

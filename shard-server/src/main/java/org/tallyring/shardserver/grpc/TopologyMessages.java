@@ -13,15 +13,20 @@ import org.tallyring.proto.v1.Topology;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.SessionState;
 
-/** Turns what the coordination service holds into what clients are told. */
+/**
+ * Converts a cluster view to the topology that clients receive.
+ */
 final class TopologyMessages {
 
   private TopologyMessages() {}
 
-  /** As a shard sees it whose process has the shards {@code neighbours}. */
+  /**
+   * Builds the topology.
+   * @param neighbours the ids of the shards in this process
+   */
   static Topology of(
       String cluster, ClusterView view, SessionState session, Set<String> neighbours) {
-    Topology.Builder picture =
+    Topology.Builder topology =
         Topology.newBuilder()
             .setCluster(cluster)
             .setRangeCount(view.config().getRangeCount())
@@ -33,7 +38,7 @@ final class TopologyMessages {
                 view.members().values().stream().allMatch(Member::getReadsCompactBatches));
     Set<String> draining = view.draining();
     for (Member member : view.members().values()) {
-      picture.addShards(
+      topology.addShards(
           ShardMember.newBuilder()
               .setId(member.getId())
               .setAddress(member.getAddress())
@@ -43,11 +48,11 @@ final class TopologyMessages {
               .setWarning(member.getWarning())
               .setCertificateEndMillis(member.getCertificateEndMillis()));
     }
-    gone(view).forEach((id, state) -> picture.addGoneShards(gone(id, state)));
+    gone(view).forEach((id, state) -> topology.addGoneShards(gone(id, state)));
     for (int rangeId = 0; rangeId < view.config().getRangeCount(); rangeId++) {
       RangeRecord record = view.ranges().get(rangeId);
       Member owner = view.members().get(record.getOwner());
-      picture.addRanges(
+      topology.addRanges(
           RangeOwnership.newBuilder()
               .setRangeId(rangeId)
               .setOwner(record.getOwner())
@@ -56,10 +61,12 @@ final class TopologyMessages {
               .setServing(record.getServing() && owner != null)
               .setUnwritable(owner != null && owner.getUnwritableRangesList().contains(rangeId)));
     }
-    return picture.build();
+    return topology.build();
   }
 
-  /** The wish is known before the shard says that it follows it. */
+  /**
+   * A drain request is visible before the shard reports that it is draining.
+   */
   private static MemberState state(Member member, Set<String> draining) {
     if (draining.contains(member.getId())) {
       return MemberState.MEMBER_STATE_DRAINING;
@@ -69,7 +76,9 @@ final class TopologyMessages {
         : member.getState();
   }
 
-  /** What is named somewhere and is not live: with ranges in its name it is dead, else it left. */
+  /**
+   * Finds referenced shards that are not live: dead if a range still names them, otherwise left.
+   */
   private static SortedMap<String, MemberState> gone(ClusterView view) {
     SortedMap<String, MemberState> gone = new TreeMap<>();
     for (Drain drain : view.assignment().value().getDrainsList()) {

@@ -21,7 +21,7 @@ final class LostCallerTest {
   @Test
   void aCallerThatGivesNoSignIsLetGo() throws Exception {
     Server server =
-        ShardEndpoint.noticingLoss(
+        ShardEndpoint.withKeepalive(
                 NettyServerBuilder.forAddress(
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                     InsecureServerCredentials.create()),

@@ -259,7 +259,7 @@ final class RecordStreamTest {
     forwarding.onNext(forwarded(batch(2, 1), 1));
     await().until(() -> cluster.journals.entryCount(2) > 0);
 
-    cluster.services(SECOND).sayGoodbye();
+    cluster.services(SECOND).announceShutdown();
     forwarding.onNext(forwarded(batch(2, 2), 2));
     assertThat(answered.getValues()).isEmpty();
     cluster.journals.releaseAcks(2);

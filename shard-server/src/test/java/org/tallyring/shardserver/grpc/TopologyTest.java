@@ -214,7 +214,7 @@ final class TopologyTest {
   @Test
   void watchesEndWhenTheShardSaysGoodbye() throws Exception {
     watch();
-    cluster.services(FIRST).sayGoodbye();
+    cluster.services(FIRST).announceShutdown();
 
     assertThat(pictures.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();
     assertThat(pictures.getError()).isNull();

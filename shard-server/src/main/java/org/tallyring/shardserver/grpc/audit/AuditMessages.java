@@ -24,7 +24,9 @@ import org.tallyring.shardserver.engine.snapshot.StateDifference;
 import org.tallyring.shardserver.journal.Position;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What verifications found and journals hold, as messages. */
+/**
+ * Converts verification results and journal entries to API messages.
+ */
 final class AuditMessages {
 
   private AuditMessages() {}
@@ -76,7 +78,9 @@ final class AuditMessages {
     return message.build();
   }
 
-  /** The content of an entry; place and owner are left to be set. */
+  /**
+   * Converts an entry's content. The caller sets the position and owner.
+   */
   static LogEntry.Builder entry(JournalEntry entry) {
     LogEntry.Builder message = LogEntry.newBuilder();
     switch (entry.getContentCase()) {
@@ -121,7 +125,7 @@ final class AuditMessages {
               .getHistoryDiscardedBuilder()
               .setBuckets(entry.getHistoryDiscarded().getBucketsCount())
               .setEventIds(entry.getHistoryDiscarded().getEventIdsUntilCount() > 0);
-      // Of a later version: its place still tells something.
+      // Written by a later release; its position is still useful.
       case CONTENT_NOT_SET -> {}
     }
     return message;
@@ -136,7 +140,9 @@ final class AuditMessages {
         .build();
   }
 
-  /** What a range accepted was read before that, so it can be read again. */
+  /**
+   * Parses and expands a batch. It was parsed before it was accepted, so this should not fail.
+   */
   static RecordBatch columns(AcceptedBatch batch) {
     try {
       return BatchExpander.of(RecordBatch.parseFrom(batch.getBatch()));

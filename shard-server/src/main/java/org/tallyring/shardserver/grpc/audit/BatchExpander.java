@@ -5,26 +5,25 @@ import org.tallyring.proto.v1.LabelSet;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**
- * Gives batches the form that every reader knows: a key for each row, and sets of labels with names
- * and values. In the journal some name each key and each value once.
+ * Expands compact journal batches, which store each key and label value once, to the form that
+ * every reader supports: one key per row, and label sets with names and values.
  */
 final class BatchExpander {
 
   private BatchExpander() {}
 
-  /** The same rows. */
   static RecordBatch of(RecordBatch batch) {
     if (batch.getKeyRowsCount() == 0 && batch.getLabelSetValuesCount() == 0) {
       return batch;
     }
-    RecordBatch.Builder whole =
+    RecordBatch.Builder expanded =
         batch.toBuilder().clearKeyRows().clearLabelNames().clearLabelValues().clearLabelSetValues();
-    addKeys(batch, whole);
-    addLabelSets(batch, whole);
-    return whole.build();
+    addKeys(batch, expanded);
+    addLabelSets(batch, expanded);
+    return expanded.build();
   }
 
-  private static void addKeys(RecordBatch batch, RecordBatch.Builder whole) {
+  private static void addKeys(RecordBatch batch, RecordBatch.Builder expanded) {
     int[] starts = new int[batch.getKeyLengthsCount()];
     ByteString.Output keys = ByteString.newOutput();
     int end = 0;
@@ -34,16 +33,16 @@ final class BatchExpander {
       end += batch.getKeyLengths(row);
       int owner = batch.getKeyLengths(row) == 0 ? batch.getKeyRows(shared++) : row;
       int length = batch.getKeyLengths(owner);
-      whole.setKeyLengths(row, length);
+      expanded.setKeyLengths(row, length);
       keys.write(
           batch.getKeys().substring(starts[owner], starts[owner] + length).toByteArray(),
           0,
           length);
     }
-    whole.setKeys(keys.toByteString());
+    expanded.setKeys(keys.toByteString());
   }
 
-  private static void addLabelSets(RecordBatch batch, RecordBatch.Builder whole) {
+  private static void addLabelSets(RecordBatch batch, RecordBatch.Builder expanded) {
     int names = batch.getLabelNamesCount();
     for (int first = 0; first < batch.getLabelSetValuesCount(); first += names) {
       LabelSet.Builder set = LabelSet.newBuilder();
@@ -53,7 +52,7 @@ final class BatchExpander {
           set.putLabels(batch.getLabelNames(name), batch.getLabelValues(value - 1));
         }
       }
-      whole.addLabelSets(set);
+      expanded.addLabelSets(set);
     }
   }
 }

@@ -38,9 +38,8 @@ public final class HistoryRepairs {
   private final Executor executor;
 
   /**
-   * Repairs ranges here, and forwards calls for the others.
-   *
-   * @param executor has a thread for each call
+   * Creates the handler.
+   * @param executor must provide a thread per call
    */
   public HistoryRepairs(
       String shardId,

@@ -18,8 +18,8 @@ import org.tallyring.shardserver.ownership.RangeState;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
 /**
- * Readings of journals. A range that another shard owns is read by that one, which alone knows up
- * to where its last segment is acknowledged.
+ * Serves ReadLog. Requests for remote ranges are forwarded, because only the owner knows the last
+ * acknowledged entry of the open segment.
  */
 public final class JournalLogs {
 
@@ -28,7 +28,6 @@ public final class JournalLogs {
   private final ShardRanges ranges;
   private final PeerChannels peers;
 
-  /** Reads logs here, and those of other owners by asking them. */
   public JournalLogs(
       RangeOwners owners, ClusterWatch watch, ShardRanges ranges, PeerChannels peers) {
     this.owners = owners;
@@ -38,9 +37,8 @@ public final class JournalLogs {
   }
 
   /**
-   * Takes a call. To be called while it is being accepted.
-   *
-   * @throws StatusRuntimeException if the request makes no sense, or nobody serves the range
+   * Starts a call. It must run before the gRPC handler returns.
+   * @throws StatusRuntimeException if the request is invalid or no shard serves the range
    */
   public void begin(ReadLogRequest request, ServerCallStreamObserver<ReadLogResponse> call) {
     int rangeId = request.getRangeId();

@@ -28,13 +28,13 @@ import org.tallyring.shardserver.journal.StoredEntry;
 import org.tallyring.shardserver.ownership.AppliedJournal;
 
 /**
- * One reading of the journal of a range held here, on behalf of one call.
+ * Streams a local range's journal to one ReadLog call.
  *
- * <p><b>Flow control.</b> A chunk is read at a time, and the next when the call has taken it: a
- * slow reader costs a chunk.
+ * <p><b>Flow control.</b> The next chunk is read only after the previous one is sent, so a slow
+ * client holds one chunk in memory.
  *
- * <p>Entries come on threads of the journal's, and the call says on its own that it can take more;
- * one lock guards it all, and nothing blocks under it.
+ * <p>Journal threads deliver entries, and gRPC threads signal readiness. One lock guards all state,
+ * and nothing blocks under it.
  */
 final class LogFeed {
 
@@ -42,22 +42,28 @@ final class LogFeed {
   private final ServerCallStreamObserver<ReadLogResponse> call;
   private final Queue<StoredEntry> waiting = new ArrayDeque<>();
 
-  /** The uids under which the namespace asked for was seen: a deletion names nothing else. */
+  /**
+   * The uids seen for the requested namespace. Deletions carry only the uid.
+   */
   private final Set<Long> uids = new HashSet<>();
 
   private @Nullable AppliedJournal journal;
 
-  /** Knows what counted; null unless that was asked for. */
+  /**
+   * Replays entries to identify duplicate rows; null unless the request sets {@code counted}.
+   */
   private @Nullable RangeEngine replay;
 
   private Position at = Position.START;
   private Position first = Position.START;
   private SegmentHeader header = SegmentHeader.getDefaultInstance();
-  private long told;
+  private long sentCount;
   private boolean reading;
   private boolean ended;
 
-  /** A feed of a call that is being accepted. */
+  /**
+   * Must be called before the gRPC handler returns.
+   */
   LogFeed(ReadLogRequest request, ServerCallStreamObserver<ReadLogResponse> call) {
     this.request = request;
     this.call = call;
@@ -65,7 +71,10 @@ final class LogFeed {
     call.setOnCancelHandler(this::end);
   }
 
-  /** Begins when the journal can be read; without one the range is not served here any more. */
+  /**
+   * Starts once the journal is open. A null journal means that this shard no longer serves the
+   * range.
+   */
   void begin(CompletableFuture<@Nullable AppliedJournal> opening) {
     opening.whenComplete(
         (opened, failure) -> {
@@ -99,7 +108,7 @@ final class LogFeed {
       pump();
       return;
     }
-    // The header says who wrote what comes after it, also when the reading begins in the middle.
+    // Read the segment header even when starting mid-segment: it names the owner and epoch.
     at = new Position(first.segment(), -1);
     if (first.entry() < 0) {
       pump();
@@ -108,10 +117,10 @@ final class LogFeed {
     }
   }
 
-  private static Position justBefore(JournalPosition place) {
-    return place.getPart() == 0
-        ? Position.afterEntry(place.getSegment(), place.getEntry() - 1)
-        : new Position(place.getSegment(), place.getEntry(), place.getPart() - 1);
+  private static Position justBefore(JournalPosition position) {
+    return position.getPart() == 0
+        ? Position.afterEntry(position.getSegment(), position.getEntry() - 1)
+        : new Position(position.getSegment(), position.getEntry(), position.getPart() - 1);
   }
 
   private synchronized void pump() {
@@ -119,7 +128,7 @@ final class LogFeed {
       StoredEntry next = waiting.poll();
       if (next != null) {
         send(next);
-      } else if (at.compareTo(journal.upTo()) >= 0 || isEnough()) {
+      } else if (at.compareTo(journal.upTo()) >= 0 || isLimitReached()) {
         end();
         call.onCompleted();
       } else {
@@ -128,8 +137,8 @@ final class LogFeed {
     }
   }
 
-  private boolean isEnough() {
-    return request.getLimit() != 0 && told >= request.getLimit();
+  private boolean isLimitReached() {
+    return request.getLimit() != 0 && sentCount >= request.getLimit();
   }
 
   private void read(Position upTo) {
@@ -139,10 +148,10 @@ final class LogFeed {
     }
     reading = true;
     Position limit = upTo.compareTo(from.upTo()) < 0 ? upTo : from.upTo();
-    from.stored().after(at, limit).whenComplete((read, failure) -> took(read, failure, from));
+    from.stored().after(at, limit).whenComplete((read, failure) -> onChunkRead(read, failure, from));
   }
 
-  private synchronized void took(
+  private synchronized void onChunkRead(
       @Nullable List<StoredEntry> read, @Nullable Throwable failure, AppliedJournal from) {
     reading = false;
     if (failure != null) {
@@ -170,8 +179,8 @@ final class LogFeed {
       if (replay != null) {
         replay.apply(entry);
       }
-      if (stored.position().compareTo(first) > 0 && !isEnough() && isWanted(entry)) {
-        told++;
+      if (stored.position().compareTo(first) > 0 && !isLimitReached() && isWanted(entry)) {
+        sentCount++;
         call.onNext(ReadLogResponse.newBuilder().setEntry(message(stored, entry)).build());
       }
     } catch (InvalidProtocolBufferException | IllegalStateException e) {

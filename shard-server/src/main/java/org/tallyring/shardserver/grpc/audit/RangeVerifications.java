@@ -27,11 +27,11 @@ import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
 /**
- * Verifications of ranges: those held here by themselves, the others by asking their owners, all
- * owners at once. Thread-safe.
+ * Serves VerifyRanges: verifies local ranges and forwards the rest to their owners in parallel.
+ * Thread-safe.
  *
- * <p>A caller gets one message for each range and no more, so nothing has to wait for a slow one.
- * One that goes away ends what it asked for after the ranges that are being verified.
+ * <p>The caller receives exactly one message per range, so no flow control is needed. Cancellation
+ * takes effect after the ranges in progress.
  */
 public final class RangeVerifications {
 
@@ -42,7 +42,6 @@ public final class RangeVerifications {
   private final ShardRanges ranges;
   private final PeerChannels peers;
 
-  /** Verifies ranges here, and has other owners verify theirs. */
   public RangeVerifications(
       String shardId, ClusterWatch watch, ShardRanges ranges, PeerChannels peers) {
     this.shardId = shardId;
@@ -52,17 +51,16 @@ public final class RangeVerifications {
   }
 
   /**
-   * Takes a call. To be called while it is being accepted.
-   *
-   * @throws io.grpc.StatusRuntimeException if the request makes no sense
+   * Starts a call. It must run before the gRPC handler returns.
+   * @throws io.grpc.StatusRuntimeException if the request is invalid
    */
   public void begin(
       VerifyRangesRequest request, ServerCallStreamObserver<VerifyRangesResponse> call) {
     ClusterView view = watch.view();
     Set<Integer> wanted = wanted(request.getRangeIdsList(), view.config().getRangeCount());
-    Telling telling = new Telling(call, wanted.size());
+    ResultSink sink = new ResultSink(call, wanted.size());
     if (request.getLocalOnly()) {
-      new Local(wanted, telling).next();
+      new Local(wanted, sink).next();
       return;
     }
     TreeMap<String, Set<Integer>> byOwner = new TreeMap<>();
@@ -76,9 +74,9 @@ public final class RangeVerifications {
         (owner, owned) -> {
           if (owner.isEmpty()) {
             owned.forEach(
-                rangeId -> telling.problem(rangeId, owner, "no shard is serving the range"));
+                rangeId -> sink.problem(rangeId, owner, "no shard is serving the range"));
           } else if (owner.equals(shardId)) {
-            new Local(owned, telling).next();
+            new Local(owned, sink).next();
           } else {
             peers
                 .adminStreams(addresses.getOrDefault(owner, ""))
@@ -87,35 +85,37 @@ public final class RangeVerifications {
                         .addAllRangeIds(owned)
                         .setLocalOnly(true)
                         .build(),
-                    new Remote(owner, owned, telling));
+                    new Remote(owner, owned, sink));
           }
         });
   }
 
-  private static Set<Integer> wanted(List<Integer> asked, int rangeCount) {
-    Set<Integer> wanted = new TreeSet<>(asked);
+  private static Set<Integer> wanted(List<Integer> requested, int rangeCount) {
+    Set<Integer> wanted = new TreeSet<>(requested);
     for (int rangeId : wanted) {
       if (rangeId < 0 || rangeId >= rangeCount) {
         throw JournalLogs.noSuchRange(rangeId, rangeCount);
       }
     }
-    for (int rangeId = 0; asked.isEmpty() && rangeId < rangeCount; rangeId++) {
+    for (int rangeId = 0; requested.isEmpty() && rangeId < rangeCount; rangeId++) {
       wanted.add(rangeId);
     }
     return wanted;
   }
 
-  /** What a caller is told, from any thread. */
-  private static final class Telling {
+  /**
+   * Sends results to the caller and completes the call after the last one. Thread-safe.
+   */
+  private static final class ResultSink {
 
     private final ServerCallStreamObserver<VerifyRangesResponse> call;
     private final int total;
-    private int told;
+    private int reported;
 
-    Telling(ServerCallStreamObserver<VerifyRangesResponse> call, int total) {
+    ResultSink(ServerCallStreamObserver<VerifyRangesResponse> call, int total) {
       this.call = call;
       this.total = total;
-      // Without it a message to a caller who has gone would fail.
+      // Without a handler, sending on a cancelled call would throw.
       call.setOnCancelHandler(() -> {});
     }
 
@@ -125,7 +125,7 @@ public final class RangeVerifications {
 
     synchronized void send(RangeVerification range) {
       call.onNext(VerifyRangesResponse.newBuilder().setRangesTotal(total).setRange(range).build());
-      if (++told == total) {
+      if (++reported == total) {
         call.onCompleted();
       }
     }
@@ -140,66 +140,70 @@ public final class RangeVerifications {
     }
   }
 
-  /** Ranges held here, one after the other. */
+  /**
+   * Verifies local ranges sequentially.
+   */
   private final class Local {
 
-    private final List<Integer> left;
-    private final Telling telling;
+    private final List<Integer> remaining;
+    private final ResultSink sink;
 
-    Local(Set<Integer> rangeIds, Telling telling) {
-      this.left = new ArrayList<>(rangeIds);
-      this.telling = telling;
+    Local(Set<Integer> rangeIds, ResultSink sink) {
+      this.remaining = new ArrayList<>(rangeIds);
+      this.sink = sink;
     }
 
     void next() {
-      if (left.isEmpty() || !telling.isWanted()) {
+      if (remaining.isEmpty() || !sink.isWanted()) {
         return;
       }
-      int rangeId = left.remove(0);
+      int rangeId = remaining.remove(0);
       Optional<OwnedRange> held = ranges.find(rangeId);
       if (held.isEmpty()) {
-        told(rangeId, null, null);
+        reported(rangeId, null, null);
         return;
       }
       ranges
           .audit()
           .verify(held.get())
-          .whenComplete((found, failure) -> told(rangeId, found, failure));
+          .whenComplete((found, failure) -> reported(rangeId, found, failure));
     }
 
-    private void told(
+    private void reported(
         int rangeId,
         org.tallyring.shardserver.ownership.@Nullable RangeVerification found,
         @Nullable Throwable failure) {
       if (failure != null) {
         log.warn("range {}: verification failed", rangeId, failure);
-        telling.problem(rangeId, shardId, String.valueOf(Errors.unwrap(failure).getMessage()));
+        sink.problem(rangeId, shardId, String.valueOf(Errors.unwrap(failure).getMessage()));
       } else if (found == null) {
-        telling.problem(rangeId, shardId, "the owner is not serving the range");
+        sink.problem(rangeId, shardId, "the owner is not serving the range");
       } else {
-        telling.send(AuditMessages.verification(shardId, found));
+        sink.send(AuditMessages.verification(shardId, found));
       }
       next();
     }
   }
 
-  /** What another shard tells of its ranges. */
+  /**
+   * Relays another shard's results.
+   */
   private static final class Remote implements StreamObserver<VerifyRangesResponse> {
 
     private final String owner;
-    private final Set<Integer> left;
-    private final Telling telling;
+    private final Set<Integer> remaining;
+    private final ResultSink sink;
 
-    Remote(String owner, Set<Integer> rangeIds, Telling telling) {
+    Remote(String owner, Set<Integer> rangeIds, ResultSink sink) {
       this.owner = owner;
-      this.left = new TreeSet<>(rangeIds);
-      this.telling = telling;
+      this.remaining = new TreeSet<>(rangeIds);
+      this.sink = sink;
     }
 
     @Override
     public void onNext(VerifyRangesResponse message) {
-      if (left.remove(message.getRange().getRangeId())) {
-        telling.send(message.getRange());
+      if (remaining.remove(message.getRange().getRangeId())) {
+        sink.send(message.getRange());
       }
     }
 
@@ -216,8 +220,8 @@ public final class RangeVerifications {
     }
 
     private void end(String problem) {
-      left.forEach(rangeId -> telling.problem(rangeId, owner, problem));
-      left.clear();
+      remaining.forEach(rangeId -> sink.problem(rangeId, owner, problem));
+      remaining.clear();
     }
   }
 }

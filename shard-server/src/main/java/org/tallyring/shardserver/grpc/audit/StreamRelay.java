@@ -14,12 +14,14 @@ final class StreamRelay<Q, R> implements ClientResponseObserver<Q, R> {
 
   private final ServerCallStreamObserver<R> call;
   private @Nullable ClientCallStreamObserver<Q> owner;
-  private boolean asked = true;
+  private boolean requested = true;
 
-  /** A relay to a call that is being accepted. */
+  /**
+   * Must be called before the gRPC handler returns.
+   */
   StreamRelay(ServerCallStreamObserver<R> call) {
     this.call = call;
-    call.setOnReadyHandler(this::ask);
+    call.setOnReadyHandler(this::requestNext);
     call.setOnCancelHandler(() -> {});
   }
 
@@ -31,9 +33,9 @@ final class StreamRelay<Q, R> implements ClientResponseObserver<Q, R> {
     stream.disableAutoRequestWithInitial(1);
   }
 
-  private synchronized void ask() {
-    if (!asked && owner != null && call.isReady()) {
-      asked = true;
+  private synchronized void requestNext() {
+    if (!requested && owner != null && call.isReady()) {
+      requested = true;
       owner.request(1);
     }
   }
@@ -42,9 +44,9 @@ final class StreamRelay<Q, R> implements ClientResponseObserver<Q, R> {
   public void onNext(R message) {
     call.onNext(message);
     synchronized (this) {
-      asked = false;
+      requested = false;
     }
-    ask();
+    requestNext();
   }
 
   @Override

@@ -31,12 +31,14 @@ import org.tallyring.topology.name.KeyRules;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Carries a correction to the owners of all ranges that it concerns, and follows ranges that move.
- * A call completes when each of them has journaled and applied it.
+ * Sends a correction to the owners of all affected ranges, following ranges that move. A call
+ * completes when every range has journaled and applied it.
  */
 public final class Corrections {
 
-  /** Their journal entry must fit the smallest limit on entries. */
+  /**
+   * The keys' journal entry must fit the smallest allowed entry size limit.
+   */
   private static final int MAX_KEYS = 100;
 
   private final RangeTable table;
@@ -46,9 +48,8 @@ public final class Corrections {
   private final Executor executor;
 
   /**
-   * Calls through some owners.
-   *
-   * @param executor has a thread for each call
+   * Creates the handler.
+   * @param executor must provide a thread per call
    */
   public Corrections(
       RangeTable table,
@@ -63,7 +64,6 @@ public final class Corrections {
     this.executor = executor;
   }
 
-  /** Deletes keys. */
   public CompletableFuture<DeleteKeysResponse> deleteKeys(DeleteKeysRequest request) {
     check(request);
     formats.require("deleting keys");
@@ -71,7 +71,9 @@ public final class Corrections {
         .thenApplyAsync(namespace -> deleteKeys(namespace, request), executor);
   }
 
-  /** Reads past the cache: after a restore, a stale uid would match nothing. */
+  /**
+   * Bypasses the cache: after a restore, a stale uid would match nothing.
+   */
   private CompletableFuture<NamespaceDefinition> find(String namespace) {
     return namespaces
         .findStored(namespace.isEmpty() ? Namespaces.DEFAULT : namespace)
@@ -138,7 +140,9 @@ public final class Corrections {
         .build();
   }
 
-  /** Forgets the positions of a part whose rows were taken back, and returns the others. */
+  /**
+   * Clears the positions of a source part whose rows were undone, and returns the other positions.
+   */
   public CompletableFuture<ResetUndoneSourceResponse> reset(ResetUndoneSourceRequest request) {
     checkKey("source", request.getSourceBytes());
     checkKey("part", request.getPartBytes());

@@ -27,7 +27,6 @@ public final class RangeCorrections {
   private final RangeOwners owners;
   private final InstantSource clock;
 
-  /** Works on the ranges of this shard. */
   public RangeCorrections(ShardRanges ranges, RangeOwners owners, InstantSource clock) {
     this.ranges = ranges;
     this.owners = owners;

@@ -18,17 +18,23 @@ import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.engine.counts.CountOverflowException;
 import org.tallyring.shardserver.engine.counts.KeysNotHeldException;
 
-/** The seam between gRPC's observers and futures and ours. */
+/**
+ * Adapts gRPC observers, futures and errors to {@link CompletableFuture} and API errors.
+ */
 public final class Calls {
 
   private static final Logger log = LoggerFactory.getLogger(Calls.class);
 
-  /** When to try again while the coordination service does not answer. */
+  /**
+   * The suggested retry delay while ZooKeeper is unreachable.
+   */
   private static final Duration STORE_DELAY = Duration.ofMillis(200);
 
   private Calls() {}
 
-  /** Answers a unary call when the future completes. */
+  /**
+   * Completes a unary call with the future's result or failure.
+   */
   public static <T> void answer(StreamObserver<T> call, CompletableFuture<T> result) {
     result.whenComplete(
         (response, failure) -> {
@@ -41,7 +47,6 @@ public final class Calls {
         });
   }
 
-  /** A gRPC stub's future as a Java one. */
   public static <T> CompletableFuture<T> toFuture(ListenableFuture<T> call) {
     CompletableFuture<T> future = new CompletableFuture<>();
     Futures.addCallback(
@@ -61,7 +66,9 @@ public final class Calls {
     return future;
   }
 
-  /** What a store answers; when it could not be asked, a failure that says so to callers. */
+  /**
+   * Maps a coordination failure of the future to a retryable UNAVAILABLE error.
+   */
   public static <T> CompletableFuture<T> reaching(CompletableFuture<T> answer) {
     return answer.exceptionallyCompose(
         thrown -> {
@@ -79,18 +86,22 @@ public final class Calls {
         });
   }
 
-  /** What a caller is told of a failure; what is not meant for callers is logged instead. */
+  /**
+   * Converts a failure to the status for the caller, and logs unexpected failures.
+   */
   public static RuntimeException toStatus(Throwable thrown) {
-    Throwable failure = refused(Errors.unwrap(thrown));
+    Throwable failure = toApiError(Errors.unwrap(thrown));
     if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED
-        && !ErrorInterceptor.isHungUp(failure)) {
+        && !ErrorInterceptor.isCancellation(failure)) {
       log.error("call failed", failure);
     }
     return StatusProto.toStatusRuntimeException(Errors.toProto(failure));
   }
 
-  /** A question that the engine cannot answer, as an error of the API. */
-  private static Throwable refused(Throwable failure) {
+  /**
+   * Maps the engine's query exceptions to API errors.
+   */
+  private static Throwable toApiError(Throwable failure) {
     if (failure instanceof CountOverflowException) {
       return Errors.of(
           Code.OUT_OF_RANGE,

@@ -16,17 +16,18 @@ import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
 /**
- * The one place where what a handler throws becomes a status with an ErrorInfo, so that no caller
- * ever sees UNKNOWN.
+ * Converts handler exceptions to a status with an ErrorInfo, so that callers never see UNKNOWN.
  *
- * <p>It also refuses messages over {@value #MAX_MESSAGE_BYTES} bytes. The transport's own limit is
- * twice as high, because it can only reset the stream, which tells the caller nothing.
+ * <p>Also rejects messages over {@value #MAX_MESSAGE_BYTES} bytes. The transport's limit is twice
+ * as high, because the transport can only reset the stream without an explanation.
  */
 public final class ErrorInterceptor implements ServerInterceptor {
 
   private static final Logger log = LoggerFactory.getLogger(ErrorInterceptor.class);
 
-  /** The largest message that a handler gets to see. */
+  /**
+   * The largest message that reaches a handler.
+   */
   public static final int MAX_MESSAGE_BYTES = 4 << 20;
 
   @Override
@@ -87,15 +88,15 @@ public final class ErrorInterceptor implements ServerInterceptor {
   }
 
   /**
-   * Whether a call failed because its caller gave it up. That cancels the calls that were made for
-   * it, too, and no answer can be written any more.
+   * Whether the caller cancelled the call. Cancellation propagates to downstream calls, and no
+   * response can be sent.
    */
-  static boolean isHungUp(Throwable failure) {
+  static boolean isCancellation(Throwable failure) {
     return Status.fromThrowable(failure).getCode() == Code.CANCELLED;
   }
 
   private static void close(ServerCall<?, ?> call, Throwable failure) {
-    if (isHungUp(failure)) {
+    if (isCancellation(failure)) {
       log.debug("{}: the caller is gone", call.getMethodDescriptor().getFullMethodName(), failure);
     } else if (Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_UNSPECIFIED) {
       log.error("{} failed", call.getMethodDescriptor().getFullMethodName(), failure);

@@ -13,15 +13,21 @@ import org.tallyring.shardserver.ownership.HandOffRefusedException;
 import org.tallyring.shardserver.ownership.HandOffResult;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/** Hand-offs as calls between shards: what the owner answers and how the caller reads it. */
+/**
+ * Implements the owner's side of the hand-off RPC and decodes its results for the caller.
+ */
 public final class HandOffCalls {
 
-  /** When to ask again a shard whose view of the cluster is behind. */
+  /**
+   * The suggested retry delay when the owner's cluster view is stale.
+   */
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
 
   private HandOffCalls() {}
 
-  /** Gives a range held here up to the shard that calls. */
+  /**
+   * Hands off a local range to the calling shard.
+   */
   public static void answer(
       ShardRanges ranges, HandOffRangeRequest request, StreamObserver<HandOffRangeResponse> call) {
     int rangeId = request.getRangeId();
@@ -54,7 +60,9 @@ public final class HandOffCalls {
         : failure;
   }
 
-  /** What an owner at an epoch answered. */
+  /**
+   * Decodes the response of the owner at the given epoch.
+   */
   static Optional<HandOffResult> fromProto(HandOffRangeResponse response, long epoch) {
     return response.hasIncrements()
         ? Optional.of(
@@ -62,7 +70,9 @@ public final class HandOffCalls {
         : Optional.empty();
   }
 
-  /** Why an owner did not hand off: because it serves on, or no answer at all. */
+  /**
+   * Distinguishes a rejection, after which the owner keeps serving, from other failures.
+   */
   static Throwable fromStatus(Throwable failure) {
     return Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_RANGE_IN_HANDOFF
         ? new HandOffRefusedException(String.valueOf(failure.getMessage()))

@@ -24,8 +24,8 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 
 /**
- * Calls to the owners of ranges, this shard among them, which are repeated while a range moves or
- * is recovered. They block, so they are for threads of their own.
+ * Calls range owners, including this shard, and retries while a range moves or recovers. The
+ * methods block, so they need dedicated threads.
  */
 public final class OwnerCalls {
 
@@ -42,17 +42,18 @@ public final class OwnerCalls {
    */
   private static final int BACKOFF_DIVISOR = 10;
 
-  /** Enough to keep bookies busy, and few enough to leave them for increments. */
-  private static final int AT_ONCE = 8;
+  /**
+   * Enough to keep the bookies busy without starving the write path.
+   */
+  private static final int PARALLELISM = 8;
 
   private final ClusterWatch watch;
   private final PeerChannels peers;
   private final Executor executor;
 
   /**
-   * Calls over some channels.
-   *
-   * @param executor has a thread for each task
+   * Creates the caller.
+   * @param executor must provide a thread per task
    */
   public OwnerCalls(ClusterWatch watch, PeerChannels peers, Executor executor) {
     this.watch = watch;
@@ -60,7 +61,9 @@ public final class OwnerCalls {
     this.executor = executor;
   }
 
-  /** Calls the owner of a range; the call must be one that may be repeated. */
+  /**
+   * Calls the owner of a range. The RPC must be idempotent.
+   */
   public <T> T call(int rangeId, Function<RangeServiceFutureStub, ListenableFuture<T>> rpc) {
     return retry(
         rangeId,
@@ -89,7 +92,7 @@ public final class OwnerCalls {
           return Calls.toFuture(rpc.apply(peers.ranges(owner.get().getAddress()))).join();
         } catch (CompletionException e) {
           failure = Errors.fromProto(Errors.toProto(Errors.unwrap(e)));
-          if (!mayPass(failure)) {
+          if (!isRetryable(failure)) {
             throw failure;
           }
         }
@@ -107,7 +110,7 @@ public final class OwnerCalls {
     }
   }
 
-  private static boolean mayPass(RuntimeException failure) {
+  private static boolean isRetryable(RuntimeException failure) {
     Code code = Status.fromThrowable(failure).getCode();
     return code == Code.UNAVAILABLE
         || Errors.reasonOf(failure) == ErrorReason.ERROR_REASON_NOT_OWNER;
@@ -122,7 +125,7 @@ public final class OwnerCalls {
     AtomicReference<RuntimeException> failure = new AtomicReference<>();
     List<CompletableFuture<Void>> workers = new ArrayList<>();
     try (Context.CancellableContext calls = Context.current().withCancellation()) {
-      for (int worker = 0; worker < Math.min(AT_ONCE, rangeCount); worker++) {
+      for (int worker = 0; worker < Math.min(PARALLELISM, rangeCount); worker++) {
         workers.add(
             CompletableFuture.runAsync(
                 () -> {

@@ -22,39 +22,43 @@ import org.tallyring.proto.v1.CounterServiceGrpc;
 import org.tallyring.proto.v1.CounterServiceGrpc.CounterServiceFutureStub;
 
 /**
- * Channels to the other shards, by address, made on first use. Thread-safe.
+ * Caches channels to other shards by address, created on first use. Thread-safe.
  *
- * <p>gRPC waits longer and longer, up to two minutes, before it connects again to an address that
- * refused, and answers calls with what went wrong the last time until then. Whoever calls a shard
- * here has reason to think that it is there, so in place of a channel that could not connect there
- * is another one, whose first call finds out.
+ * <p>After a failed connection, gRPC backs off for up to two minutes and fails calls with the last
+ * error. Callers here have reason to believe that the peer is up, so a failed channel is replaced
+ * with a new one, which connects on its first call.
  */
 public final class PeerChannels implements AutoCloseable {
 
-  /** After how long without a byte, while calls are open, the other shard is asked for a sign. */
-  private static final long QUIET_SECONDS = 30;
-
-  /** How long that may take: longer than a process stands still to collect garbage. */
-  private static final long ANSWER_SECONDS = 10;
+  /**
+   * Idle time before a keepalive ping, while calls are open.
+   */
+  private static final long KEEPALIVE_TIME_SECONDS = 30;
 
   /**
-   * A process that does not answer for so long may be taken for dead by who starts in its place.
+   * Must exceed a garbage collection pause.
    */
-  private static final long IS_RUNNING_SECONDS = 2;
+  private static final long KEEPALIVE_TIMEOUT_SECONDS = 10;
+
+  /**
+   * A starting shard may treat its predecessor as dead after this long without a response.
+   */
+  private static final long PROBE_TIMEOUT_SECONDS = 2;
 
   private final Map<String, ManagedChannel> channels = new ConcurrentHashMap<>();
   private final Function<String, ManagedChannel> connect;
 
   /**
-   * No channels yet.
-   *
-   * @param connect makes the channel to an address
+   * Creates an empty cache.
+   * @param connect creates the channel to an address
    */
   public PeerChannels(Function<String, ManagedChannel> connect) {
     this.connect = connect;
   }
 
-  /** Channels over the network. */
+  /**
+   * Creates a cache of network channels.
+   */
   public static PeerChannels overNetwork(Credentials credentials) {
     return new PeerChannels(address -> connect(address, credentials));
   }
@@ -62,57 +66,58 @@ public final class PeerChannels implements AutoCloseable {
   private static ManagedChannel connect(String address, Credentials credentials) {
     return Grpc.newChannelBuilder(address, credentials.forChannel())
         .maxInboundMessageSize(2 * ErrorInterceptor.MAX_MESSAGE_BYTES)
-        .keepAliveTime(QUIET_SECONDS, TimeUnit.SECONDS)
-        .keepAliveTimeout(ANSWER_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTime(KEEPALIVE_TIME_SECONDS, TimeUnit.SECONDS)
+        .keepAliveTimeout(KEEPALIVE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
         .build();
   }
 
-  /** Connects, if it is not connected yet. */
+  /**
+   * Starts connecting if the channel is idle.
+   */
   void connectTo(String address) {
     channel(address).getState(true);
   }
 
-  /** A shard's ranges, for calls with one answer. */
   public RangeServiceFutureStub ranges(String address) {
     return RangeServiceGrpc.newFutureStub(channel(address));
   }
 
-  /** A shard's ranges, for streams. */
   public RangeServiceStub rangeStreams(String address) {
     return RangeServiceGrpc.newStub(channel(address));
   }
 
-  /** A shard's counters, for calls with one answer. */
   public CounterServiceFutureStub counters(String address) {
     return CounterServiceGrpc.newFutureStub(channel(address));
   }
 
-  /** A shard's administration, for calls with one answer. */
   public AdminServiceFutureStub admin(String address) {
     return AdminServiceGrpc.newFutureStub(channel(address));
   }
 
-  /** A shard's administration, for streams. */
   public AdminServiceStub adminStreams(String address) {
     return AdminServiceGrpc.newStub(channel(address));
   }
 
-  /** The name under which the health service of a shard answers for the shard itself. */
+  /**
+   * The health service name that identifies a specific shard.
+   */
   public static String healthName(String shardId) {
     return "tallyring.shard/" + shardId;
   }
 
-  /** Whether a shard of this id runs at an address. Waits for an answer, but not for long. */
+  /**
+   * Whether the shard with this id is running at the address. Blocks for up to 2 s.
+   */
   public boolean isRunning(String shardId, String address) {
     try {
       HealthCheckRequest request =
           HealthCheckRequest.newBuilder().setService(healthName(shardId)).build();
       return HealthGrpc.newBlockingStub(channel(address))
-              .withDeadlineAfter(IS_RUNNING_SECONDS, TimeUnit.SECONDS)
+              .withDeadlineAfter(PROBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
               .check(request)
               .getStatus()
           == ServingStatus.SERVING;
-    } catch (StatusRuntimeException nobodyOrAnother) {
+    } catch (StatusRuntimeException unreachableOrOtherShard) {
       return false;
     }
   }
@@ -125,7 +130,7 @@ public final class PeerChannels implements AutoCloseable {
             return known;
           }
           if (known != null) {
-            // What is still under way on an earlier connection runs to its end.
+            // Calls in flight on the old channel run to completion.
             known.shutdown();
           }
           return connect.apply(address);

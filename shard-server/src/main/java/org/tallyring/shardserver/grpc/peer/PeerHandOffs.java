@@ -11,17 +11,20 @@ import org.tallyring.shardserver.coordination.ClusterWatch;
 import org.tallyring.shardserver.ownership.HandOffRequests;
 import org.tallyring.shardserver.ownership.HandOffResult;
 
-/** Asks other shards over gRPC to hand ranges off. Thread-safe. */
+/**
+ * Requests range hand-offs from other shards over gRPC. Thread-safe.
+ */
 public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
 
-  /** The owner waits for its appends in flight, which take a bookie's time-out at most. */
-  private static final long ANSWER_SECONDS = 5;
+  /**
+   * The owner waits for its in-flight appends, which take at most one bookie timeout.
+   */
+  private static final long TIMEOUT_SECONDS = 5;
 
   private final String shardId;
   private final ClusterWatch watch;
   private final PeerChannels peers;
 
-  /** Asks the owners that the newest view names. */
   public PeerHandOffs(String shardId, ClusterWatch watch, PeerChannels peers) {
     this.shardId = shardId;
     this.watch = watch;
@@ -29,11 +32,8 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
   }
 
   /**
-   * Requests over the network.
-   *
-   * @param shardId the shard that asks
-   * @param watch knows where the others are
-   * @param credentials how it reaches them
+   * Creates an instance with its own network channels.
+   * @param shardId the requesting shard
    */
   public static PeerHandOffs overNetwork(
       String shardId, ClusterWatch watch, Credentials credentials) {
@@ -58,7 +58,7 @@ public final class PeerHandOffs implements HandOffRequests, AutoCloseable {
     return Calls.toFuture(
             peers
                 .ranges(member.getAddress())
-                .withDeadlineAfter(ANSWER_SECONDS, TimeUnit.SECONDS)
+                .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .handOffRange(
                     HandOffRangeRequest.newBuilder()
                         .setRangeId(rangeId)

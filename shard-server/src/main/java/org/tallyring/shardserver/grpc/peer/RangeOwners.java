@@ -12,7 +12,9 @@ import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.shardserver.coordination.ClusterView;
 import org.tallyring.shardserver.coordination.ClusterWatch;
 
-/** Where the ranges of other shards are, by the newest view. */
+/**
+ * Finds range owners in the latest cluster view, and builds routing errors.
+ */
 public final class RangeOwners {
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(100);
@@ -20,18 +22,21 @@ public final class RangeOwners {
   private final String shardId;
   private final ClusterWatch watch;
 
-  /** Knows the owners that the newest view names. */
   public RangeOwners(String shardId, ClusterWatch watch) {
     this.shardId = shardId;
     this.watch = watch;
   }
 
-  /** The live shard that serves a range, unless it is this one or nobody does. */
+  /**
+   * Returns the live shard that serves a range; empty if there is none or it is this shard.
+   */
   public Optional<Member> peerServing(int rangeId) {
     return serving(watch.view(), rangeId).filter(owner -> !owner.getId().equals(shardId));
   }
 
-  /** The live shard that serves a range in a view, unless nobody does. */
+  /**
+   * Returns the live shard that serves a range in the view, if any.
+   */
   public static Optional<Member> serving(ClusterView view, int rangeId) {
     RangeRecord record = view.ranges().get(rangeId);
     return record.getServing()
@@ -39,7 +44,9 @@ public final class RangeOwners {
         : Optional.empty();
   }
 
-  /** This shard was asked for a range that it does not own. */
+  /**
+   * The error for a request for a range that this shard does not own.
+   */
   public StatusRuntimeException notOwner(int rangeId) {
     RangeRecord record = watch.view().ranges().get(rangeId);
     String address = peerServing(rangeId).map(Member::getAddress).orElse("");
@@ -54,7 +61,9 @@ public final class RangeOwners {
             "epoch", Long.toString(record.getEpoch())));
   }
 
-  /** The cluster has no such range. */
+  /**
+   * The error for a range id that is out of bounds.
+   */
   public static StatusRuntimeException noSuchRange(int rangeId, int rangeCount) {
     return Errors.of(
         Code.NOT_FOUND,
@@ -66,7 +75,9 @@ public final class RangeOwners {
             + ")");
   }
 
-  /** Nobody serves the range at the moment. */
+  /**
+   * The retryable error for a range that no shard currently serves.
+   */
   public static StatusRuntimeException unavailable(int rangeId) {
     return Errors.retryable(
         Code.UNAVAILABLE,

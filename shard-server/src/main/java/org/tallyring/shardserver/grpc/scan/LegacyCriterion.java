@@ -120,7 +120,9 @@ final class LegacyCriterion {
     return plan.build();
   }
 
-  /** The columns whose counts the response has next to each key. */
+  /**
+   * The columns whose counts the response includes with each key.
+   */
   List<Integer> beside() {
     return beside;
   }

@@ -47,7 +47,6 @@ public final class LegacyQueries {
 
   private final RangeScans scans;
 
-  /** The adapter of a shard's scans. */
   public LegacyQueries(RangeScans scans) {
     this.scans = scans;
   }

@@ -67,7 +67,6 @@ public final class RangeScans implements AutoCloseable {
   private final RankedViews views;
   private final ThreadPoolExecutor pool;
 
-  /** Scans of the ranges of a shard. */
   public RangeScans(String shardId, RangeTable table, ShardRanges ranges, InstantSource clock) {
     this.table = table;
     this.ranges = ranges;
@@ -96,7 +95,9 @@ public final class RangeScans implements AutoCloseable {
     return forEach(namespace, request, cancelled, merge::add).thenApply(done -> merge.result());
   }
 
-  /** Hands over the result of each such range, one at a time. */
+  /**
+   * Passes each selected range's result to the consumer, one at a time.
+   */
   CompletableFuture<Void> forEach(
       NamespaceDefinition namespace,
       ScanRequest request,
@@ -135,7 +136,9 @@ public final class RangeScans implements AutoCloseable {
     pool.shutdown();
   }
 
-  /** One request. */
+  /**
+   * The execution of one scan request.
+   */
   private final class Run {
 
     private final NamespaceDefinition namespace;

@@ -28,10 +28,14 @@ final class RankedViews {
   static final long FRESH_MILLIS = 1_000;
   static final long IDLE_MILLIS = 60_000;
 
-  /** Enough for 100 first pages a second of 64 ranges. */
+  /**
+   * Enough for 100 first pages per second with 64 ranges.
+   */
   private static final int MAX_PINS = 500_000;
 
-  /** What a ranking is of. */
+  /**
+   * Identifies the range and plan of a ranking.
+   */
   record Key(long namespaceUid, int rangeId, long epoch, ByteString plan) {}
 
   /**
@@ -41,7 +45,7 @@ final class RankedViews {
    */
   record View(RangeVersion range, RankedView ranking, long asOfMillis) {}
 
-  private record Held(Key key, List<CountsVersion> version, View view, long usedAtMillis) {}
+  private record CachedView(Key key, List<CountsVersion> version, View view, long usedAtMillis) {}
 
   private record Reading(long namespaceUid, long id) {}
 
@@ -53,7 +57,7 @@ final class RankedViews {
   private final int minViews;
 
   /** By number, least recently used first. */
-  private final Map<Long, Held> held = new LinkedHashMap<>();
+  private final Map<Long, CachedView> held = new LinkedHashMap<>();
 
   private final Map<Key, Long> newest = new HashMap<>();
 
@@ -65,9 +69,9 @@ final class RankedViews {
   private long lastNumber;
 
   /**
-   * No rankings yet.
-   *
-   * @param minViews retained whatever their size, so that any one query can be paged through
+   * Creates an empty cache.
+   * @param minViews the number of rankings retained regardless of size, so that any one query can
+   * be paged through
    */
   RankedViews(long maxBytes, int minViews) {
     this.maxBytes = maxBytes;
@@ -82,7 +86,7 @@ final class RankedViews {
   synchronized @Nullable View fresh(
       Key key, @Nullable List<CountsVersion> version, long nowMillis) {
     Long number = newest.get(key);
-    Held found = number == null ? null : use(number, nowMillis);
+    CachedView found = number == null ? null : use(number, nowMillis);
     if (found == null) {
       return null;
     }
@@ -104,7 +108,7 @@ final class RankedViews {
                 .build(),
             ranking,
             asOfMillis);
-    held.put(lastNumber, new Held(key, version, view, asOfMillis));
+    held.put(lastNumber, new CachedView(key, version, view, asOfMillis));
     newest.put(key, lastNumber);
     bytes += ranking.bytes();
     expire(asOfMillis);
@@ -132,7 +136,7 @@ final class RankedViews {
     readings.put(key, new Pins(found.pins(), nowMillis));
     List<View> views = new ArrayList<>();
     for (Pin pin : found.pins()) {
-      Held view = use(pin.number(), nowMillis);
+      CachedView view = use(pin.number(), nowMillis);
       if (view != null) {
         views.add(asOf(view, pin.asOfMillis()));
       }
@@ -140,22 +144,24 @@ final class RankedViews {
     return views;
   }
 
-  private static View asOf(Held held, long millis) {
+  private static View asOf(CachedView held, long millis) {
     return new View(held.view().range(), held.view().ranking(), millis);
   }
 
-  private @Nullable Held use(long number, long nowMillis) {
-    Held found = held.remove(number);
+  private @Nullable CachedView use(long number, long nowMillis) {
+    CachedView found = held.remove(number);
     if (found != null) {
-      held.put(number, new Held(found.key(), found.version(), found.view(), nowMillis));
+      held.put(number, new CachedView(found.key(), found.version(), found.view(), nowMillis));
     }
     return found;
   }
 
-  /** Evicts what is idle or over the limits. */
+  /**
+   * Evicts idle entries and entries over the limits.
+   */
   synchronized void expire(long nowMillis) {
-    for (Iterator<Held> oldest = held.values().iterator(); oldest.hasNext(); ) {
-      Held each = oldest.next();
+    for (Iterator<CachedView> oldest = held.values().iterator(); oldest.hasNext(); ) {
+      CachedView each = oldest.next();
       if ((bytes <= maxBytes || held.size() <= minViews)
           && nowMillis - each.usedAtMillis() < IDLE_MILLIS) {
         break;

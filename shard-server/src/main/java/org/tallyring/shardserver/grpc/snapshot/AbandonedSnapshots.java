@@ -28,7 +28,9 @@ public final class AbandonedSnapshots {
   /** The incarnations at the last check; empty to check at the next view. */
   private volatile Set<Long> checked = Set.of();
 
-  /** Uses an executor whose threads may block. */
+  /**
+   * The executor must allow blocking tasks.
+   */
   public AbandonedSnapshots(
       NamedSnapshots snapshots, String shardId, ClusterWatch watch, Executor executor) {
     this.snapshots = snapshots;

@@ -51,7 +51,6 @@ public final class NamedSnapshots {
   private final String shardId;
   private final ClusterWatch watch;
 
-  /** Names are in the store, contents in the archive. */
   public NamedSnapshots(
       SnapshotStore store, SnapshotArchive archive, String shardId, ClusterWatch watch) {
     this.shardId = shardId;
@@ -64,7 +63,9 @@ public final class NamedSnapshots {
     return archive;
   }
 
-  /** Refuses what is no name. */
+  /**
+   * Rejects an invalid snapshot name.
+   */
   static void checkName(String name) {
     String violation = NameRules.violation("name", name);
     if (violation != null) {
@@ -72,7 +73,9 @@ public final class NamedSnapshots {
     }
   }
 
-  /** All of them, by name. */
+  /**
+   * Lists all snapshots, sorted by name.
+   */
   List<SnapshotInfo> list() {
     return all().stream()
         .map(NamedSnapshots::info)
@@ -150,7 +153,9 @@ public final class NamedSnapshots {
     return SnapshotReference.parse(snapshot.getName()).name();
   }
 
-  /** Takes a name, within its namespace, for a snapshot to be made. */
+  /**
+   * Reserves a name within its namespace for a new snapshot.
+   */
   NamedSnapshot claim(NamedSnapshot begun) {
     String name = begun.getName();
     checkName(name);
@@ -261,7 +266,7 @@ public final class NamedSnapshots {
         deleteLedgers(claimed.toBuilder().addAllParts(parts).build());
       }
     } catch (RuntimeException e) {
-      left(claimed.getName(), e);
+      logCleanupFailure(claimed.getName(), e);
     }
   }
 
@@ -294,7 +299,7 @@ public final class NamedSnapshots {
               var unused =
                   archive
                       .delete(ledgerId)
-                      .whenComplete((done, failure) -> left(snapshot.getName(), failure));
+                      .whenComplete((done, failure) -> logCleanupFailure(snapshot.getName(), failure));
             });
   }
 
@@ -304,13 +309,15 @@ public final class NamedSnapshots {
         .map(part -> part.getLedger().getLedgerId());
   }
 
-  private static void left(String name, @Nullable Throwable failure) {
+  private static void logCleanupFailure(String name, @Nullable Throwable failure) {
     if (failure != null) {
       log.info("snapshot {}: cleanup is incomplete ({})", name, failure.toString());
     }
   }
 
-  /** What people are told of a snapshot. */
+  /**
+   * Converts a snapshot record to its API form.
+   */
   static SnapshotInfo info(NamedSnapshot snapshot) {
     return SnapshotInfo.newBuilder()
         .setName(nameOf(snapshot))

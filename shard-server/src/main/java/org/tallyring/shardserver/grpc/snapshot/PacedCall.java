@@ -10,14 +10,13 @@ import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 
 /**
- * A call that is answered by many messages, from a thread that may block: it waits for a caller
- * that reads slowly, and ends when the caller has gone or stalls. To be made before the method that
- * takes the call returns.
+ * Sends a response stream from a thread that may block. Applies backpressure, and aborts when the
+ * caller cancels or stalls. Must be created before the gRPC handler returns.
  */
 final class PacedCall<T> {
 
   private final ServerCallStreamObserver<T> call;
-  private boolean gone;
+  private boolean aborted;
 
   PacedCall(ServerCallStreamObserver<T> call) {
     this.call = call;
@@ -30,62 +29,63 @@ final class PacedCall<T> {
   }
 
   private synchronized void cancelled() {
-    gone = true;
+    aborted = true;
     notifyAll();
   }
 
   /**
-   * Sends a message, as soon as the caller can take it.
-   *
-   * @throws StatusRuntimeException if the caller has gone or stalls
+   * Blocks until the caller is ready, then sends the message.
+   * @throws StatusRuntimeException if the caller has cancelled or stalls
    */
   synchronized void send(T message) {
-    long giveUpAt = System.nanoTime() + OwnerCalls.STALL_LIMIT.toNanos();
+    long deadlineNanos = System.nanoTime() + OwnerCalls.STALL_LIMIT.toNanos();
     try {
-      while (!gone && !call.isReady()) {
-        long left = giveUpAt - System.nanoTime();
-        if (left <= 0) {
+      while (!aborted && !call.isReady()) {
+        long remainingNanos = deadlineNanos - System.nanoTime();
+        if (remainingNanos <= 0) {
           throw Errors.of(
               Code.DEADLINE_EXCEEDED,
               ErrorReason.ERROR_REASON_DEADLINE,
               "the caller has read nothing for %d s. Check its disk and network, then retry"
                   .formatted(OwnerCalls.STALL_LIMIT.toSeconds()));
         }
-        TimeUnit.NANOSECONDS.timedWait(this, left);
+        TimeUnit.NANOSECONDS.timedWait(this, remainingNanos);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      gone = true;
+      aborted = true;
     }
-    if (gone) {
+    if (aborted) {
       throw cancellation();
     }
     call.onNext(message);
   }
 
-  /** The error of work that stops because its caller has gone. */
+  /**
+   * The error for work that stops because the caller cancelled.
+   */
   static StatusRuntimeException cancellation() {
     return Errors.of(
         Code.CANCELLED, ErrorReason.ERROR_REASON_DEADLINE, "the caller cancelled the call");
   }
 
-  /** Sends a message that only says how far it is; a caller that has gone is no reason to stop. */
+  /**
+   * Sends a progress message without blocking. Does nothing after cancellation.
+   */
   synchronized void sendProgress(T message) {
-    if (!gone) {
+    if (!aborted) {
       call.onNext(message);
     }
   }
 
-  /** Ends the call. */
   synchronized void end() {
-    if (!gone) {
+    if (!aborted) {
       call.onCompleted();
     }
   }
 
-  /** Ends the call with an error. */
   synchronized void fail(Throwable failure) {
-    if (!gone) {
+    if (!aborted) {
       call.onError(Calls.toStatus(failure));
     }
   }

@@ -28,13 +28,19 @@ import org.tallyring.shardserver.ownership.NamespaceCut;
 import org.tallyring.shardserver.ownership.OwnedRange;
 import org.tallyring.shardserver.ownership.ShardRanges;
 
-/** What the owner of a range does for a named snapshot of a namespace, and for restoring one. */
+/**
+ * Implements the range owner's part of creating and restoring named snapshots.
+ */
 public final class RangeSnapshots {
 
-  /** How large a chunk of a cut may be: it has to fit in a message and in a journal's entry. */
+  /**
+   * The snapshot chunk size. A chunk must fit in a message and in a journal entry.
+   */
   static final int CHUNK_BYTES = 256 << 10;
 
-  /** A chunk, a piece that began before it was full, and what surrounds them. */
+  /**
+   * Allows for a chunk, a piece that overflows it, and the envelope.
+   */
   private static final int MAX_STAGED_BYTES = 3 * CHUNK_BYTES;
 
   private static final Duration RETRY_DELAY = Duration.ofMillis(500);
@@ -44,7 +50,6 @@ public final class RangeSnapshots {
   private final NamedSnapshots snapshots;
   private CompletableFuture<?> lastCut = CompletableFuture.completedFuture(null);
 
-  /** Works on the ranges held here. */
   public RangeSnapshots(ShardRanges ranges, RangeOwners owners, NamedSnapshots snapshots) {
     this.ranges = ranges;
     this.owners = owners;
@@ -132,7 +137,9 @@ public final class RangeSnapshots {
     return snapshots.createPart(claimed, request.getRangeId(), epoch);
   }
 
-  /** Keeps a piece of what is to be restored into a range. */
+  /**
+   * Journals one piece of the data to restore into a range.
+   */
   public CompletableFuture<StageNamespaceResponse> stage(StageNamespaceRequest request) {
     int bytes = request.getPiece().getSerializedSize();
     if (bytes > MAX_STAGED_BYTES) {
@@ -165,7 +172,9 @@ public final class RangeSnapshots {
             });
   }
 
-  /** Puts in force, or forgets, what was staged. */
+  /**
+   * Activates or discards the staged data.
+   */
   public CompletableFuture<SettleNamespaceResponse> settle(SettleNamespaceRequest request) {
     int rangeId = request.getRangeId();
     JournalEntry.Builder entry = JournalEntry.newBuilder();

@@ -20,7 +20,9 @@ import org.tallyring.proto.v1.RestoreSnapshotRequest;
 import org.tallyring.proto.v1.RestoreSnapshotResponse;
 import org.tallyring.shardserver.grpc.peer.Calls;
 
-/** The calls of AdminService about snapshots, each on a thread of its own. */
+/**
+ * Serves the snapshot calls of AdminService, each on its own thread.
+ */
 public final class SnapshotCalls {
 
   private final NamedSnapshots snapshots;
@@ -29,9 +31,8 @@ public final class SnapshotCalls {
   private final Executor executor;
 
   /**
-   * Calls about some snapshots.
-   *
-   * @param executor has a thread for each task
+   * Creates the handler.
+   * @param executor must provide a thread per task
    */
   public SnapshotCalls(
       NamedSnapshots snapshots,
@@ -50,7 +51,6 @@ public final class SnapshotCalls {
     run(call, paced -> context.run(() -> creation.create(request, paced::sendProgress)));
   }
 
-  /** Lists the snapshots. */
   public void list(StreamObserver<ListSnapshotsResponse> call) {
     Calls.answer(
         call,
@@ -59,7 +59,6 @@ public final class SnapshotCalls {
             executor));
   }
 
-  /** Deletes a snapshot. */
   public void delete(DeleteSnapshotRequest request, StreamObserver<DeleteSnapshotResponse> call) {
     Calls.answer(
         call,
@@ -71,13 +70,14 @@ public final class SnapshotCalls {
             executor));
   }
 
-  /** Restores a namespace from a snapshot. */
   public void restore(
       RestoreSnapshotRequest request, StreamObserver<RestoreSnapshotResponse> call) {
     run(call, paced -> restoration.restore(request, paced::sendProgress));
   }
 
-  /** Sends what a snapshot holds. */
+  /**
+   * Streams a snapshot in the portable format.
+   */
   public void export(ExportSnapshotRequest request, StreamObserver<ExportSnapshotResponse> call) {
     run(call, paced -> new SnapshotExport(snapshots).export(request, paced));
   }
@@ -95,13 +95,15 @@ public final class SnapshotCalls {
         });
   }
 
-  /** Takes one block after the other, the next one when the one before is stored. */
+  /**
+   * Imports a snapshot, requesting each block only after the previous one is stored.
+   */
   public StreamObserver<ImportSnapshotRequest> importBlocks(
       StreamObserver<ImportSnapshotResponse> call) {
     ServerCallStreamObserver<ImportSnapshotResponse> caller =
         (ServerCallStreamObserver<ImportSnapshotResponse>) call;
     PacedCall<ImportSnapshotResponse> paced = new PacedCall<>(caller);
-    SnapshotImport taking = new SnapshotImport(snapshots);
+    SnapshotImport importer = new SnapshotImport(snapshots);
     // The caller can leave while a block is being stored.
     Executor inOrder = MoreExecutors.newSequentialExecutor(executor);
     caller.disableAutoRequest();
@@ -112,25 +114,25 @@ public final class SnapshotCalls {
         inOrder.execute(
             () -> {
               try {
-                paced.sendProgress(taking.receive(block));
+                paced.sendProgress(importer.receive(block));
                 caller.request(1);
               } catch (RuntimeException e) {
-                taking.abandon();
+                importer.abandon();
                 paced.fail(e);
               }
             });
       }
 
       @Override
-      public void onError(Throwable gone) {
-        inOrder.execute(taking::abandon);
+      public void onError(Throwable cause) {
+        inOrder.execute(importer::abandon);
       }
 
       @Override
       public void onCompleted() {
         inOrder.execute(
             () -> {
-              taking.abandon();
+              importer.abandon();
               paced.end();
             });
       }

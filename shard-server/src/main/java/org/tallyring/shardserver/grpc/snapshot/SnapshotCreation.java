@@ -18,7 +18,9 @@ import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.topology.range.RangeTable;
 
-/** Makes named snapshots: has every range cut by its owner. Blocks. */
+/**
+ * Creates named snapshots by having each range's owner capture its part. Blocks.
+ */
 public final class SnapshotCreation {
 
   private final RangeTable table;
@@ -28,7 +30,6 @@ public final class SnapshotCreation {
   private final InstantSource clock;
   private final Random random = new SecureRandom();
 
-  /** Has the owners of all ranges cut their part. */
   public SnapshotCreation(
       RangeTable table,
       NamedSnapshots snapshots,

@@ -9,10 +9,14 @@ import org.tallyring.proto.internal.v1.PortableHeader;
 import org.tallyring.proto.v1.ExportSnapshotRequest;
 import org.tallyring.proto.v1.ExportSnapshotResponse;
 
-/** Reads named snapshots in their portable form. Blocks. */
+/**
+ * Exports named snapshots in the portable format. Blocks.
+ */
 final class SnapshotExport {
 
-  /** The portable form's number. */
+  /**
+   * The version of the portable format.
+   */
   static final int FORMAT = 1;
 
   private final NamedSnapshots snapshots;

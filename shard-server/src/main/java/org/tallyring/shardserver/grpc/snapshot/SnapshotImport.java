@@ -24,26 +24,28 @@ import org.tallyring.shardserver.journal.SnapshotArchive;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Stores a snapshot in its portable form as a named one. Blocks; for one call and used by one
- * thread at a time.
+ * Imports a portable snapshot as a named snapshot. Blocks. Serves one call, on one thread at a
+ * time.
  *
- * <p>Every chunk is looked through as a restore would, without going anywhere, so that what cannot
- * be dealt out is refused here.
+ * <p>Each chunk is validated by splitting it as a restore would and discarding the output, so that
+ * an unrestorable snapshot is rejected on import.
  */
 final class SnapshotImport {
 
-  private static final RangeTable NOWHERE = new RangeTable(1);
+  private static final RangeTable VALIDATION_TABLE = new RangeTable(1);
 
   private final NamedSnapshots snapshots;
   private final Random random = new SecureRandom();
   private final List<NamedSnapshotPart> parts = new ArrayList<>();
 
-  /** The part that chunks are arriving for. */
+  /**
+   * The writer of the part being received.
+   */
   private SnapshotArchive.@Nullable PartWriter open;
 
   private @Nullable NamedSnapshot claimed;
   private PortableHeader header = PortableHeader.getDefaultInstance();
-  private NamespaceSplit check = new NamespaceSplit("", NOWHERE, (range, piece) -> {});
+  private NamespaceSplit check = new NamespaceSplit("", VALIDATION_TABLE, (range, piece) -> {});
   private long blocks;
   private boolean done;
 
@@ -51,7 +53,6 @@ final class SnapshotImport {
     this.snapshots = snapshots;
   }
 
-  /** Takes the next block. */
   ImportSnapshotResponse receive(ImportSnapshotRequest request) {
     PortableBlock block;
     try {
@@ -124,7 +125,9 @@ final class SnapshotImport {
     open.append(pieces);
   }
 
-  /** Stores the chunks so far as their part; those until the next one have none. */
+  /**
+   * Finishes the open part, and records empty parts up to {@code nextPart}, exclusive.
+   */
   private void storeUpTo(int nextPart) {
     while (parts.size() < nextPart) {
       int part = parts.size();
@@ -138,7 +141,9 @@ final class SnapshotImport {
     }
   }
 
-  /** Takes back what was stored, unless all of it was. */
+  /**
+   * Discards the stored data unless the import is complete.
+   */
   void abandon() {
     NamedSnapshot begun = claimed;
     if (begun != null && !done) {

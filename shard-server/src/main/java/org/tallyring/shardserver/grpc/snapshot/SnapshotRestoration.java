@@ -34,20 +34,18 @@ import org.tallyring.topology.range.RangeTable;
 
 /**
  * Restores named snapshots. Blocks.
- *
  * <ol>
- *   <li><b>Stage.</b> Every key is dealt out to the range where it belongs now; the ranges journal
- *       it as a namespace of a new uid, which nobody is served of.
- *   <li><b>Switch.</b> One compare-and-set of the definition: the name means the new uid from here
- *       on. It fails if anybody changed the definition since the beginning.
- *   <li><b>Settle.</b> Each range journals the definition, and there, at one place, the new uid is
- *       served and the one it replaces is gone. A range that is not reached does so by itself, with
- *       the first batch or the next view of the cluster.
+ * <li><b>Stage.</b> Each key is sent to its current range, which journals it under a new namespace
+ * uid that is not served yet.
+ * <li><b>Switch.</b> One compare-and-set of the definition points the name to the new uid. It fails
+ * if the definition has changed since the restore started.
+ * <li><b>Settle.</b> Each range journals the definition, which atomically replaces the old uid with
+ * the new one. An unreachable range does so on its first batch or next cluster view.
  * </ol>
  *
- * <p>Whatever ends it before the switch leaves the namespace as it was; a repeat begins with
- * another uid. What was staged is given up, or, where that cannot be told to a range any more, with
- * the next definition of the name.
+ * <p>A failure before the switch leaves the namespace unchanged, and a retry uses another uid.
+ * Staged data is discarded immediately or, if a range is unreachable, with the next definition of
+ * the name.
  */
 public final class SnapshotRestoration {
 
@@ -61,7 +59,6 @@ public final class SnapshotRestoration {
   private final InstantSource clock;
   private final Random random = new SecureRandom();
 
-  /** Deals what a snapshot holds out to the owners of its keys. */
   public SnapshotRestoration(
       RangeTable table,
       NamedSnapshots snapshots,
@@ -77,7 +74,9 @@ public final class SnapshotRestoration {
     this.owners = owners;
   }
 
-  /** Restores one, telling how far it is. */
+  /**
+   * Restores a snapshot and reports progress.
+   */
   void restore(RestoreSnapshotRequest request, Consumer<RestoreSnapshotResponse> progress) {
     NamedSnapshot snapshot = snapshots.find(request.getName());
     String name =
@@ -96,7 +95,7 @@ public final class SnapshotRestoration {
       keys = stage(snapshot, wanted, stored, progress);
       change(stored, wanted);
     } catch (RuntimeException e) {
-      giveUpUnlessStored(wanted);
+      discardUnlessStored(wanted);
       throw e;
     }
     log.info("namespace {}: restored from snapshot {}", name, snapshot.getName());
@@ -110,7 +109,10 @@ public final class SnapshotRestoration {
             .build());
   }
 
-  /** A namespace that exists keeps its definition; it must count in the same ways. */
+  /**
+   * Builds the target definition. An existing namespace keeps its own, which must match the
+   * snapshot's strategies, labels, time zone and scales.
+   */
   private NamespaceDefinition wanted(
       NamespaceDefinition ofSnapshot, String name, Versioned<NamespaceDefinition> stored) {
     long uid = random.nextLong(Long.MAX_VALUE) + 1;
@@ -189,7 +191,7 @@ public final class SnapshotRestoration {
             table,
             owners,
             snapshot.getName(),
-            // Slots and buckets are those of the definition under which all was cut.
+            // Slots and buckets follow the definition under which the snapshot was taken.
             wanted,
             stored.version() == Versioned.ABSENT ? 0 : stored.value().getRevision());
     NamespaceSplit split = new NamespaceSplit(wanted.getName(), table, staging);
@@ -217,7 +219,9 @@ public final class SnapshotRestoration {
     return split.keys();
   }
 
-  /** Makes the name mean the new uid. */
+  /**
+   * Points the namespace name to the new uid.
+   */
   private void change(Versioned<NamespaceDefinition> stored, NamespaceDefinition wanted) {
     Calls.reaching(
             namespaces
@@ -246,8 +250,10 @@ public final class SnapshotRestoration {
         });
   }
 
-  /** What is the namespace already, though the answer was lost, must not be taken away again. */
-  private void giveUpUnlessStored(NamespaceDefinition wanted) {
+  /**
+   * Discards the staged data, unless the switch succeeded and only its response was lost.
+   */
+  private void discardUnlessStored(NamespaceDefinition wanted) {
     try {
       if (namespaces.read(wanted.getName()).join().value().getUid() == wanted.getUid()) {
         return;
@@ -255,12 +261,12 @@ public final class SnapshotRestoration {
       owners.forEach(
           table.rangeCount(),
           range -> {
-            SettleNamespaceRequest giveUp =
+            SettleNamespaceRequest discard =
                 SettleNamespaceRequest.newBuilder()
                     .setRangeId(range)
                     .setGivenUpUid(wanted.getUid())
                     .build();
-            owners.call(range, stub -> stub.settleNamespace(giveUp));
+            owners.call(range, stub -> stub.settleNamespace(discard));
           });
     } catch (RuntimeException e) {
       log.info(

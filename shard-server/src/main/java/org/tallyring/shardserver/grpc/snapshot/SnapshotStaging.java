@@ -12,8 +12,9 @@ import org.tallyring.shardserver.grpc.peer.OwnerCalls;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Sends what a restore deals out to the ranges, each range's pieces in order and numbered. Blocks
- * when a range's buffer is full, until its owner has journaled it. Used by one thread.
+ * Sends restored data to the ranges as ordered, numbered pieces. When a range's buffer is full,
+ * blocks until its owner has journaled it. Not thread-safe, except that {@link #flushAll} flushes
+ * ranges in parallel.
  */
 final class SnapshotStaging implements NamespaceSplit.Sink {
   /** Bounds the buffers of all ranges together. */
@@ -27,8 +28,7 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
   private final int pieceBytes;
 
   /**
-   * Nothing sent yet.
-   *
+   * Creates empty buffers.
    * @param basedOnRevision the stored definition's revision, 0 for none
    */
   SnapshotStaging(
@@ -66,7 +66,9 @@ final class SnapshotStaging implements NamespaceSplit.Sink {
     }
   }
 
-  /** Sends the rest; also to ranges that got nothing, which have to know the namespace too. */
+  /**
+   * Flushes all buffers. Ranges without data also get a piece, so that they learn the namespace.
+   */
   void flushAll() {
     owners.forEach(
         table.rangeCount(),
