@@ -93,7 +93,7 @@ final class AdminTest {
   }
 
   @Test
-  void whatNeedsZooKeeperIsRefusedAtOnceWithoutIt() {
+  void failsFastWithoutZooKeeper() {
     cluster.connection(FIRST).outliveLease();
 
     refusal(
@@ -107,12 +107,12 @@ final class AdminTest {
   }
 
   @Test
-  void creatingTheSameNamespaceAgainAnswersWithTheStoredOne() {
+  void createNamespaceIsIdempotent() {
     NamespaceDefinition first = create(SHOP.toBuilder().setUid(-5).build());
     assertThat(first.getUid()).isPositive();
     assertThat(metrics(first)).containsExactly("views");
     assertThat(create(SHOP)).isEqualTo(first);
-    // The view does not know it yet.
+    // The cluster view does not include it yet.
     assertThat(get("shop")).isEqualTo(first);
 
     refusal(
@@ -146,7 +146,7 @@ final class AdminTest {
   }
 
   @Test
-  void twoMetricsAddedAtOnceAreBothThere() {
+  void storesTwoConcurrentlyAddedMetrics() {
     NamespaceDefinition shop = create(SHOP);
     NamespaceDefinition meanwhile =
         shop.toBuilder().addMetrics(MetricDefinition.newBuilder().setName("likes")).build();
@@ -182,7 +182,7 @@ final class AdminTest {
   }
 
   @Test
-  void badDefinitionsAreRefused() {
+  void rejectsInvalidDefinitions() {
     refusal(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_NAME,
@@ -214,7 +214,7 @@ final class AdminTest {
   }
 
   @Test
-  void aStoreThatDoesNotAnswerIsUnavailableAndNoDefect() {
+  void reportsAnUnresponsiveStoreAsUnavailable() {
     cluster.connection(FIRST).suspend();
     for (Runnable call :
         List.<Runnable>of(
@@ -260,7 +260,7 @@ final class AdminTest {
   }
 
   @Test
-  void rangesAreListedByNumberFromAllOwnersThatAnswer() {
+  void listsRangesOfRespondingOwnersById() {
     assertThat(ranges(false)).containsExactly("0 " + FIRST, "1 " + FIRST, "2 " + SECOND);
     assertThat(ranges(true)).containsExactly("0 " + FIRST, "1 " + FIRST);
     cluster.unplug(SECOND);
@@ -281,7 +281,7 @@ final class AdminTest {
   }
 
   @Test
-  void aWishToDrainIsStoredOnceAndNamesTheProcess() {
+  void storesADrainRequestOnceWithItsProcess() {
     assertThat(drain(SECOND).getRangesLeft()).isEqualTo(1);
     cluster.tell();
     int version = cluster.coordination.assignment().version();
@@ -296,7 +296,7 @@ final class AdminTest {
   }
 
   @Test
-  void aDrainIsRefusedForUnknownAndForLastShards() {
+  void rejectsDrainingAnUnknownOrTheLastShard() {
     refusal(Code.NOT_FOUND, ErrorReason.ERROR_REASON_SHARD_NOT_FOUND, () -> drain("shard-9"));
     refusal(Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_NAME, () -> drain("no such/shard"));
     assertThat(cluster.coordination.assignment().value().getDrainsList()).isEmpty();
@@ -307,7 +307,7 @@ final class AdminTest {
   }
 
   @Test
-  void aDrainOutlastsAnotherChangeOfTheAssignment() {
+  void drainSurvivesAnotherAssignmentChange() {
     cluster.coordination.happensBeforeNextAssignment(
         () ->
             cluster.coordination.assign(
@@ -319,7 +319,7 @@ final class AdminTest {
   }
 
   @Test
-  void theControllerRebalancesWhoeverIsAsked() {
+  void forwardsRebalanceToTheController() {
     refusal(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_NOT_READY,

@@ -38,7 +38,9 @@ import org.tallyring.proto.v1.VerifyRangesRequest;
 import org.tallyring.proto.v1.VerifyRangesResponse;
 import org.tallyring.proto.v1.Window;
 
-/** VerifyRanges and ReadLog, on shards that own a part of the ranges each. */
+/**
+ * Tests VerifyRanges and ReadLog with ranges spread over several shards.
+ */
 final class AuditTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
@@ -80,7 +82,7 @@ final class AuditTest {
   }
 
   @Test
-  void anyShardVerifiesAllRangesAndSaysWhichItCannot() {
+  void anyShardVerifiesAllRangesAndReportsUnverifiableOnes() {
     record(0, 3);
     record(2, 2);
     Map<Integer, RangeVerification> found = verify();
@@ -103,7 +105,7 @@ final class AuditTest {
   }
 
   @Test
-  void anOwnerThatDoesNotAnswerIsAProblemOfItsRangesAlone() {
+  void anUnresponsiveOwnerFailsOnlyItsOwnRanges() {
     cluster.unplug(SECOND);
     Map<Integer, RangeVerification> found = verify(1, 2);
 
@@ -112,7 +114,7 @@ final class AuditTest {
   }
 
   @Test
-  void aCountChangedBehindTheJournalsBackIsTold() {
+  void reportsACountThatDiffersFromTheJournal() {
     record(2, 1);
     JournalEntry smuggled =
         JournalEntry.newBuilder()
@@ -149,7 +151,7 @@ final class AuditTest {
   }
 
   @Test
-  void rangesThatThereAreNotAreRefused() {
+  void rejectsUnknownRanges() {
     refusal(Code.NOT_FOUND, ErrorReason.ERROR_REASON_RANGE_NOT_FOUND, () -> verify(4));
     refusal(
         Code.NOT_FOUND,
@@ -176,7 +178,7 @@ final class AuditTest {
   }
 
   @Test
-  void aJournalIsToldByItsOwnerWhoeverIsAsked() {
+  void forwardsReadLogToTheOwner() {
     for (int rangeId : new int[] {0, 2}) {
       record(rangeId, 20);
       List<LogEntry> entries = log(ReadLogRequest.newBuilder().setRangeId(rangeId));
@@ -193,7 +195,7 @@ final class AuditTest {
   }
 
   @Test
-  void aReadingBeginsWhereItIsToldAndKnowsWhoWroteItAndEndsAtItsLimit() {
+  void readLogHonorsStartAndLimitAndReportsTheWriter() {
     record(0, 12);
     assertThat(places(log(from(0, 1, 11)))).containsExactly("1:11", "1:12");
     assertThat(places(log(from(0, 1, 3).setLimit(2)))).containsExactly("1:3", "1:4");
@@ -206,7 +208,7 @@ final class AuditTest {
   }
 
   @Test
-  void rowsWhoseEventIdsHadCountedAreToldFromThoseThatCounted() {
+  void marksRowsWithDuplicateEventIds() {
     Increment.Builder increment =
         Increment.newBuilder()
             .setKey(key(2))
@@ -226,7 +228,7 @@ final class AuditTest {
   }
 
   @Test
-  void whatCountedIsNotToldOnceTheJournalsBeginningIsGone() {
+  void rejectsACountedReadAfterTheJournalStartExpires() {
     record(0, 3);
     cluster
         .coordination
@@ -245,7 +247,7 @@ final class AuditTest {
   }
 
   @Test
-  void onlyTheNamespaceAskedForIsTold() {
+  void filtersTheLogByNamespace() {
     record(0, 2);
     ReadLogRequest.Builder request = ReadLogRequest.newBuilder().setRangeId(0);
 
@@ -254,7 +256,7 @@ final class AuditTest {
   }
 
   @Test
-  void aRangeThatNobodyServesCannotBeRead() {
+  void rejectsReadingAnUnservedRange() {
     refusal(
         Code.UNAVAILABLE,
         ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE,

@@ -12,7 +12,9 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.recording.EncodedStream;
 import org.tallyring.proto.v1.CounterServiceGrpc;
 
-/** Which calls stay on the event loop that they came on. */
+/**
+ * Tests which calls stay on the transport's event loop.
+ */
 class CallThreadsTest {
 
   private static boolean staysOnEventLoop(MethodDescriptor<?, ?> method) {
@@ -23,7 +25,7 @@ class CallThreadsTest {
   }
 
   @Test
-  void batchesStayThereHoweverTheirMessagesAreRead() {
+  void writesStayOnTheEventLoopWithAnyMarshaller() {
     assertThat(staysOnEventLoop(CounterServiceGrpc.getRecordMethod())).isTrue();
     assertThat(staysOnEventLoop(CounterServiceGrpc.getRecordStreamMethod())).isTrue();
     assertThat(staysOnEventLoop(EncodedStream.METHOD)).isTrue();
@@ -31,12 +33,14 @@ class CallThreadsTest {
   }
 
   @Test
-  void questionsDoNot() {
+  void queriesLeaveTheEventLoop() {
     assertThat(staysOnEventLoop(CounterServiceGrpc.getGetCountsMethod())).isFalse();
     assertThat(staysOnEventLoop(RangeServiceGrpc.getCollectTopKMethod())).isFalse();
   }
 
-  /** A call of a method, and nothing more. */
+  /**
+   * A stub call that only has a method descriptor.
+   */
   private static final class CallOf<Q, A> extends ServerCall<Q, A> {
     private final MethodDescriptor<Q, A> method;
 

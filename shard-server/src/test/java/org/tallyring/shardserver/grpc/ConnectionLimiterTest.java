@@ -43,7 +43,7 @@ final class ConnectionLimiterTest {
   }
 
   @Test
-  void oneTooManyIsClosedAtOnceAndTheOthersGoOn() throws IOException {
+  void closesOnlyTheConnectionOverTheLimit() throws IOException {
     try (Socket first = connect();
         Socket second = connect();
         Socket third = connect()) {

@@ -37,7 +37,9 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.grpc.peer.Calls;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
 
-/** What becomes of the failures of handlers that are nothing but failures. */
+/**
+ * Tests error mapping with handlers that always fail.
+ */
 final class ErrorInterceptorTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
@@ -107,7 +109,7 @@ final class ErrorInterceptorTest {
   }
 
   @Test
-  void aDefectIsInternalAndKeepsItsTextWhereverItHappens() throws Exception {
+  void mapsUnexpectedExceptionsToInternalWithTheirMessage() throws Exception {
     expectDefect(
         refusal(
             Code.INTERNAL,
@@ -128,7 +130,7 @@ final class ErrorInterceptorTest {
   }
 
   @Test
-  void afterADefectAStreamHearsNoMoreMessages() throws Exception {
+  void deliversNoMessagesAfterAHandlerFails() throws Exception {
     RecordStreamRequest request = RecordStreamRequest.getDefaultInstance();
     StreamRecorder<RecordStreamResponse> answers = StreamRecorder.create();
     StreamObserver<RecordStreamRequest> stream =
@@ -141,7 +143,7 @@ final class ErrorInterceptorTest {
   }
 
   @Test
-  void anErrorMeantForCallersIsPassedOnAsItIs() throws Exception {
+  void passesApiErrorsThrough() throws Exception {
     failure = Errors.invalid(ErrorReason.ERROR_REASON_BAD_K, "k", "k: 0 (expected: 1..1000)");
     for (int i = 0; i < 2; i++) {
       boolean thrown = i == 0;
@@ -163,7 +165,7 @@ final class ErrorInterceptorTest {
   }
 
   @Test
-  void aCallThatItsCallerGaveUpIsNoErrorOfTheServer() {
+  void cancellationIsNotAServerError() {
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     Logger logger = (Logger) LoggerFactory.getLogger("org.tallyring.shardserver.grpc");
     log.start();
@@ -187,7 +189,7 @@ final class ErrorInterceptorTest {
   }
 
   @Test
-  void aMessageAboveFourMebibytesIsRefusedBeforeItsHandlerSeesIt() throws Exception {
+  void rejectsAMessageOver4MiBBeforeTheHandler() throws Exception {
     ByteString large = ByteString.copyFrom(new byte[ErrorInterceptor.MAX_MESSAGE_BYTES + 1]);
     refusal(
         Code.RESOURCE_EXHAUSTED,

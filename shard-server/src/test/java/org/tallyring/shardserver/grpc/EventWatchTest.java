@@ -46,7 +46,9 @@ import org.tallyring.shardserver.grpc.namespace.NamespaceDirectory;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 
-/** Two shards with a range each, put together for a watcher that came to one of them. */
+/**
+ * Tests a watch that merges the events of two shards with one range each.
+ */
 final class EventWatchTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -200,7 +202,7 @@ final class EventWatchTest {
   }
 
   @Test
-  void aWatcherThatResumesGetsWhatCameSinceAndNothingTwice() {
+  void resumesWithoutGapsOrDuplicates() {
     var first = watch("");
     awaitBegun(first);
     range("one", 0).define();
@@ -217,7 +219,7 @@ final class EventWatchTest {
   }
 
   @Test
-  void aRangeThatMovesIsFollowedAndTellsNothingTwice() {
+  void followsAMovingRangeWithoutDuplicates() {
     var watcher = watch("");
     awaitBegun(watcher);
     range("one", 0).define();
@@ -236,7 +238,7 @@ final class EventWatchTest {
   }
 
   @Test
-  void aRangeWhoseOwnerTookItAnewIsFollowedWithoutAnyChangeOfView() {
+  void followsAReopenedRangeWithoutAViewChange() {
     var watcher = watch("");
     awaitBegun(watcher);
     range("one", 0).define();
@@ -249,7 +251,7 @@ final class EventWatchTest {
   }
 
   @Test
-  void theTokenComesWhenEveryRangeHasSaidWhereItIs() {
+  void sendsTheTokenOnceEveryRangeReportsItsPosition() {
     view.own("one", "");
     var watcher = watch("");
     await().atMost(LIMIT).until(() -> range("one", 0).listeners() == 1);
@@ -263,7 +265,7 @@ final class EventWatchTest {
   }
 
   @Test
-  void aSlowWatcherIsToldHowManyItMissed() {
+  void reportsTheMissedEventCountToASlowWatcher() {
     var begun = watch("");
     awaitBegun(begun);
     Watcher<WatchEventsRequest, WatchEventsResponse> slow = Watcher.slow();
@@ -288,7 +290,7 @@ final class EventWatchTest {
   }
 
   @Test
-  void aTokenThatIsGarbageOrOfAnotherClusterIsRefused() {
+  void rejectsAMalformedOrForeignToken() {
     range("one", 0).define();
     String other = ResumeToken.of("other", Map.of(0, 0L, 1, 0L));
     String wrongRange = ResumeToken.of(CLUSTER, Map.of(2, 0L));
@@ -305,7 +307,7 @@ final class EventWatchTest {
   }
 
   @Test
-  void anUnknownNamespaceIsRefused() {
+  void rejectsAnUnknownNamespace() {
     Watcher<WatchEventsRequest, WatchEventsResponse> watcher = Watcher.eager();
     AdminServiceGrpc.newStub(channel)
         .watchEvents(WatchEventsRequest.newBuilder().setNamespace("nowhere").build(), watcher);

@@ -22,7 +22,9 @@ import org.tallyring.shardserver.grpc.event.EventFilter;
 import org.tallyring.shardserver.grpc.event.RangeEventFeed;
 import org.tallyring.shardserver.grpc.peer.ErrorInterceptor;
 
-/** A shard that tells the events of its ranges, within this process. */
+/**
+ * An in-process shard that streams the events of its ranges.
+ */
 public final class FakeShard implements AutoCloseable {
 
   public final Map<Integer, EngineEvents> ranges = new ConcurrentHashMap<>();

@@ -77,7 +77,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void countsComeInTheOrderAskedForWhoeverOwnsTheKeys() {
+  void returnsCountsInRequestOrderAcrossOwners() {
     GetCountsRequest request =
         request(Window.WINDOW_ALL, key(2), NEVER_SEEN, key(0), key(1), key(2)).build();
     for (String shard : List.of(FIRST, SECOND)) {
@@ -103,7 +103,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void aLabelNamesTheWindowAndWhetherItIsFinal() {
+  void metadataReportsTheWindowAndItsFinality() {
     GetCountsRequest.Builder request = request(Window.WINDOW_HOUR, key(2));
     request.getWindowBuilder().setCurrent(true);
     GetCountsResponse current = counters.getCounts(request.build());
@@ -125,7 +125,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void rangesThatMoveOneAfterTheOtherAreAllInTheAnswer() throws Exception {
+  void includesRangesThatMoveInSuccession() throws Exception {
     CountDownLatch timers = cluster.holdTimers(FIRST);
     Future<GetCountsResponse> counts =
         CounterServiceGrpc.newFutureStub(cluster.channel(FIRST))
@@ -140,7 +140,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void aRangeThatIsOnItsWayIsWaitedFor() throws Exception {
+  void waitsForAMovingRange() throws Exception {
     CountDownLatch timers = cluster.holdTimers(FIRST);
     Future<GetSeriesResponse> series =
         CounterServiceGrpc.newFutureStub(cluster.channel(FIRST))
@@ -164,7 +164,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void keysOfAMissingRangeAreLeftOutAndTheLabelSaysSo() {
+  void omitsKeysOfAMissingRangeAndReportsIt() {
     GetCountsRequest.Builder request = request(Window.WINDOW_ALL, key(UNOWNED), key(0), key(2));
     GetCountsResponse response = counters.getCounts(request.build());
     assertThat(response.getCountsList()).containsExactly(count(key(0), 20), count(key(2), 24));
@@ -196,7 +196,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void aPeerThatDoesNotAnswerIsAMissingRange() {
+  void treatsRangesOfAnUnresponsivePeerAsMissing() {
     cluster.unplug(SECOND);
     GetCountsResponse response =
         counters.getCounts(request(Window.WINDOW_ALL, key(2), key(0)).build());
@@ -205,7 +205,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void withoutALiveSessionNothingIsRead() {
+  void rejectsReadsWithoutAZooKeeperSession() {
     InMemoryCoordination connection = cluster.connection(FIRST);
     List<Runnable> ends =
         List.of(
@@ -234,7 +234,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void aReadThatEndsAfterTheLeaseIsNotAnswered() {
+  void rejectsAReadThatOutlastsTheLease() {
     CountDownLatch untilTheLeaseHasEnded = new CountDownLatch(1);
     cluster
         .range(FIRST, 0)
@@ -260,7 +260,7 @@ final class GetCountsTest {
   }
 
   @Test
-  void badRequestsAreRefused() {
+  void rejectsInvalidRequests() {
     refusal(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SIZE,

@@ -12,7 +12,9 @@ import org.tallyring.proto.internal.v1.RangeServiceGrpc;
 import org.tallyring.proto.internal.v1.RangeServiceGrpc.RangeServiceBlockingStub;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** A range that moves between two live shards. */
+/**
+ * Tests range hand-offs between two live shards.
+ */
 final class HandOffCallsTest {
 
   @RegisterExtension final InProcessGrpc grpc = new InProcessGrpc();
@@ -38,7 +40,7 @@ final class HandOffCallsTest {
   }
 
   @Test
-  void anOwnerThatDoesNotAnswerLosesTheRangeAllTheSame() {
+  void anUnresponsiveOwnerStillLosesTheRange() {
     cluster.unplug(ShardCluster.FIRST);
     cluster.assign(0, ShardCluster.SECOND);
 
@@ -56,7 +58,7 @@ final class HandOffCallsTest {
   }
 
   @Test
-  void aRangeThatDoesNotExistIsRefused() {
+  void rejectsAnUnknownRange() {
     Throwable refused =
         catchThrowable(() -> owner().handOffRange(request(4, 1, ShardCluster.SECOND)));
 

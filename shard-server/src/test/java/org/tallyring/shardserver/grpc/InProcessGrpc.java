@@ -14,11 +14,11 @@ import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
 /**
- * Servers and channels in this process, for one test. What was started last is shut down first; a
- * server or channel that does not terminate fails the test.
+ * Manages in-process servers and channels for one test, and shuts them down in reverse order. One
+ * that does not terminate fails the test.
  *
- * <p>Calls run on the threads that cause them, so a request that was sent has been handled as far
- * as its handler went by itself.
+ * <p>Calls use a direct executor, so the synchronous part of a handler has run when the send
+ * returns.
  */
 public final class InProcessGrpc implements AfterEachCallback {
 
@@ -26,7 +26,9 @@ public final class InProcessGrpc implements AfterEachCallback {
 
   private final Deque<AutoCloseable> open = new ConcurrentLinkedDeque<>();
 
-  /** Starts a server under a name, with what is added to it. */
+  /**
+   * Starts a named server with the given services.
+   */
   public Server serve(String name, UnaryOperator<InProcessServerBuilder> services) {
     try {
       Server server =
@@ -38,14 +40,18 @@ public final class InProcessGrpc implements AfterEachCallback {
     }
   }
 
-  /** A channel to the server of that name, should there be one. */
+  /**
+   * Opens a channel to the named server, which need not exist.
+   */
   public ManagedChannel channel(String name) {
     ManagedChannel channel = InProcessChannelBuilder.forName(name).directExecutor().build();
     closeAtEnd(() -> end(channel));
     return channel;
   }
 
-  /** Closes something when the test ends, after all that is started later. */
+  /**
+   * Closes a resource at the end of the test, in reverse order of registration.
+   */
   void closeAtEnd(AutoCloseable resource) {
     open.push(resource);
   }
@@ -57,7 +63,9 @@ public final class InProcessGrpc implements AfterEachCallback {
     }
   }
 
-  /** Calls still open are a test's way to end, so they are cancelled. */
+  /**
+   * Cancels open calls, which tests may leave behind.
+   */
   private static void end(ManagedChannel channel) throws InterruptedException {
     if (!channel.shutdownNow().awaitTermination(TERMINATION_SECONDS, TimeUnit.SECONDS)) {
       throw new AssertionError("still open: " + channel);

@@ -19,7 +19,7 @@ final class LostCallerTest {
   private static final byte[] EMPTY_HTTP2_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
 
   @Test
-  void aCallerThatGivesNoSignIsLetGo() throws Exception {
+  void disconnectsAClientThatIgnoresKeepalivePings() throws Exception {
     Server server =
         ShardEndpoint.withKeepalive(
                 NettyServerBuilder.forAddress(

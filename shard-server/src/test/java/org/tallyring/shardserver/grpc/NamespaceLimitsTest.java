@@ -69,11 +69,11 @@ final class NamespaceLimitsTest {
   }
 
   @Test
-  void whatIsOverTheRateIsLeftOutRowByRowAndMayComeAgain() {
+  void rejectsRowsOverTheRateLimitAsRetryable() {
     limit(NamespaceLimits.newBuilder().setMaxRate(1));
     assertThat(record(key(0), key(0), key(0)).getApplied()).isEqualTo(3);
 
-    // The other shard has something left.
+    // The other shard still has quota.
     RecordResponse answer = record(key(0), key(2));
     assertThat(answer.getOutcomesList())
         .containsExactly(RowOutcome.ROW_OUTCOME_LEFT_OUT, RowOutcome.ROW_OUTCOME_APPLIED);
@@ -91,7 +91,7 @@ final class NamespaceLimitsTest {
     limit(NamespaceLimits.newBuilder().setMaxKeys(3));
     record(key("default", 0, 0), key("default", 0, 1), key("default", 1, 0));
 
-    // The other shard hears of them within a second.
+    // The other shard learns of them within a second.
     int[] taken = {0};
     await()
         .pollInterval(20, TimeUnit.MILLISECONDS)
@@ -111,7 +111,7 @@ final class NamespaceLimitsTest {
   }
 
   @Test
-  void whoWatchesEventsBeyondTheLimitIsSentAwayUntilSomebodyLeaves() {
+  void rejectsWatchersOverTheLimitUntilOneLeaves() {
     limit(NamespaceLimits.newBuilder().setMaxWatchers(1));
     WatchEventsRequest request = WatchEventsRequest.newBuilder().setNamespace("default").build();
     Context.CancellableContext watching = Context.current().withCancellation();
@@ -130,7 +130,7 @@ final class NamespaceLimitsTest {
   }
 
   @Test
-  void noLimitCanBeWhatMakesNoSense() {
+  void rejectsInvalidLimits() {
     for (long wrong : List.of(0L, -1L, Long.MAX_VALUE)) {
       assertThat(
               refusal(

@@ -105,9 +105,11 @@ final class RangeServiceTest {
     assertThat(rankings(second)).isEmpty();
   }
 
-  /** An aggregator takes what has an earlier epoch than the topology for outdated. */
+  /**
+   * An aggregator treats an epoch older than the topology's as stale.
+   */
   @Test
-  void aRangeThatIsOnlyReadFromIsCollectedAtTheEpochThatIsRead() {
+  void collectsAReadOnlyRangeAtItsReadEpoch() {
     long epoch = cluster.range(FIRST, 0).epoch();
     cluster.journals.setWithoutBookies(true);
     cluster.journals.failNextAppend(0, false);
@@ -132,7 +134,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void aCollectorThatKnowsAnotherEpochGetsAllAgain() {
+  void resendsAllRankingsAfterAnEpochChange() {
     RangeVersion other =
         RangeVersion.newBuilder().setRangeId(0).setEpoch(9).setVersion(1000).build();
     assertThat(
@@ -141,13 +143,13 @@ final class RangeServiceTest {
   }
 
   @Test
-  void aCollectorWithPatienceIsAnsweredWhenSomethingHappens() throws Exception {
+  void longPollReturnsOnAChange() throws Exception {
     CollectTopKRequest.Builder patient = CollectTopKRequest.newBuilder().setPatienceMillis(10_000);
     CollectTopKResponse first = ranges.collectTopK(patient.build());
     assertThat(rankings(first)).as("nothing is known, so there is no waiting").isNotEmpty();
     first.getRangesList().forEach(range -> patient.addKnown(range.getVersion()));
     RangeServiceFutureStub asker = RangeServiceGrpc.newFutureStub(cluster.channel(FIRST));
-    // What was recorded a moment ago may be news still, so that one question is answered soon.
+    // A recent write may still trigger a notification, so one poll may return early.
     asker.collectTopK(patient.build()).get(5, SECONDS);
     Future<CollectTopKResponse> answer = asker.collectTopK(patient.build());
     assertThat(answer.isDone()).isFalse();
@@ -163,7 +165,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void aCollectorWhoHasAskedInAQuietTimeHearsWhatHappensAfterIt() {
+  void longPollSeesChangesAfterAnIdlePeriod() {
     CollectTopKRequest.Builder patient = CollectTopKRequest.newBuilder().setPatienceMillis(300);
     ranges
         .collectTopK(patient.build())
@@ -179,10 +181,10 @@ final class RangeServiceTest {
                 .addIncrements(
                     Increment.newBuilder().setKey(key("default", 0, 1)).setMetric("clicks"))
                 .build());
-    // Rankings are not made anew more often.
+    // The minimum interval between ranking rebuilds.
     cluster.pass(Duration.ofSeconds(1));
 
-    // By then it is no news any more, for which a question would not be kept waiting.
+    // Wait until the change notification has passed, because it would end a long poll early.
     await()
         .pollDelay(Duration.ofMillis(300))
         .untilAsserted(
@@ -190,7 +192,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void rankingsAreOfTheMomentAtWhichTheyWereMade() {
+  void rankingsCarryTheirBuildTime() {
     assertThat(momentsOfRankings()).containsOnly(ShardCluster.NOW);
 
     cluster.pass(Duration.ofMillis(199));
@@ -207,7 +209,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void anHourThatBeginsInAQuietTimeHasWhatWasRecordedAheadOfIt() {
+  void anHourThatOpensWhileIdleIncludesFutureDatedIncrements() {
     long nextHour = ShardCluster.NOW + Duration.ofMinutes(30).toMillis();
     cluster.pass(Duration.ofMinutes(30).minusSeconds(1));
     CounterServiceGrpc.newBlockingStub(cluster.channel(FIRST))
@@ -242,7 +244,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void theRankingOfAWindowComesFromEveryRangeBestFirst() {
+  void returnsEachRangesRankingInDescendingOrder() {
     QueryTopKResponse response = ranges.queryTopK(topK(2).build());
     assertThat(response.getVersionsList())
         .extracting(RangeVersion::getRangeId, RangeVersion::getEpoch)
@@ -257,7 +259,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void countsOfRangesServedElsewhereAreLeftOut() {
+  void omitsCountsOfRemoteRanges() {
     QueryCountsResponse response =
         ranges.queryCounts(
             QueryCountsRequest.newBuilder()
@@ -273,7 +275,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void badQueriesAreRefused() {
+  void rejectsInvalidQueries() {
     for (int k : new int[] {0, -1, 1001}) {
       refusal(
           Code.INVALID_ARGUMENT,
@@ -297,7 +299,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void theLaterPagesOfARangeComeFromWhereTheFirstWasThoughItHasMoved() {
+  void servesLaterPagesFromTheOriginalShardAfterAMove() {
     QueryRankingPageRequest first =
         QueryRankingPageRequest.newBuilder()
             .setNamespace("default")
@@ -336,7 +338,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void placesPagesAndCriteriaSayHowGoodTheCountsAre() {
+  void ranksPagesAndCriteriaReportCountQuality() {
     define(
         MetricDefinition.newBuilder().setName("clicks"),
         MetricDefinition.newBuilder().setName("guesses").setMorris(Morris.getDefaultInstance()));
@@ -380,7 +382,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void questionsAboutEveryKeyOfHeavyHittersAreRefused() {
+  void rejectsFullRankingQueriesOnHeavyHitters() {
     define(
         MetricDefinition.newBuilder().setName("clicks"),
         MetricDefinition.newBuilder()
@@ -427,7 +429,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void aCountBesideMustBeKeptToo() {
+  void includedMetricsMustAlsoBeRetained() {
     define(
         MetricDefinition.newBuilder().setName("clicks"),
         MetricDefinition.newBuilder()
@@ -451,7 +453,7 @@ final class RangeServiceTest {
   }
 
   @Test
-  void growthIsToldWhatIsKeptOfTheHourAndOfTheBaseline() {
+  void growthReportsRetentionOfTheHourAndTheBaseline() {
     define(
         MetricDefinition.newBuilder()
             .setName("recent")
@@ -508,14 +510,16 @@ final class RangeServiceTest {
   }
 
   @Test
-  void withoutALiveSessionNothingIsRead() {
+  void rejectsReadsWithoutAZooKeeperSession() {
     cluster.connection(FIRST).suspend();
     assertNothingIsRead();
   }
 
-  /** As after a stop of the process, which its clock tells before any news of the session does. */
+  /**
+   * Simulates a process pause, which the clock reveals before any session event arrives.
+   */
   @Test
-  void onceTheLeaseHasRunOutNothingIsReadUntilTheSessionIsProvenAlive() {
+  void rejectsReadsAfterLeaseExpiryUntilTheSessionIsConfirmed() {
     cluster.connection(FIRST).outliveLease();
     assertThat(cluster.connection(FIRST).sessionState()).isEqualTo(SessionState.CONNECTED);
     assertNothingIsRead();
@@ -525,9 +529,11 @@ final class RangeServiceTest {
     assertThat(ranges.queryTopK(topK(1).build()).getRankingsList()).isNotEmpty();
   }
 
-  /** As when the process stops between question and answer: by now others may have counted on. */
+  /**
+   * Simulates a process pause during a read, in which another owner may have counted more.
+   */
   @Test
-  void aReadThatEndsAfterTheLeaseIsNotAnswered() {
+  void rejectsAReadThatOutlastsTheLease() {
     CountDownLatch untilTheLeaseHasEnded = new CountDownLatch(1);
     cluster
         .range(FIRST, 0)

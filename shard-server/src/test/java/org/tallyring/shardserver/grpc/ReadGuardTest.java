@@ -18,7 +18,7 @@ final class ReadGuardTest {
   private final ReadGuard guard = new ReadGuard(connection::provenState);
 
   @Test
-  void aReadIsLetThroughWhileTheLeaseHolds() {
+  void allowsAReadDuringTheLease() {
     guard.check();
     connection.outliveLease();
     Throwable refused =
@@ -31,7 +31,7 @@ final class ReadGuardTest {
   }
 
   @Test
-  void anAnswerThatIsThereOnlyAfterTheLeaseIsNotGiven() {
+  void rejectsAResultAfterLeaseExpiry() {
     CompletableFuture<Integer> read = new CompletableFuture<>();
     guard.check();
     CompletableFuture<Integer> answer = read.thenApply(guard::checked);

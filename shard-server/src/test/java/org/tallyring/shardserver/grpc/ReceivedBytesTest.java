@@ -17,11 +17,13 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
 
-/** On a real connection, since only there messages have a size on the wire. */
+/**
+ * Uses a real connection, because in-process messages have no wire size.
+ */
 final class ReceivedBytesTest {
 
   @Test
-  void whatArrivesIsAddedUp() throws IOException {
+  void sumsInboundWireBytes() throws IOException {
     ReceivedBytes received = new ReceivedBytes();
     HealthStatusManager health = new HealthStatusManager();
     health.setStatus("measured", ServingStatus.SERVING);

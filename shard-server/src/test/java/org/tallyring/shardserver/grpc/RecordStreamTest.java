@@ -69,7 +69,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void everyBatchIsAnsweredUnderItsRangeAndSequenceBeforeTheStreamEnds() throws Exception {
+  void acknowledgesEveryBatchByRangeAndSequence() throws Exception {
     stream.onNext(batch(0, 1));
     stream.onNext(batch(1, 1));
     stream.onNext(batch(2, 1));
@@ -87,7 +87,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void theStreamEndsOnlyWhenTheLastBatchIsAnswered() throws Exception {
+  void completesOnlyAfterTheLastAcknowledgement() throws Exception {
     cluster.journals.holdAcks(0);
     stream.onNext(batch(0, 1));
     stream.onCompleted();
@@ -101,7 +101,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void aStreamTakesOneMoreMessageForEachAnswerBeyond128() {
+  void appliesBackpressureAt128BatchesInFlight() {
     cluster.journals.holdAcks(0);
     int sent = 0;
     while (stream.isReady() && sent < 1000) {
@@ -184,7 +184,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void eachRefusalSaysWhyAndTheStreamGoesOn() throws Exception {
+  void rejectionsHaveAReasonAndKeepTheStreamOpen() throws Exception {
     stream.onNext(batch(4, 1));
     stream.onNext(batch(UNOWNED, 1));
     stream.onNext(batch("absent", 0, 1));
@@ -199,7 +199,7 @@ final class RecordStreamTest {
     expect(all.get(1), Code.UNAVAILABLE, ErrorReason.ERROR_REASON_RANGE_UNAVAILABLE);
     expect(all.get(2), Code.NOT_FOUND, ErrorReason.ERROR_REASON_NAMESPACE_NOT_FOUND);
     expect(all.get(3), Code.INVALID_ARGUMENT, ErrorReason.ERROR_REASON_BAD_NAME);
-    // The look-ups answer at once, the range on its loop.
+    // Lookups fail immediately; the range responds from its event loop.
     List<RecordStreamResponse> rest = all.subList(4, 7);
     assertThat(rest)
         .anySatisfy(
@@ -214,7 +214,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void aBatchForAPeerThatIsNotThereIsRefusedAndMayComeAgain() throws Exception {
+  void rejectsABatchForAnUnreachablePeerAsRetryable() throws Exception {
     cluster.unplug(SECOND);
     stream.onNext(batch(2, 1));
     RecordStreamResponse answer = end().get(0);
@@ -224,7 +224,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void aBatchSentToAShardThatIsNotTheOwnerIsNotSentOnAndTheOwnerIsNamed() {
+  void aNonOwnerNamesTheOwnerInsteadOfForwarding() {
     StreamRecorder<RecordForwardedResponse> forwarded = StreamRecorder.create();
     RangeServiceGrpc.newStub(cluster.channel(FIRST))
         .recordForwarded(forwarded)
@@ -251,7 +251,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void aShardThatStopsAnswersWhatWasForwardedToItAndLooksAtNothingMore() throws Exception {
+  void aStoppingShardAcknowledgesForwardedBatchesAndIgnoresNewOnes() throws Exception {
     cluster.journals.holdAcks(2);
     StreamRecorder<RecordForwardedResponse> answered = StreamRecorder.create();
     StreamObserver<RecordForwardedRequest> forwarding =
@@ -273,7 +273,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void batchesWhoseProducerIsGoneAreAppliedAllTheSame() {
+  void appliesBatchesAfterTheProducerDisconnects() {
     cluster.journals.holdAcks(0);
     stream.onNext(batch(0, 1));
     stream.cancel("gone", null);
@@ -286,7 +286,9 @@ final class RecordStreamTest {
     assertThat(again.getValues().get(0).getOutcome()).isEqualTo(Outcome.OUTCOME_DUPLICATE);
   }
 
-  /** What no generated class would send. */
+  /**
+   * Opens a stream for messages that generated classes cannot produce.
+   */
   private StreamObserver<EncodedStreamRequest> openRawStream() {
     return ClientCalls.asyncBidiStreamingCall(
         cluster.channel(FIRST).newCall(EncodedStream.METHOD, CallOptions.DEFAULT), answers);
@@ -297,9 +299,9 @@ final class RecordStreamTest {
   }
 
   @Test
-  void aBatchWhoseColumnsCannotBeReadIsRefusedAndTheStreamGoesOn() throws Exception {
+  void rejectsMalformedColumnsAndKeepsTheStreamOpen() throws Exception {
     ByteString good = batch(0, 1).getBatch().toByteString();
-    // A column of one byte, which says that another follows.
+    // A truncated varint: one byte with the continuation bit set.
     ByteString deltas = ByteString.copyFrom(new byte[] {DELTAS_TAG, 1, (byte) 0x80});
     StreamObserver<EncodedStreamRequest> raw = openRawStream();
     raw.onNext(raw(good.concat(deltas)));
@@ -314,7 +316,7 @@ final class RecordStreamTest {
   }
 
   @Test
-  void aBatchThatIsNoneEndsTheStreamAndChangesNothing() throws Exception {
+  void anUnparsableBatchEndsTheStreamWithoutEffect() throws Exception {
     StreamObserver<EncodedStreamRequest> raw = openRawStream();
     raw.onNext(raw(ByteString.copyFrom(new byte[] {(byte) 0xFF, (byte) 0xFF})));
     assertThat(answers.awaitCompletion(10, TimeUnit.SECONDS)).isTrue();

@@ -76,7 +76,7 @@ final class RecordTest {
   }
 
   @Test
-  void anyShardTakesAnyKeysAndARepeatOfTheRequestIsADuplicateEverywhere() {
+  void anyShardAcceptsAnyKeysAndDeduplicatesRetries() {
     RecordRequest request =
         request(
             ShardCluster.session(1),
@@ -101,7 +101,7 @@ final class RecordTest {
   }
 
   @Test
-  void aRequestIdWithOtherIncrementsIsAConflictWhereItWasSeen() {
+  void aReusedRequestIdConflictsInRangesThatSawIt() {
     counters.record(request(ShardCluster.session(1), increment(key(0)), increment(key(2))));
 
     RecordResponse response =
@@ -155,7 +155,7 @@ final class RecordTest {
   }
 
   @Test
-  void anInvalidIncrementIsNamedByItsPlaceInTheRequestAndNothingIsRecorded() throws Exception {
+  void reportsAnInvalidIncrementByIndexAndRecordsNothing() throws Exception {
     Throwable failure =
         refusal(
             Code.INVALID_ARGUMENT,
@@ -175,7 +175,7 @@ final class RecordTest {
   }
 
   @Test
-  void anIncrementThatWouldOverflowIsNamedByItsPlaceInTheRequest() {
+  void reportsAnOverflowingIncrementByIndex() {
     Increment largest = increment(key(2)).toBuilder().setDelta(Long.MAX_VALUE).build();
     counters.record(request(ByteString.EMPTY, largest));
     Throwable failure =
@@ -187,7 +187,7 @@ final class RecordTest {
   }
 
   @Test
-  void badRequestsAreRefused() {
+  void rejectsInvalidRequests() {
     refusal(
         Code.INVALID_ARGUMENT,
         ErrorReason.ERROR_REASON_BAD_SIZE,
@@ -215,7 +215,7 @@ final class RecordTest {
   }
 
   @Test
-  void aRangeWithoutAnOwnerIsWaitedForWhileTheDeadlineLasts() throws Exception {
+  void waitsForAnOwnerUntilTheDeadline() throws Exception {
     StreamRecorder<RecordResponse> waiting = StreamRecorder.create();
     CounterServiceGrpc.newStub(cluster.channel(FIRST))
         .record(request(ByteString.EMPTY, increment(key(UNOWNED))), waiting);
@@ -229,7 +229,7 @@ final class RecordTest {
   }
 
   @Test
-  void callsBeyondTheBytesThatAShardHoldsAreRefusedWithADelayAndTakenOnceThereIsRoom() {
+  void rejectsCallsOverTheByteLimitWithARetryDelayUntilThereIsRoom() {
     ShardCluster small =
         new ShardCluster(grpc, new RangeSettings(Long.MAX_VALUE, Long.MAX_VALUE, 50_000));
     Increment[] many = new Increment[1_000];
@@ -280,7 +280,9 @@ final class RecordTest {
     return request.toBuilder().setOutcomesByRow(true).build();
   }
 
-  /** Rows 1 and 3 are of the range that refuses row 1, the others of ranges of their own. */
+  /**
+   * Rows 1 and 3 belong to the range that rejects row 1; the other rows belong to other ranges.
+   */
   private static RecordRequest contradicted(ByteString requestId) {
     return request(
         requestId,
@@ -291,7 +293,7 @@ final class RecordTest {
   }
 
   @Test
-  void anErrorSaysWhatCountsAndARepeatOfTheRequestSaysTheSame() throws Exception {
+  void anErrorReportsCountedRowsConsistentlyAcrossRetries() throws Exception {
     counters.record(request(ByteString.EMPTY, event(key(2), "known", 1)));
     RecordRequest request = contradicted(ShardCluster.session(7));
 
@@ -316,7 +318,7 @@ final class RecordTest {
   }
 
   @Test
-  void whoAsksForOutcomesByRowGetsThemInsteadOfAnError() {
+  void returnsRowOutcomesInsteadOfAnErrorOnRequest() {
     counters.record(request(ByteString.EMPTY, event(key(2), "known", 1)));
 
     RecordResponse answer = counters.record(byRow(contradicted(ByteString.EMPTY)));
@@ -345,11 +347,11 @@ final class RecordTest {
   }
 
   /**
-   * The part without times is the second batch of the session: alone it would be taken for the
-   * first.
+   * The rows without timestamps form the session's second batch. Sent alone, it would be mistaken
+   * for the first.
    */
   @Test
-  void aRefusedFirstPartOfARangeLeavesTheSecondOut() {
+  void skipsARangesSecondBatchIfTheFirstIsRejected() {
     Increment first = event(key(2), "known", 1).toBuilder().setEventTimeMillis(1_000).build();
     counters.record(request(ByteString.EMPTY, first));
     RecordRequest request =
@@ -365,7 +367,7 @@ final class RecordTest {
   }
 
   @Test
-  void everyInvalidIncrementIsNamedAndTheOthersAreLeftOut() {
+  void reportsEveryInvalidIncrementAndSkipsTheOthers() {
     RecordResponse answer =
         counters.record(
             byRow(
@@ -384,7 +386,9 @@ final class RecordTest {
     assertThat(entries()).isZero();
   }
 
-  /** gRPC clients take 8 KiB of headers; the name and length of each count, too. */
+  /**
+   * gRPC clients accept 8 KiB of headers, including each header's name and length.
+   */
   @Test
   void theErrorOfTheLargestRequestFitsIntoItsTrailers() throws Exception {
     counters.record(request(ByteString.EMPTY, event(key(2), "known", 1)));
@@ -411,7 +415,7 @@ final class RecordTest {
   }
 
   @Test
-  void whatIsNotSettledWhenTheDeadlineEndsIsInDoubt() {
+  void rowsUnacknowledgedAtTheDeadlineAreInDoubt() {
     cluster.journals.holdAcks(1);
     RecordRequest request =
         byRow(request(ShardCluster.session(9), increment(key(0)), increment(key(1))));
@@ -427,7 +431,7 @@ final class RecordTest {
   }
 
   @Test
-  void aTimeThatLooksLikeSecondsIsRefusedUnlessItIsMeant() {
+  void rejectsATimestampInSecondsUnlessExplicitlyAllowed() {
     Increment seconds = increment(key(0)).toBuilder().setEventTimeMillis(1_709_209_800).build();
     Throwable failure =
         refusal(

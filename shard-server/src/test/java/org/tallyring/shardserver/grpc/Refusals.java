@@ -8,7 +8,9 @@ import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.tallyring.proto.error.Errors;
 import org.tallyring.proto.v1.ErrorReason;
 
-/** What every refused call must have. */
+/**
+ * Assertions for rejected calls.
+ */
 final class Refusals {
 
   private Refusals() {}

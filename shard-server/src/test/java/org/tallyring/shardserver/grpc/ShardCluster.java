@@ -60,8 +60,8 @@ import org.tallyring.topology.planning.Reason;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * Two shards with all their services in one process, their journals in memory and their clock at
- * noon. Of four ranges the first shard serves 0 and 1, the second 2, and nobody serves 3.
+ * Two in-process shards with all services, in-memory journals and a clock that starts at {@link
+ * #NOW}. Of four ranges, the first shard serves 0 and 1, the second serves 2, and 3 has no owner.
  */
 final class ShardCluster {
 
@@ -74,7 +74,10 @@ final class ShardCluster {
 
   static final RangeTable TABLE = new RangeTable(4);
 
-  /** Of no newer revision than what a range without definitions has, so entries are batches. */
+  /**
+   * Its revision is no newer than that of a range without definitions, so only batches are
+   * journaled.
+   */
   static final NamespaceDefinition DEFAULT =
       NamespaceDefinition.newBuilder()
           .setName("default")
@@ -98,7 +101,9 @@ final class ShardCluster {
 
   private volatile long nowMillis = NOW;
 
-  /** Which shards' controllers were asked to rebalance, with "dry" if only to say. */
+  /**
+   * The shards whose controllers received a rebalance request, with "dry" for a dry run.
+   */
   final List<String> rebalanced = new CopyOnWriteArrayList<>();
 
   /** The methods that were called with a deadline. */
@@ -121,7 +126,9 @@ final class ShardCluster {
     assign(2, SECOND);
   }
 
-  /** Lets some time pass by the shards' clocks. */
+  /**
+   * Advances the shards' clocks.
+   */
   void pass(Duration time) {
     nowMillis += time.toMillis();
   }
@@ -214,14 +221,16 @@ final class ShardCluster {
   }
 
   /**
-   * The connection of a shard. Its view is what was true at the last {@link #tell}, so that it can
-   * be as old as a test wants it to be.
+   * A shard's coordination connection. Its view changes only on {@link #tell}, so tests can keep it
+   * stale.
    */
   InMemoryCoordination connection(String id) {
     return of(connections, id);
   }
 
-  /** Makes the present state the view of both shards. */
+  /**
+   * Publishes the current state to the views of both shards.
+   */
   void tell() {
     for (InMemoryCoordination connection : connections.values()) {
       connection.releaseViews();
@@ -229,7 +238,9 @@ final class ShardCluster {
     }
   }
 
-  /** Makes another process the controller, as everybody knows then. */
+  /**
+   * Elects another controller and publishes the change.
+   */
   void elect(String id) {
     if (candidate != null) {
       candidate.close();
@@ -239,7 +250,9 @@ final class ShardCluster {
     tell();
   }
 
-  /** Gives a range to a shard and waits until it serves, as everybody knows then. */
+  /**
+   * Assigns a range to a shard, waits until it is served, and publishes the change.
+   */
   void assign(int rangeId, String owner) {
     reassign(rangeId, owner);
     ShardRanges held = of(ranges, owner);
@@ -259,7 +272,9 @@ final class ShardCluster {
     ranges.forEach((id, held) -> held.reconcile(connection(id).view()));
   }
 
-  /** Takes a range from its owner, and waits until nobody has it. */
+  /**
+   * Unassigns a range and waits until no shard holds it.
+   */
   void abandon(int rangeId) {
     reassign(rangeId, "");
     await()
@@ -268,7 +283,9 @@ final class ShardCluster {
     tell();
   }
 
-  /** Puts off what a shard would do later, until the latch is counted down. */
+  /**
+   * Delays a shard's scheduled tasks until the latch is released.
+   */
   CountDownLatch holdTimers(String id) {
     CountDownLatch held = new CountDownLatch(1);
     of(schedulers, id).execute(() -> Uninterruptibles.awaitUninterruptibly(held));
@@ -282,7 +299,9 @@ final class ShardCluster {
     return held;
   }
 
-  /** Lets nobody reach a shard any more, though it is still a member. */
+  /**
+   * Makes a shard unreachable while it remains a member.
+   */
   void unplug(String id) {
     join(of(members, id).toBuilder().setAddress("nowhere").build());
     tell();
@@ -296,7 +315,9 @@ final class ShardCluster {
     tell();
   }
 
-  /** Tells both shards that they are one process. */
+  /**
+   * Registers both shards as running in one process.
+   */
   void introduce() {
     services.values().forEach(each -> each.meet(List.copyOf(services.values())));
   }
@@ -305,7 +326,6 @@ final class ShardCluster {
     return of(services, id);
   }
 
-  /** A range that a shard holds. */
   OwnedRange range(String id, int rangeId) {
     return of(ranges, id).find(rangeId).orElseThrow();
   }
@@ -322,7 +342,9 @@ final class ShardCluster {
     return grpc.channel(address(id));
   }
 
-  /** A key of a range in a namespace, the n-th of them. */
+  /**
+   * Returns the n-th key of a namespace that hashes to a range.
+   */
   static ByteString key(String namespace, int rangeId, int n) {
     KeyHash hash = new KeyHash(namespace);
     int found = -1;

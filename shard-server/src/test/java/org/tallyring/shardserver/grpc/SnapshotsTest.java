@@ -84,7 +84,9 @@ class SnapshotsTest {
             .build());
   }
 
-  /** Adds to key i the factor times i + 1. */
+  /**
+   * Adds {@code factor * (i + 1)} to key i.
+   */
   private void record(String namespace, long factor) {
     RecordRequest.Builder request = RecordRequest.newBuilder().setNamespace(namespace);
     for (int i = 0; i < KEYS; i++) {
@@ -149,7 +151,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aSnapshotIsRestoredIntoANewNamespaceWhoseKeysLieElsewhere() {
+  void restoresIntoANewNamespaceWithDifferentKeyPlacement() {
     SnapshotInfo made = snapshot("monday", "shop");
     record("shop", 10);
 
@@ -165,7 +167,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void noCallLimitsTheDurationOfASnapshotOrRestore() {
+  void snapshotAndRestoreCallsHaveNoDeadline() {
     snapshot("monday", "shop");
     restore("monday", "then");
 
@@ -191,7 +193,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aSnapshotWhoseCallerLeavesIsDiscarded() throws Exception {
+  void discardsACancelledSnapshot() throws Exception {
     CountDownLatch second;
     try (Context.CancellableContext caller = Context.current().withCancellation()) {
       second = caller.call(() -> startSnapshot("monday"));
@@ -241,7 +243,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aRestoredNamespaceCountsOnInItsOwnPlace() {
+  void countingContinuesAfterAnInPlaceRestore() {
     snapshot("monday", "shop");
     record("shop", 10);
 
@@ -253,7 +255,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void whatAShardAdmitsThatHasNotSeenTheRestoreYetCountsInWhatWasRestored() {
+  void writesThroughAStaleShardCountInTheRestoredNamespace() {
     snapshot("monday", "shop");
     record("shop", 10);
     Iterator<RestoreSnapshotResponse> answers =
@@ -310,7 +312,9 @@ class SnapshotsTest {
     return blocks;
   }
 
-  /** Sends blocks one after the other; the answers, the last of which may be a failure. */
+  /**
+   * Sends blocks sequentially and returns the responses, the last of which may be a failure.
+   */
   private List<Object> importBlocks(String name, List<ByteString> blocks)
       throws InterruptedException {
     BlockingQueue<Object> answered = new LinkedBlockingQueue<>();
@@ -350,7 +354,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void anImportThatIsDamagedIsRefusedAndLeavesNothing() throws InterruptedException {
+  void rejectsACorruptImportAndCleansUp() throws InterruptedException {
     snapshot("monday", "shop");
     int stored = cluster.archive.size();
     List<ByteString> blocks = new ArrayList<>(export("monday"));
@@ -372,7 +376,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aSnapshotThatWasChangedInTheArchiveChangesNothing() {
+  void restoringACorruptSnapshotChangesNothing() {
     snapshot("monday", "shop");
     NamedSnapshot stored = cluster.coordination.snapshots().stored("monday").value();
     cluster.archive.replace(stored.getParts(0).getLedger(), List.of(new byte[] {3, 1, 2, 3, 4, 5}));
@@ -386,7 +390,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aRestoreThatStoppedHalfWayIsNotServedAndCanBeRepeated() {
+  void anInterruptedRestoreIsNotServedAndCanBeRetried() {
     snapshot("monday", "shop");
     RangeServiceGrpc.newBlockingStub(cluster.channel(ShardCluster.FIRST))
         .stageNamespace(
@@ -408,7 +412,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aChangeOfTheNamespaceMeanwhileEndsTheRestoreAndStays() {
+  void aConcurrentNamespaceChangeWinsOverTheRestore() {
     snapshot("monday", "shop");
     record("shop", 10);
     cluster
@@ -433,7 +437,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void refusesWhatCannotBe() {
+  void rejectsInvalidRequests() {
     snapshot("monday", "shop");
     create("other", "views");
 
@@ -457,7 +461,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aDeletedSnapshotIsGoneWithItsParts() {
+  void deletingASnapshotDeletesItsParts() {
     snapshot("monday", "shop");
 
     admin.deleteSnapshot(DeleteSnapshotRequest.newBuilder().setName("monday").build());
@@ -505,7 +509,7 @@ class SnapshotsTest {
   }
 
   @Test
-  void aDefinitionThatRangesHaveNotHeardOfIsInEffectInTheCut() {
+  void aSnapshotUsesADefinitionThatRangesHaveNotYetSeen() {
     admin.createMetric(
         CreateMetricRequest.newBuilder()
             .setNamespace("shop")

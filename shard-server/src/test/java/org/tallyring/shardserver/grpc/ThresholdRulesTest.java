@@ -64,7 +64,7 @@ class ThresholdRulesTest {
   }
 
   @Test
-  void aRuleIsAddedReplacedInItsPlaceAndRemovedAndEachChangeRaisesTheRevision() {
+  void addingReplacingAndRemovingARuleEachRaiseTheRevision() {
     editor.setRule("shop", rule("a").build()).join();
     editor.setRule("shop", rule("b").build()).join();
     NamespaceDefinition replaced = editor.setRule("shop", rule("a").setLimit(5).build()).join();
@@ -186,7 +186,7 @@ class ThresholdRulesTest {
 
   @ParameterizedTest
   @MethodSource("badRules")
-  void aRuleThatMakesNoSenseIsRefusedAndChangesNothing(ErrorReason reason, ThresholdRule rule) {
+  void rejectsAnInvalidRuleWithoutEffect(ErrorReason reason, ThresholdRule rule) {
     NamespaceDefinition before = shop();
 
     Throwable failure = failureOf(() -> editor.setRule("shop", rule));
@@ -197,7 +197,7 @@ class ThresholdRulesTest {
   }
 
   @Test
-  void aRuleMayBeAboutASpanThatTheMetricHas() {
+  void acceptsARuleOnASpanThatTheMetricSupports() {
     for (ThresholdRule.Builder rule :
         List.of(
             rule("a").clearWindow().setSpanMillis(86_400_000),
@@ -212,7 +212,7 @@ class ThresholdRulesTest {
   }
 
   @Test
-  void aSwapThatARuleDoesNotAllowIsRefused() {
+  void rejectsASwapThatConflictsWithARule() {
     editor.setRule("shop", rule("a").clearWindow().setSpanMillis(60_000).build()).join();
     NamespaceDefinition before = shop();
     MetricDefinition.Builder users = MetricDefinition.newBuilder().setName("clicks");
@@ -235,7 +235,7 @@ class ThresholdRulesTest {
   }
 
   @Test
-  void aRuleThatIsNotThereCannotBeRemoved() {
+  void rejectsRemovingAnUnknownRule() {
     Throwable failure = failureOf(() -> editor.deleteRule("shop", "a"));
 
     assertThat(Errors.reasonOf(failure)).isEqualTo(ErrorReason.ERROR_REASON_BAD_RULE);

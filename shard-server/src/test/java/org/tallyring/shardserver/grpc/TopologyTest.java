@@ -40,7 +40,9 @@ final class TopologyTest {
     cluster = new ShardCluster(grpc);
   }
 
-  /** A watcher that takes one picture and then as many as it asks for. */
+  /**
+   * A watcher with manual flow control that initially requests one topology.
+   */
   private final class SlowWatcher
       implements ClientResponseObserver<WatchTopologyRequest, WatchTopologyResponse> {
     private @Nullable ClientCallStreamObserver<WatchTopologyRequest> call;
@@ -56,8 +58,8 @@ final class TopologyTest {
     }
 
     @Override
-    public void onNext(WatchTopologyResponse picture) {
-      pictures.onNext(picture);
+    public void onNext(WatchTopologyResponse topologyUpdate) {
+      pictures.onNext(topologyUpdate);
     }
 
     @Override
@@ -77,7 +79,7 @@ final class TopologyTest {
   }
 
   @Test
-  void watchersHearOfOneProcessOnlyWhenItHasAllShards() {
+  void reportsOneProcessOnlyIfItHostsAllShards() {
     watch();
 
     cluster.introduce();
@@ -92,22 +94,22 @@ final class TopologyTest {
   }
 
   @Test
-  void aPictureIsComplete() {
+  void returnsTheCompleteTopology() {
     cluster.elect(SECOND);
-    Topology picture =
+    Topology topologyUpdate =
         TopologyServiceGrpc.newBlockingStub(cluster.channel(FIRST))
             .getTopology(GetTopologyRequest.getDefaultInstance())
             .getTopology();
 
-    assertThat(picture.getCluster()).isEqualTo("test");
-    assertThat(picture.getHashName()).isEqualTo("xxh3-64");
-    assertThat(picture.getRangeCount()).isEqualTo(4);
-    assertThat(picture.getController()).isEqualTo(SECOND);
-    assertThat(picture.getShardsList())
+    assertThat(topologyUpdate.getCluster()).isEqualTo("test");
+    assertThat(topologyUpdate.getHashName()).isEqualTo("xxh3-64");
+    assertThat(topologyUpdate.getRangeCount()).isEqualTo(4);
+    assertThat(topologyUpdate.getController()).isEqualTo(SECOND);
+    assertThat(topologyUpdate.getShardsList())
         .extracting(ShardMember::getId, ShardMember::getAddress)
         .containsExactly(
             tuple(FIRST, cluster.address(FIRST)), tuple(SECOND, cluster.address(SECOND)));
-    assertThat(picture.getRanges(2))
+    assertThat(topologyUpdate.getRanges(2))
         .isEqualTo(
             RangeOwnership.newBuilder()
                 .setRangeId(2)
@@ -116,19 +118,19 @@ final class TopologyTest {
                 .setEpoch(1)
                 .setServing(true)
                 .build());
-    assertThat(picture.getRanges(UNOWNED))
+    assertThat(topologyUpdate.getRanges(UNOWNED))
         .isEqualTo(RangeOwnership.newBuilder().setRangeId(UNOWNED).build());
   }
 
-  private Topology picture() {
+  private Topology topologyUpdate() {
     return TopologyServiceGrpc.newBlockingStub(cluster.channel(FIRST))
         .getTopology(GetTopologyRequest.getDefaultInstance())
         .getTopology();
   }
 
   @Test
-  void aPictureSaysHowShardsStandAndWhichAreGone() {
-    assertThat(picture().getShardsList())
+  void reportsShardStatesAndGoneShards() {
+    assertThat(topologyUpdate().getShardsList())
         .extracting(ShardMember::getState)
         .containsOnly(MemberState.MEMBER_STATE_ACTIVE);
     AssignmentTarget before = cluster.coordination.assignment().value();
@@ -138,8 +140,8 @@ final class TopologyTest {
             .addDrains(Drain.newBuilder().setShardId("shard-9").setIncarnation(9))
             .build());
     cluster.tell();
-    assertThat(picture().getShards(1).getState()).isEqualTo(MemberState.MEMBER_STATE_DRAINING);
-    assertThat(picture().getGoneShardsList())
+    assertThat(topologyUpdate().getShards(1).getState()).isEqualTo(MemberState.MEMBER_STATE_DRAINING);
+    assertThat(topologyUpdate().getGoneShardsList())
         .containsExactly(
             ShardMember.newBuilder()
                 .setId("shard-9")
@@ -148,8 +150,8 @@ final class TopologyTest {
 
     cluster.connection(SECOND).leave();
     cluster.tell();
-    assertThat(picture().getShardsCount()).isEqualTo(1);
-    assertThat(picture().getGoneShardsList())
+    assertThat(topologyUpdate().getShardsCount()).isEqualTo(1);
+    assertThat(topologyUpdate().getGoneShardsList())
         .extracting(ShardMember::getId, ShardMember::getState)
         .containsExactly(
             tuple(SECOND, MemberState.MEMBER_STATE_DEAD),
@@ -168,7 +170,7 @@ final class TopologyTest {
   }
 
   @Test
-  void aShardWithoutASessionSaysThatItsPictureIsTheLastItKnew() {
+  void aDisconnectedShardMarksItsTopologyAsStale() {
     watch();
     assertThat(pictures.getValues().get(0).getTopology().getOutOfTouch()).isFalse();
 
@@ -179,7 +181,7 @@ final class TopologyTest {
   }
 
   @Test
-  void aWatcherHearsThePresentPictureAndEachThatDiffers() {
+  void aWatcherReceivesTheCurrentTopologyAndEachChange() {
     watch();
     assertThat(pictures.getValues()).hasSize(1);
     cluster.tell();
@@ -195,7 +197,7 @@ final class TopologyTest {
   }
 
   @Test
-  void aSlowWatcherGetsOnlyTheNewestPicture() {
+  void aSlowWatcherReceivesOnlyTheLatestTopology() {
     SlowWatcher slow = new SlowWatcher();
     TopologyServiceGrpc.newStub(cluster.channel(FIRST))
         .watchTopology(WatchTopologyRequest.getDefaultInstance(), slow);
@@ -212,7 +214,7 @@ final class TopologyTest {
   }
 
   @Test
-  void watchesEndWhenTheShardSaysGoodbye() throws Exception {
+  void watchesEndOnShutdown() throws Exception {
     watch();
     cluster.services(FIRST).announceShutdown();
 

@@ -7,7 +7,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** Takes messages of a stream, at once or one by one as the test says. */
+/**
+ * Receives a stream's messages, with automatic or manual flow control.
+ */
 public final class Watcher<Q, R> implements ClientResponseObserver<Q, R> {
 
   public final List<R> messages = new CopyOnWriteArrayList<>();
@@ -23,12 +25,16 @@ public final class Watcher<Q, R> implements ClientResponseObserver<Q, R> {
     return new Watcher<>(false);
   }
 
-  /** One that takes nothing before {@link #take}. */
+  /**
+   * Creates a watcher that receives nothing until {@link #take} is called.
+   */
   public static <Q, R> Watcher<Q, R> slow() {
     return new Watcher<>(true);
   }
 
-  /** Takes this many messages more. */
+  /**
+   * Requests more messages.
+   */
   public void take(int count) {
     ClientCallStreamObserver<Q> open = call;
     if (open != null) {

@@ -24,7 +24,7 @@ import org.tallyring.query.plan.RequestChecks;
 final class LegacyCriterion {
 
   private final ScanPlan.Builder plan;
-  private final List<Integer> beside = new ArrayList<>();
+  private final List<Integer> extraColumns = new ArrayList<>();
 
   LegacyCriterion(NamespaceDefinition namespace, QueryTopKRequest query) {
     Criterion criterion = query.getCriterion();
@@ -37,12 +37,12 @@ final class LegacyCriterion {
     plan =
         plain(query.getMetric(), query.getInterval(), criterion.getLabelsMap()).setRankKeys(true);
     if (criterion.getScoreCount() > 0 || criterion.hasGrowth()) {
-      beside.add(0);
+      extraColumns.add(0);
     }
     if (criterion.hasGrowth()) {
       growth(namespace, query);
     }
-    criterion.getIncludeList().forEach(metric -> beside.add(column(metric)));
+    criterion.getIncludeList().forEach(metric -> extraColumns.add(column(metric)));
     criterion
         .getScoreList()
         .forEach(
@@ -113,7 +113,7 @@ final class LegacyCriterion {
             ofUsers
                 ? query.getInterval().getEndMillis() - query.getInterval().getStartMillis()
                 : growth.getElapsedMillis());
-    beside.add(1);
+    extraColumns.add(1);
   }
 
   ScanPlan plan() {
@@ -123,7 +123,7 @@ final class LegacyCriterion {
   /**
    * The columns whose counts the response includes with each key.
    */
-  List<Integer> beside() {
-    return beside;
+  List<Integer> extraColumns() {
+    return extraColumns;
   }
 }

@@ -82,7 +82,7 @@ public final class LegacyQueries {
               top.forEach(
                   row ->
                       criterion
-                          .beside()
+                          .extraColumns()
                           .forEach(column -> ranking.addBeside(row.getCounts(column))));
               setQuality(part, ranking::setQuality);
               Aggregate.valueOf(part.getTotal()).ifPresent(ranking::setTotal);

@@ -16,7 +16,7 @@ import org.tallyring.proto.credential.Credentials;
 final class PeerChannelsTest {
 
   @Test
-  void aPeerThatWasAwayIsReachedByTheFirstCallAfterItsReturn() throws IOException {
+  void theFirstCallAfterAPeerRestartsSucceeds() throws IOException {
     int port;
     try (ServerSocket free = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = free.getLocalPort();
