@@ -58,8 +58,8 @@ final class TopologyTest {
     }
 
     @Override
-    public void onNext(WatchTopologyResponse topologyUpdate) {
-      pictures.onNext(topologyUpdate);
+    public void onNext(WatchTopologyResponse received) {
+      pictures.onNext(received);
     }
 
     @Override
@@ -96,20 +96,20 @@ final class TopologyTest {
   @Test
   void returnsTheCompleteTopology() {
     cluster.elect(SECOND);
-    Topology topologyUpdate =
+    Topology received =
         TopologyServiceGrpc.newBlockingStub(cluster.channel(FIRST))
             .getTopology(GetTopologyRequest.getDefaultInstance())
             .getTopology();
 
-    assertThat(topologyUpdate.getCluster()).isEqualTo("test");
-    assertThat(topologyUpdate.getHashName()).isEqualTo("xxh3-64");
-    assertThat(topologyUpdate.getRangeCount()).isEqualTo(4);
-    assertThat(topologyUpdate.getController()).isEqualTo(SECOND);
-    assertThat(topologyUpdate.getShardsList())
+    assertThat(received.getCluster()).isEqualTo("test");
+    assertThat(received.getHashName()).isEqualTo("xxh3-64");
+    assertThat(received.getRangeCount()).isEqualTo(4);
+    assertThat(received.getController()).isEqualTo(SECOND);
+    assertThat(received.getShardsList())
         .extracting(ShardMember::getId, ShardMember::getAddress)
         .containsExactly(
             tuple(FIRST, cluster.address(FIRST)), tuple(SECOND, cluster.address(SECOND)));
-    assertThat(topologyUpdate.getRanges(2))
+    assertThat(received.getRanges(2))
         .isEqualTo(
             RangeOwnership.newBuilder()
                 .setRangeId(2)
@@ -118,11 +118,11 @@ final class TopologyTest {
                 .setEpoch(1)
                 .setServing(true)
                 .build());
-    assertThat(topologyUpdate.getRanges(UNOWNED))
+    assertThat(received.getRanges(UNOWNED))
         .isEqualTo(RangeOwnership.newBuilder().setRangeId(UNOWNED).build());
   }
 
-  private Topology topologyUpdate() {
+  private Topology fetchTopology() {
     return TopologyServiceGrpc.newBlockingStub(cluster.channel(FIRST))
         .getTopology(GetTopologyRequest.getDefaultInstance())
         .getTopology();
@@ -130,7 +130,7 @@ final class TopologyTest {
 
   @Test
   void reportsShardStatesAndGoneShards() {
-    assertThat(topologyUpdate().getShardsList())
+    assertThat(fetchTopology().getShardsList())
         .extracting(ShardMember::getState)
         .containsOnly(MemberState.MEMBER_STATE_ACTIVE);
     AssignmentTarget before = cluster.coordination.assignment().value();
@@ -140,8 +140,8 @@ final class TopologyTest {
             .addDrains(Drain.newBuilder().setShardId("shard-9").setIncarnation(9))
             .build());
     cluster.tell();
-    assertThat(topologyUpdate().getShards(1).getState()).isEqualTo(MemberState.MEMBER_STATE_DRAINING);
-    assertThat(topologyUpdate().getGoneShardsList())
+    assertThat(fetchTopology().getShards(1).getState()).isEqualTo(MemberState.MEMBER_STATE_DRAINING);
+    assertThat(fetchTopology().getGoneShardsList())
         .containsExactly(
             ShardMember.newBuilder()
                 .setId("shard-9")
@@ -150,8 +150,8 @@ final class TopologyTest {
 
     cluster.connection(SECOND).leave();
     cluster.tell();
-    assertThat(topologyUpdate().getShardsCount()).isEqualTo(1);
-    assertThat(topologyUpdate().getGoneShardsList())
+    assertThat(fetchTopology().getShardsCount()).isEqualTo(1);
+    assertThat(fetchTopology().getGoneShardsList())
         .extracting(ShardMember::getId, ShardMember::getState)
         .containsExactly(
             tuple(SECOND, MemberState.MEMBER_STATE_DEAD),

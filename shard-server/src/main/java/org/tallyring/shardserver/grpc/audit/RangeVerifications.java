@@ -160,16 +160,16 @@ public final class RangeVerifications {
       int rangeId = remaining.remove(0);
       Optional<OwnedRange> held = ranges.find(rangeId);
       if (held.isEmpty()) {
-        reported(rangeId, null, null);
+        onVerified(rangeId, null, null);
         return;
       }
       ranges
           .audit()
           .verify(held.get())
-          .whenComplete((found, failure) -> reported(rangeId, found, failure));
+          .whenComplete((found, failure) -> onVerified(rangeId, found, failure));
     }
 
-    private void reported(
+    private void onVerified(
         int rangeId,
         org.tallyring.shardserver.ownership.@Nullable RangeVerification found,
         @Nullable Throwable failure) {
