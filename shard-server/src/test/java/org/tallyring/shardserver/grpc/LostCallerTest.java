@@ -19,9 +19,9 @@ final class LostCallerTest {
   private static final byte[] EMPTY_HTTP2_SETTINGS = {0, 0, 0, 4, 0, 0, 0, 0, 0};
 
   @Test
-  void aCallerThatGivesNoSignIsLetGo() throws Exception {
+  void disconnectsAClientThatIgnoresKeepalivePings() throws Exception {
     Server server =
-        ShardEndpoint.noticingLoss(
+        ShardEndpoint.withKeepalive(
                 NettyServerBuilder.forAddress(
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                     InsecureServerCredentials.create()),

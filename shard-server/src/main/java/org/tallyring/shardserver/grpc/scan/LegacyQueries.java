@@ -47,7 +47,6 @@ public final class LegacyQueries {
 
   private final RangeScans scans;
 
-  /** The adapter of a shard's scans. */
   public LegacyQueries(RangeScans scans) {
     this.scans = scans;
   }
@@ -83,7 +82,7 @@ public final class LegacyQueries {
               top.forEach(
                   row ->
                       criterion
-                          .beside()
+                          .extraColumns()
                           .forEach(column -> ranking.addBeside(row.getCounts(column))));
               setQuality(part, ranking::setQuality);
               Aggregate.valueOf(part.getTotal()).ifPresent(ranking::setTotal);
