@@ -4,7 +4,9 @@ import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 
-/** Starts the cluster that tests share, and counts a click as a first test would. */
+/**
+ * Measures the time to start the shared test cluster and count the first increment.
+ */
 final class StartTime {
 
   private static final OperatingSystemMXBean PROCESS =
@@ -13,24 +15,24 @@ final class StartTime {
   private StartTime() {}
 
   public static void main(String[] arguments) {
-    long begun = System.nanoTime();
-    long processorBefore = PROCESS.getProcessCpuTime();
+    long startNanos = System.nanoTime();
+    long cpuBefore = PROCESS.getProcessCpuTime();
     TestCluster cluster = SharedCluster.get();
-    tell("cluster ready", begun, processorBefore);
+    report("cluster ready", startNanos, cpuBefore);
     try (TestNamespace namespace = TestNamespace.create(cluster, List.of("clicks"))) {
       namespace.client().record("clicks", "oak-desk");
       namespace.client().flush();
     }
-    tell("; first click counted", begun, processorBefore);
+    report("; first click counted", startNanos, cpuBefore);
     System.out.println();
     System.exit(0);
   }
 
-  private static void tell(String what, long begun, long processorBefore) {
+  private static void report(String what, long startNanos, long cpuBefore) {
     System.out.printf(
         "%s after %.1f s, %.1f s of processor time",
         what,
-        (System.nanoTime() - begun) / 1e9,
-        (PROCESS.getProcessCpuTime() - processorBefore) / 1e9);
+        (System.nanoTime() - startNanos) / 1e9,
+        (PROCESS.getProcessCpuTime() - cpuBefore) / 1e9);
   }
 }

@@ -35,21 +35,21 @@ import org.tallyring.shardserver.engine.query.PublishedRankings;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * What one increment costs in the engine: checks, four windows, and the ranking of what changed.
+ * Measures the engine's cost per increment: validation, four windows, and ranking of changed keys.
  *
- * <p>The stream is Zipf(1.0) over all keys, which are 16 hexadecimal digits and were all counted
- * before, in random order, so that hot keys lie far apart. Batches have 1,000 rows of one metric.
- * One engine holds all keys: a cluster of 64 ranges and a million keys has them in engines of 16
- * thousand each, which fit the caches better.
+ * <p>The stream is Zipf(1.0) over keys of 16 hexadecimal digits. All keys are counted beforehand in
+ * random order, so that hot keys are far apart in memory. Batches have 1,000 rows of one metric.
+ * One engine holds all keys; a cluster with 64 ranges and 1,000,000 keys has about 16,000 per
+ * engine, which fit the CPU caches better.
  *
  * <pre>
  * mvn -q -pl benchmarks -am -DskipTests package
  * java -jar benchmarks/target/benchmarks/benchmarks.jar EngineApplyBenchmark -prof gc
  * </pre>
  *
- * <p>{@code apply} and {@code validate} are nanoseconds per row; {@code applyAndPublish} is per row
- * too, with the top 1,000 of the four windows scanned once for each batch: its difference to {@code
- * apply}, times 1,000, is what one publication costs.
+ * <p>All results are in nanoseconds per row. {@code applyAndPublish} also scans the top 1,000 of
+ * the four windows once per batch, so one publication costs 1,000 times its difference from {@code
+ * apply}.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -81,7 +81,9 @@ public class EngineApplyBenchmark {
   private RangeEngine engine = new RangeEngine(0);
   private int next;
 
-  /** Makes the stream and counts every key once. */
+  /**
+   * Generates the stream and counts every key once.
+   */
   @Setup(Level.Trial)
   public void setUp() {
     Random random = new Random(1);
@@ -127,7 +129,9 @@ public class EngineApplyBenchmark {
     return engine.publish(NOW, K);
   }
 
-  /** Checks one batch. */
+  /**
+   * Validates one batch.
+   */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public @Nullable BatchViolation validate() {
@@ -145,7 +149,8 @@ public class EngineApplyBenchmark {
         RecordBatch.newBuilder().setNamespace(NAMESPACE.getName()).addMetrics("clicks");
     StringBuilder keys = new StringBuilder();
     for (int rank : ranks) {
-      // An odd factor is a bijection: digits that look random, one key for each rank.
+      // Multiplying by an odd constant is a bijection, so each rank gets a unique, random-looking
+      // key.
       keys.append(String.format("%016x", rank * 0x9E3779B97F4A7C15L));
       batch.addKeyLengths(16);
     }

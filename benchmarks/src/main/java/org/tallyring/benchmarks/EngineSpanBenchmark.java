@@ -26,10 +26,10 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * What a question about the last 24 hours, by the minute, costs in the engine of one range.
+ * Measures queries over the last 24 hours, at minute resolution, in the engine of one range.
  *
- * <p>The range holds 26 hours in which each minute counted every fourth key, at random. The span
- * ends at 02:30, so that both its edges lie in the middle of an hour.
+ * <p>The range holds 26 hours of data, with one increment per four keys in each minute, on random
+ * keys. The span ends at 02:30, so both of its boundaries are in the middle of an hour.
  *
  * <pre>
  * mvn -q -pl benchmarks -am -DskipTests package
@@ -61,7 +61,9 @@ public class EngineSpanBenchmark {
   private final RangeEngine engine = new RangeEngine(0);
   private byte[] key = new byte[0];
 
-  /** Counts 26 hours. */
+  /**
+   * Loads 26 hours of increments.
+   */
   @Setup(Level.Trial)
   public void setUp() {
     Random random = new Random(1);
@@ -73,7 +75,9 @@ public class EngineSpanBenchmark {
     }
   }
 
-  /** The best 1,000. */
+  /**
+   * The top 1,000 keys.
+   */
   @Benchmark
   public Ranking ranking() {
     return engine.ranking(1, "clicks", SPAN, 1_000);

@@ -26,12 +26,12 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.engine.batch.IdentifiedRow;
 
 /**
- * What an event id costs a row, in the engine: the same batches of 1,000 rows of 16 thousand keys,
- * without ids and with ids of 16 bytes.
+ * Measures the engine's per-row cost of deduplication: the same batches of 1,000 rows over 16,000
+ * keys, without event ids and with 16-byte ids.
  *
- * <p>Journal time advances by one horizon for every {@code liveIds} rows, so that the table holds
- * as many ids that are known, and every id that comes makes one go. Making the ids anew is part of
- * what is measured with them; {@code makingIds} says how much.
+ * <p>Journal time advances by one deduplication window per {@code liveIds} rows, so the table holds
+ * that many live ids and each new id expires an old one. The results with new ids include
+ * generating them; {@code makingIds} measures that overhead.
  *
  * <pre>
  * mvn -q -pl benchmarks -am -DskipTests package
@@ -54,7 +54,9 @@ public class EventIdBenchmark {
   private static final long START = 1_709_208_000_000L;
   private static final long HORIZON_MILLIS = 3_600_000;
 
-  /** How many ids are known at a time. */
+  /**
+   * The number of ids in the deduplication window.
+   */
   @Param({"150000", "2000000"})
   public int liveIds;
 
@@ -63,7 +65,7 @@ public class EventIdBenchmark {
   private final BatchColumns columns = new BatchColumns();
   private final byte[] ids = new byte[ROWS * ID_BYTES];
   private RecordBatch plain = RecordBatch.getDefaultInstance();
-  private JournalEntry repeated = JournalEntry.getDefaultInstance();
+  private JournalEntry duplicates = JournalEntry.getDefaultInstance();
   private double nowMillis = START;
 
   /** Fills the table. */
@@ -81,8 +83,8 @@ public class EventIdBenchmark {
     for (int i = 0; i < 2 * liveIds / ROWS; i++) {
       engine.apply(entryWithNewIds());
     }
-    repeated = entryWithNewIds();
-    engine.apply(repeated);
+    duplicates = entryWithNewIds();
+    engine.apply(duplicates);
   }
 
   /** Applies a batch without ids. */
@@ -101,20 +103,24 @@ public class EventIdBenchmark {
     return engine.increments();
   }
 
-  /** Applies a batch whose ids have all counted before. */
+  /**
+   * Applies a batch whose ids are all duplicates.
+   */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public long repeatedIds() {
-    engine.apply(repeated);
+    engine.apply(duplicates);
     return engine.increments();
   }
 
-  /** Looks for contradictions, as before a batch is admitted; nothing is on its way. */
+  /**
+   * Checks for event id conflicts, as admission does, with no batch in flight.
+   */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public int admission() throws InvalidProtocolBufferException {
     int conflicts = 0;
-    AcceptedBatch accepted = repeated.getBatches().getBatches(0);
+    AcceptedBatch accepted = duplicates.getBatches().getBatches(0);
     columns.read(accepted.getBatch());
     for (IdentifiedRow row : IdentifiedRow.of(columns)) {
       conflicts += engine.contradicts(1, row, accepted.getAcceptedAtMillis(), null) ? 1 : 0;
@@ -122,7 +128,9 @@ public class EventIdBenchmark {
     return conflicts;
   }
 
-  /** Makes a batch with new ids, and no more. */
+  /**
+   * Only builds a batch with new ids, as a baseline.
+   */
   @Benchmark
   @OperationsPerInvocation(ROWS)
   public JournalEntry makingIds() {

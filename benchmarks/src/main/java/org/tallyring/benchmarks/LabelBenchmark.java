@@ -33,9 +33,9 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.RangeEngine;
 
 /**
- * What labels cost the engine: nanoseconds for each row of a batch of 1,000, of 16,000 keys,
- * without labels and with a country of 20 and a device of 5. When it is over it prints what the
- * range takes in memory, and how many bytes a batch has.
+ * Measures the engine's cost of labels, in nanoseconds per row, for batches of 1,000 rows over
+ * 16,000 keys: without labels, and with 20 countries and 5 devices. Prints the range's memory use
+ * and the batch size at the end.
  *
  * <pre>
  * mvn -q -pl benchmarks -am -DskipTests package
@@ -67,7 +67,9 @@ public class LabelBenchmark {
   private final List<JournalEntry> entries = new ArrayList<>();
   private int next;
 
-  /** Makes the stream, and counts all of it once. */
+  /**
+   * Generates the stream and applies it once.
+   */
   @Setup(Level.Trial)
   public void setUp() {
     MetricDefinition.Builder metric = MetricDefinition.newBuilder().setName("clicks");
@@ -92,7 +94,9 @@ public class LabelBenchmark {
     }
   }
 
-  /** Says what it took. */
+  /**
+   * Prints the memory use and the batch size.
+   */
   @TearDown(Level.Trial)
   public void printSizes() {
     System.out.println(

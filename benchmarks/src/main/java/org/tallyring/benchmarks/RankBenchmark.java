@@ -59,7 +59,9 @@ public class RankBenchmark {
   private static final int ROWS = 1_000;
   private static final Interval ALL = Interval.window(WindowLevel.ALL, 0);
 
-  /** How many distinct keys the range holds: those of 64 ranges are 64 times as many. */
+  /**
+   * The number of distinct keys in the range; a cluster with 64 ranges has 64 times as many.
+   */
   @Param({"16000", "156000"})
   public int keys;
 
@@ -70,7 +72,7 @@ public class RankBenchmark {
   private final Random random = new Random(1);
   private RangeEngine engine = new RangeEngine(0);
   private RankedView view = make();
-  private byte[][] asked = new byte[0][];
+  private byte[][] probeKeys = new byte[0][];
   private int next;
 
   /** Counts every key, in random order. */
@@ -86,9 +88,9 @@ public class RankBenchmark {
       engine.apply(entry(order.subList(from, Math.min(keys, from + ROWS))));
     }
     view = make();
-    asked = new byte[1_000][];
-    for (int i = 0; i < asked.length; i++) {
-      asked[i] = key(1 + random.nextInt(keys)).getBytes(StandardCharsets.UTF_8);
+    probeKeys = new byte[1_000][];
+    for (int i = 0; i < probeKeys.length; i++) {
+      probeKeys[i] = key(1 + random.nextInt(keys)).getBytes(StandardCharsets.UTF_8);
     }
   }
 
@@ -120,10 +122,10 @@ public class RankBenchmark {
   }
 
   private KeyRow nextRow() {
-    next = next + 1 == asked.length ? 0 : next + 1;
+    next = next + 1 == probeKeys.length ? 0 : next + 1;
     return KeyRow.newBuilder()
-        .setKey(ByteString.copyFrom(asked[next]))
-        .setValue(engine.count(1, "clicks", ALL, asked[next]))
+        .setKey(ByteString.copyFrom(probeKeys[next]))
+        .setValue(engine.count(1, "clicks", ALL, probeKeys[next]))
         .build();
   }
 
@@ -151,7 +153,8 @@ public class RankBenchmark {
   }
 
   private String key(int rank) {
-    // An odd factor is a bijection: digits that look random, one key for each rank.
+    // Multiplying by an odd constant is a bijection, so each rank gets a unique, random-looking
+    // key.
     return prefixed
         ? String.format("product-%08x", rank * 0x9E3779B9)
         : String.format("%016x", rank * 0x9E3779B97F4A7C15L);

@@ -7,15 +7,19 @@ import com.tngtech.archunit.junit.AnalyzeClasses;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
-/** What the load driver may know. */
+/**
+ * Restricts the dependencies of the load driver.
+ */
 @AnalyzeClasses(
     packages = {"org.tallyring.benchmarks", "org.tallyring.load"},
     importOptions = DoNotIncludeTests.class)
 final class BenchmarksArchitectureTest {
 
-  /** The command line ships the driver without JMH, and the driver is a client like any other. */
+  /**
+   * The CLI ships the driver without JMH, and the driver is an ordinary client.
+   */
   @ArchTest
-  static final ArchRule theDriverNeedsNeitherJmhNorServers =
+  static final ArchRule driverDoesNotDependOnJmhOrServers =
       noClasses()
           .that()
           .resideInAnyPackage("org.tallyring.load..", "..redis..")
@@ -28,7 +32,7 @@ final class BenchmarksArchitectureTest {
               "org.tallyring.benchmarks.engine..");
 
   @ArchTest
-  static final ArchRule theLoadKnowsNoSystemThatIsStarted =
+  static final ArchRule loadDoesNotDependOnProcessOrRedisPackages =
       noClasses()
           .that()
           .resideInAPackage("org.tallyring.load")

@@ -17,7 +17,9 @@ import org.tallyring.console.failure.ExitCode;
 import org.tallyring.proto.v1.Window;
 import org.tallyring.proto.v1.WindowSelector;
 
-/** The commands that ask a cluster, against one that counts in a map. */
+/**
+ * Tests the commands that call a cluster, against a fake that counts in a map.
+ */
 final class CommandsTest {
 
   private static final String DEFAULT_RETENTION = "minute=26h,hour=40d,day=400d";
@@ -33,7 +35,7 @@ final class CommandsTest {
   }
 
   @Test
-  void whatIsRecordedIsRankedAndCounted() {
+  void ranksAndCountsRecordedIncrements() {
     run("record", "a");
     run("record", "a", "--delta", "4");
     run("record", "ä b", "--time", "2012-07-04T07:15:00Z");
@@ -46,7 +48,7 @@ final class CommandsTest {
   }
 
   @Test
-  void anIncrementIsRepeatedUntilItIsAnsweredAndCountsOnce() {
+  void retriesAnIncrementUntilAcknowledgedAndCountsItOnce() {
     cluster.answerUnavailable(2);
 
     Shell.Outcome outcome = run("record", "a", "--output", "tsv");
@@ -60,7 +62,7 @@ final class CommandsTest {
   }
 
   @Test
-  void anEventIdGoesWithTheIncrement() {
+  void sendsTheEventIdWithTheIncrement() {
     run("record", "a", "--event-id", "0x0102");
     run("record", "a", "--event-id", "00000000-0000-0001-0000-000000000002");
 
@@ -70,7 +72,7 @@ final class CommandsTest {
   }
 
   @Test
-  void anEventIdThatCountedBeforeIsTold() {
+  void reportsADuplicateEventId() {
     assertThat(run("record", "a", "--event-id", "x").out())
         .isEqualTo("recorded default/clicks of a +1\n");
     assertThat(run("record", "a", "--event-id", "x").out())
@@ -85,7 +87,7 @@ final class CommandsTest {
   }
 
   @Test
-  void aRankingSaysHowGoodItIs() {
+  void printsTheMetadataOfARanking() {
     run("record", "a");
 
     assertThat(run("top").outLines())
@@ -104,7 +106,7 @@ final class CommandsTest {
   }
 
   @Test
-  void anIncompleteAnswerSaysSo() {
+  void reportsAnIncompleteResult() {
     cluster.includeRanges(1);
 
     Shell.Outcome top = run("top", "--output", "tsv");
@@ -125,7 +127,7 @@ final class CommandsTest {
   }
 
   @Test
-  void whereNothingIsSomethingElseIsAdvised() {
+  void printsAdviceForAnEmptyResult() {
     assertThat(run("top", "--window", "day").err()).contains("--at current", "--window all");
     assertThat(run("top", "--window", "day", "--at", "current").err())
         .contains("--window all")
@@ -135,7 +137,7 @@ final class CommandsTest {
   }
 
   @Test
-  void aSpanIsAskedForAndSaysWhatItCovers() {
+  void queriesASpanAndPrintsItsBounds() {
     run("record", "a");
 
     assertThat(run("top", "--last", "24h", "--at", "2012-07-04T07:00").outLines())
@@ -224,7 +226,7 @@ final class CommandsTest {
   }
 
   @Test
-  void aBadKeyInAFileIsLeftOutAndOnTheCommandLineIsWrongUsage() {
+  void skipsAnInvalidKeyInAFileButRejectsItAsAnArgument() {
     Shell.Outcome outcome =
         shell.runWithInput(
             "a\n\nb\tc\nd\n",
@@ -283,7 +285,7 @@ final class CommandsTest {
   }
 
   @Test
-  void limitsAreSetAndShownBesideWhatIsUsed() {
+  void setsLimitsAndShowsThemWithUsage() {
     run("namespace", "create", "shop", "--max-rate", "50000", "--max-watchers", "9");
     assertThat(
             run("namespace", "set", "shop", "--max-keys", "1000", "--max-watchers", "none")
@@ -305,7 +307,7 @@ final class CommandsTest {
   }
 
   @Test
-  void retentionIsGivenLevelByLevelAndShownWhole() {
+  void setsRetentionPerLevelAndShowsAllLevels() {
     assertThat(
             run("namespace", "create", "archive", "--retention", "hour=400d,day=10000d").outLines())
         .containsExactly(
@@ -316,7 +318,7 @@ final class CommandsTest {
   }
 
   @Test
-  void theHorizonOfEventIdsIsGivenAndShown() {
+  void setsAndShowsTheDeduplicationWindow() {
     run("namespace", "create", "orders", "--event-id-horizon", "36h");
 
     assertThat(run("namespace", "describe", "orders", "--output", "tsv").out())
@@ -402,7 +404,7 @@ final class CommandsTest {
   }
 
   @Test
-  void shardsThatAreOutOfTouchAreListedWithAWarning() {
+  void listsDisconnectedShardsWithAWarning() {
     cluster.loseTouch();
 
     Shell.Outcome outcome = run("shards", "--output", "tsv");

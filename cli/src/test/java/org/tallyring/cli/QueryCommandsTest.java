@@ -182,7 +182,7 @@ final class QueryCommandsTest {
   }
 
   @Test
-  void anEmptyResultSaysWhatToChange() {
+  void printsAdviceForAnEmptyResult() {
     assertThat(run("top --where clicks>=5").err())
         .contains("no key meets the conditions of --where");
     assertThat(run("top --prefix x").err()).contains("matches --prefix");
@@ -241,7 +241,7 @@ final class QueryCommandsTest {
   }
 
   @Test
-  void aPageNamesTheNext() {
+  void printsTheNextPageToken() {
     cluster
         .queries()
         .respond(

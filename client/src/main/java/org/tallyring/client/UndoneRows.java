@@ -64,7 +64,10 @@ final class UndoneRows {
     }
   }
 
-  /** The positions of the metrics that have rows. Other metrics are not taken back. */
+  /**
+   * Returns the positions of the metrics that occur in the added rows. Other metrics are not
+   * undone.
+   */
   List<CountedRows> concerned(ResetUndoneSourceResponse positions) {
     return positions.getPositionsList().stream()
         .filter(rows -> metrics.contains(rows.getMetric()))
@@ -75,7 +78,9 @@ final class UndoneRows {
     return concerned(stored);
   }
 
-  /** Why the rows cannot be taken back; null if they can. */
+  /**
+   * Returns the reason why the rows cannot be undone, or null if they can.
+   */
   @Nullable String mismatch() {
     for (CountedRows rows : concerned()) {
       if (!rows.hasFingerprint()) {
@@ -96,7 +101,9 @@ final class UndoneRows {
     return null;
   }
 
-  /** The part as batches name it, with the positions up to which rows are sent. */
+  /**
+   * Returns the part's identity for undo batches, with the positions up to which rows are sent.
+   */
   SourceSection section(String source, String part) {
     SourcePart identity =
         SourcePart.newBuilder()

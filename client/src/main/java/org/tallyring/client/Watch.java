@@ -30,9 +30,8 @@ final class Watch<R, A> {
 
   /**
    * A streaming call.
-   *
-   * @param call starts it
-   * @param reading converts a message; empty if it says that nothing has changed
+   * @param call starts the call
+   * @param reading converts a message; returns empty if the result is unchanged
    */
   record Subscription<R, A>(
       BiConsumer<Channel, StreamObserver<R>> call, Function<R, Optional<A>> reading) {}
@@ -47,7 +46,7 @@ final class Watch<R, A> {
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
   private final AtomicReference<@Nullable A> newest = new AtomicReference<>();
   private int attempts;
-  private int withoutService;
+  private int unimplementedCount;
   private @Nullable CancellableContext call;
 
   Watch(
@@ -95,20 +94,22 @@ final class Watch<R, A> {
     CancellableContext context = Context.ROOT.withCancellation();
     call = context;
     try {
-      context.run(() -> subscription.call().accept(channels.channel(address), new Answers()));
+      context.run(() -> subscription.call().accept(channels.channel(address), new ResponseObserver()));
     } catch (IllegalStateException closed) {
       close();
     }
   }
 
-  /** What a call brings, on the thread that reads it. */
-  private final class Answers implements StreamObserver<R> {
+  /**
+   * Receives the messages of one call, on the transport thread.
+   */
+  private final class ResponseObserver implements StreamObserver<R> {
     @Override
     public void onNext(R response) {
       loop.execute(
           () -> {
             backoff.reset();
-            withoutService = 0;
+            unimplementedCount = 0;
           });
       Optional<A> result;
       try {
@@ -118,9 +119,10 @@ final class Watch<R, A> {
         close();
         return;
       }
-      // If one is there already its callback is, too, and takes this one.
+      // If a result was already pending, its callback is scheduled and will deliver this one
+      // instead.
       if (result.isPresent() && newest.getAndSet(result.get()) == null) {
-        callbacks.execute(Watch.this::tell);
+        callbacks.execute(Watch.this::notifyListener);
       }
     }
 
@@ -131,11 +133,11 @@ final class Watch<R, A> {
 
     @Override
     public void onCompleted() {
-      loop.execute(Watch.this::again);
+      loop.execute(Watch.this::resubscribe);
     }
   }
 
-  private void tell() {
+  private void notifyListener() {
     A result = newest.getAndSet(null);
     if (result != null && !ended.isDone()) {
       listener.accept(result);
@@ -143,20 +145,20 @@ final class Watch<R, A> {
   }
 
   private void failed(Throwable failure) {
-    // A shard has no rankings; another server may be an aggregator.
-    boolean asksOthers =
+    // A shard does not serve rankings, but another server may be an aggregator.
+    boolean tryNextServer =
         Status.fromThrowable(failure).getCode() == Status.Code.UNIMPLEMENTED
-            && ++withoutService < servers.size();
-    if (!asksOthers && !ReadCall.isWorthRepeating(failure)) {
+            && ++unimplementedCount < servers.size();
+    if (!tryNextServer && !ReadCall.isWorthRepeating(failure)) {
       ended.completeExceptionally(
           TallyringException.definite(
               Errors.reasonOf(Errors.toProto(failure)), ShardChannels.textOf(failure), failure));
     } else {
-      again();
+      resubscribe();
     }
   }
 
-  private void again() {
+  private void resubscribe() {
     cancel();
     loop.schedule(this::next, backoff.next());
   }

@@ -90,7 +90,7 @@ final class QueryTest {
   }
 
   @Test
-  void aQueryGetsMoreTimeThanTheServerGivesIt() {
+  void attemptTimeoutExceedsTheServerTimeLimit() {
     assertThat(new QueryCalls("shop", VIEWS).once().attemptLimit())
         .isGreaterThan(Duration.ofSeconds(8));
   }

@@ -36,7 +36,9 @@ import org.tallyring.client.loop.NetworkLoop;
 import org.tallyring.proto.v1.ErrorReason;
 import org.tallyring.topology.window.WindowLevel;
 
-/** The public face on real threads and a real clock. */
+/**
+ * Tests the public API with real threads and a real clock.
+ */
 final class TallyringClientTest {
 
   private final EventLoop clusterLoop = NetworkLoop.start("fake-cluster");
@@ -49,7 +51,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void theTutorialDoesWhatItSays() {
+  void runsTheTutorialSample() {
     cluster.start();
     String aggregator = cluster.startAggregator();
     List<RecordFailure> failures = new ArrayList<>();
@@ -111,7 +113,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void aRankingStandsBesideThatOfAnEarlierTime() {
+  void comparesARankingWithAnEarlierTime() {
     cluster.start();
     try (TallyringClient client =
         connect(TallyringClient.builder().servers(cluster.startAggregator()).namespace("shop"))) {
@@ -179,7 +181,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void closingGivesUpAtTheDeadlineAndSaysSo() {
+  void closeReportsAFailureAtTheDeadline() {
     cluster.start();
     cluster.faults(request -> Fault.ANSWER_LOST);
     CompletableFuture<RecordResult> unanswered;
@@ -194,7 +196,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void aClientMadeBeforeTheClusterWaitsForIt() {
+  void waitsForAClusterThatStartsLater() {
     try (TallyringClient client = connect(seededWith(1))) {
       CompletableFuture<Void> caller =
           CompletableFuture.runAsync(() -> client.record("clicks", "a"));
@@ -214,7 +216,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void aRestartOfTheWholeClusterLosesAndDoublesNothing() {
+  void countsExactlyOnceAcrossAClusterRestart() {
     cluster.start();
     try (TallyringClient client = connect(seededWith(0))) {
       for (int i = 0; i < 5_000; i++) {
@@ -235,7 +237,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void theClusterMayMoveAwayFromItsSeeds() {
+  void followsAClusterThatReplacesItsSeeds() {
     cluster.start();
     try (TallyringClient client = connect(seededWith(0))) {
       client.record("clicks", "a");
@@ -248,7 +250,7 @@ final class TallyringClientTest {
         client.record("clicks", "key-" + i);
       }
       client.flush();
-      // Only a subscription to a shard that is no seed can tell of this.
+      // The client can learn of this only from a subscription to a shard that is not a seed.
       for (int range = 0; range < cluster.rangeCount(); range++) {
         cluster.move(range, 2);
       }
@@ -304,7 +306,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void theListenerHearsOfWhatIsRefusedAndMayFailItself() {
+  void notifiesTheListenerOfRejectionsAndToleratesItsFailure() {
     cluster.start();
     ConcurrentLinkedQueue<String> heard = new ConcurrentLinkedQueue<>();
     Consumer<RecordFailure> listener =
@@ -328,7 +330,7 @@ final class TallyringClientTest {
 
   @Test
   @Timeout(value = 30, threadMode = SEPARATE_THREAD)
-  void aListenerWithAFailedAssertionKeepsNobodyWaiting() {
+  void anAssertionErrorInTheListenerDoesNotBlockCallers() {
     cluster.start();
     Consumer<RecordFailure> listener = failure -> fail("thrown by the test");
     try (TallyringClient client = connect(seededWith(0).onFailure(listener))) {
@@ -341,7 +343,7 @@ final class TallyringClientTest {
 
   @Test
   @Timeout(value = 30, threadMode = SEPARATE_THREAD)
-  void aCallbackThatWouldWaitForItselfIsRefused() {
+  void rejectsACallThatWouldDeadlockACallback() {
     cluster.start();
     ConcurrentLinkedQueue<Runnable> calls = new ConcurrentLinkedQueue<>();
     ConcurrentLinkedQueue<String> refusals = new ConcurrentLinkedQueue<>();
@@ -366,7 +368,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void countsOfManyKeysComeInTheOrderAskedFor() {
+  void returnsCountsInRequestOrder() {
     cluster.start();
     try (TallyringClient client = connect(seededWith(0))) {
       client.record(Increment.builder("clicks", "b").delta(5).build());
@@ -390,14 +392,14 @@ final class TallyringClientTest {
   }
 
   @Test
-  void aReadThatNobodyAnswersEndsAtTheDeadline() {
+  void aReadWithoutAResponseFailsAtTheDeadline() {
     try (TallyringClient client = connect(seededWith(0).deadline(Duration.ofMillis(300)))) {
       assertRefused(() -> client.count("clicks", "a"), ErrorReason.ERROR_REASON_DEADLINE);
     }
   }
 
   @Test
-  void whereNobodyListensTheErrorsSaySo() throws IOException {
+  void errorsReportAnUnreachableServer() throws IOException {
     int port;
     try (ServerSocket closed = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
       port = closed.getLocalPort();
@@ -415,7 +417,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void anEventIdCountsOnceWhateverClientRecordsItAndHowItIsGiven() {
+  void deduplicatesAnEventIdAcrossClientsAndRepresentations() {
     cluster.start();
     UUID uuid = UUID.fromString("0f8fad5b-d9cb-469f-a165-70867728950e");
     byte[] bytes = HexFormat.of().parseHex("0f8fad5bd9cb469fa16570867728950e");
@@ -444,7 +446,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void invalidInputIsRefusedBeforeAnythingIsSent() {
+  void rejectsInvalidInputBeforeSending() {
     cluster.start();
     try (TallyringClient client = connect(seededWith(0))) {
       assertRefused(() -> client.record("clicks", ""), ErrorReason.ERROR_REASON_BAD_KEY);
@@ -488,7 +490,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void theBuilderRefusesWhatCannotWork() {
+  void builderRejectsInvalidSettings() {
     TallyringClient.Builder builder = TallyringClient.builder();
 
     for (String address :
@@ -505,7 +507,7 @@ final class TallyringClientTest {
   }
 
   @Test
-  void aClosedClientSaysSo() {
+  void rejectsCallsAfterClose() {
     cluster.start();
     TallyringClient client = connect(seededWith(0));
     client.close();

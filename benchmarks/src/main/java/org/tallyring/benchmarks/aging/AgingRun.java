@@ -217,7 +217,9 @@ public final class AgingRun implements Callable<Integer> {
     }
   }
 
-  /** Each query has another span, so no result is cached. */
+  /**
+   * Times top-k queries against DuckDB. Each query has a different span, so no result is cached.
+   */
   private void timeQueries(
       TallyringClient client, SentCounts counts, DailyTable table, List<String> differences)
       throws SQLException {
@@ -251,7 +253,9 @@ public final class AgingRun implements Callable<Integer> {
     return differences;
   }
 
-  /** An id that is not recognized shows as a difference in the counts. */
+  /**
+   * Resends the events. A missed duplicate shows up as a difference in the counts.
+   */
   private void resend(TallyringClient client) {
     long before = sent;
     long started = System.nanoTime();

@@ -20,24 +20,24 @@ record QueryShape(String name, Query query, String sql) {
   private static final String COUNTRY = SentCounts.country(1);
   private static final String DEVICE = SentCounts.device(0);
   private static final String KEY = ZipfKeys.key(5000);
-  private static final String BEST = " GROUP BY key ORDER BY n DESC, key LIMIT 100";
+  private static final String TOP_100_SQL = " GROUP BY key ORDER BY n DESC, key LIMIT 100";
 
   static final List<QueryShape> ALL =
       List.of(
           new QueryShape(
-              "top 100", TOP, "SELECT sum(views) n FROM daily WHERE day >= $first" + BEST),
+              "top 100", TOP, "SELECT sum(views) n FROM daily WHERE day >= $first" + TOP_100_SQL),
           new QueryShape(
               "top 100 in one country",
               TOP.whereIn("country", COUNTRY),
               "SELECT sum(views) n FROM labelled WHERE day >= $first AND country = '%s'%s"
-                  .formatted(COUNTRY, BEST)),
+                  .formatted(COUNTRY, TOP_100_SQL)),
           new QueryShape(
               "top 100, a key prefix and all devices but one",
               TOP.prefix("a").where("device!=" + DEVICE),
               """
               SELECT sum(views) n FROM labelled
               WHERE day >= $first AND starts_with(key, 'a') AND device != '%s'%s"""
-                  .formatted(DEVICE, BEST)),
+                  .formatted(DEVICE, TOP_100_SQL)),
           new QueryShape(
               "top 100 by a ratio, with a count condition",
               TOP.score("purchases/views").where("views>=100"),

@@ -34,7 +34,9 @@ final class SentCounts {
   private final long[] inSpan = new long[Workload.KEYS];
   private final long[] countries = new long[Workload.COUNTRY_COUNT];
 
-  /** By the number of days before the end. */
+  /**
+   * Daily totals, indexed by the number of days before the end.
+   */
   private final long[] days;
 
   SentCounts(long endMillis, int dayCount) {
@@ -66,8 +68,7 @@ final class SentCounts {
 
   /**
    * The last year, or the whole run if that is shorter.
-   *
-   * @param daysShorter makes it another span, which no cache has
+   * @param daysShorter days to remove from the span, to avoid cached results
    */
   WindowSelection span(int daysShorter) {
     return WindowSelection.lastUntil(
@@ -88,11 +89,11 @@ final class SentCounts {
         client.topK(METRIC, span(0), TOP).items().stream().map(TopK.Item::count).toList();
     List<Long> expectedTop =
         Arrays.stream(inSpan).boxed().sorted(Comparator.reverseOrder()).limit(TOP).toList();
-    note("top " + TOP, top, expectedTop, differences);
+    compareValue("top " + TOP, top, expectedTop, differences);
     for (int daysLeft = 0; daysLeft < Math.min(SPAN_DAYS, days.length); daysLeft++) {
       Instant day = Instant.ofEpochMilli(endMillis - (daysLeft + 1) * Workload.Day.MILLIS);
       TopK ofDay = client.topK(METRIC, WindowSelection.at(WindowLevel.DAY, day), 1);
-      note("total of " + day, ofDay.totalCount(), OptionalLong.of(days[daysLeft]), differences);
+      compareValue("total of " + day, ofDay.totalCount(), OptionalLong.of(days[daysLeft]), differences);
     }
     if (countries[0] > 0) {
       Map<String, Long> expected = new TreeMap<>();
@@ -103,7 +104,7 @@ final class SentCounts {
           .breakdown(METRIC, "country", WindowSelection.allTime(), countries.length)
           .rows()
           .forEach(row -> counted.put(row.value(), row.count()));
-      note("countries", counted, expected, differences);
+      compareValue("countries", counted, expected, differences);
     }
     return differences;
   }
@@ -117,13 +118,13 @@ final class SentCounts {
       for (int i = 0; i < keys.size(); i++) {
         long counted = counts.byKey().getOrDefault(keys.get(i), 0L);
         if (counted != expected[first + i]) {
-          note(keys.get(i) + " in " + window, counted, expected[first + i], differences);
+          compareValue(keys.get(i) + " in " + window, counted, expected[first + i], differences);
         }
       }
     }
   }
 
-  private static void note(String what, Object counted, Object expected, List<String> differences) {
+  private static void compareValue(String what, Object counted, Object expected, List<String> differences) {
     if (!counted.equals(expected)) {
       differences.add(what + ": " + counted + " (expected: " + expected + ")");
     }

@@ -42,7 +42,10 @@ enum Workload {
     }
   },
 
-  /** 1,000,000 events a day, each with a random UUID. Ids expire by arrival time, so none does. */
+  /**
+   * 1,000,000 events a day, each with a random UUID. Ids expire by arrival time, so none expires
+   * during a run.
+   */
   IDS {
     @Override
     void generate(Day day, Consumer<Event> events) {

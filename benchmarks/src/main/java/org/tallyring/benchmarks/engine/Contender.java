@@ -2,16 +2,25 @@ package org.tallyring.benchmarks.engine;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 
-/** An engine that takes part: batches in, exact counts in four windows, their top 1,000 out. */
+/**
+ * An engine under comparison. It applies batches, counts exactly in four windows, and ranks the top
+ * 1,000 keys of each.
+ */
 interface Contender {
 
-  /** How many keys of each window are ranked. */
+  /**
+   * The number of ranked keys per window.
+   */
   int K = 1_000;
 
-  /** Its name in the results. */
+  /**
+   * The name shown in the results.
+   */
   String name();
 
-  /** Counts a batch, given in the bytes of the wire, at an event time. */
+  /**
+   * Applies a serialized batch at an event time.
+   */
   void apply(byte[] batch, long timeMillis) throws InvalidProtocolBufferException;
 
   /**
@@ -22,9 +31,8 @@ interface Contender {
   long rank(long timeMillis);
 
   /**
-   * Takes a snapshot, as far as it stops the writer.
-   *
-   * @return what to run beside the writer to finish it
+   * Runs the part of a snapshot that blocks the writer.
+   * @return the remaining work, to run concurrently with the writer
    */
   Runnable snapshot();
 }

@@ -33,18 +33,18 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * How long a range's writer stands still for a snapshot of a metric of one strategy: the cut, and
- * the batches after it, which copy what the cut holds. Beside it, the look at what is held, which a
- * server takes every ten seconds.
+ * Measures how long a snapshot stalls a range's writer, for a metric of one strategy: the capture,
+ * and the following batches, which copy captured state on write. Also measures the memory
+ * accounting that a server runs every 10 s.
  *
- * <p>Keys come by Zipf(1.0), or evenly for heavy hitters, whose map is then full; each increment is
- * by another user at random; event times rise evenly. A stop is CPU time of the writer's thread,
- * collection of garbage left out. Cuts are written down on a second thread, as in a server.
+ * <p>Keys follow Zipf(1.0), or are uniform for heavy hitters, which fills their map. Each increment
+ * has a random user, and event times rise evenly. A stall is CPU time of the writer thread,
+ * excluding GC. Snapshots are serialized on a second thread, as in a server.
  *
  * <pre>
  * mvn -q -pl benchmarks -am -DskipTests package
  * java -Xms8g -Xmx8g -XX:+UseParallelGC -cp benchmarks/target/benchmarks/benchmarks.jar \
- *     org.tallyring.benchmarks.engine.CutHarness --strategy sliding_window
+ *   org.tallyring.benchmarks.engine.CutHarness --strategy sliding_window
  * </pre>
  */
 @Command(
@@ -117,7 +117,9 @@ public final class CutHarness implements Callable<Integer> {
   private final RangeEngine engine = new RangeEngine(0);
   private long applied;
 
-  /** Runs it. */
+  /**
+   * Runs the benchmark.
+   */
   public static void main(String[] arguments) {
     System.exit(new CommandLine(new CutHarness()).execute(arguments));
   }
@@ -137,14 +139,14 @@ public final class CutHarness implements Callable<Integer> {
     }
     long bytes = 0;
     long writtenMillis = 0;
-    ExecutorService beside = Executors.newSingleThreadExecutor();
+    ExecutorService background = Executors.newSingleThreadExecutor();
     for (int i = 0; i < CUTS; i++) {
       long started = threads.getCurrentThreadCpuTime();
       SnapshotCut cut = engine.cut(CHUNK_BYTES);
       cuts.recordValue(threads.getCurrentThreadCpuTime() - started);
-      long begun = System.nanoTime();
+      long writeStarted = System.nanoTime();
       Future<Long> finished =
-          beside.submit(() -> cut.write().stream().mapToLong(chunk -> chunk.length).sum());
+          background.submit(() -> cut.write().stream().mapToLong(chunk -> chunk.length).sum());
       for (int j = 0; j < BATCHES_PER_CUT; j++) {
         apply(batch(zipf), applies);
       }
@@ -152,9 +154,9 @@ public final class CutHarness implements Callable<Integer> {
       engine.accounts();
       accounts.recordValue(threads.getCurrentThreadCpuTime() - started);
       bytes = finished.get();
-      writtenMillis = (System.nanoTime() - begun) / 1_000_000;
+      writtenMillis = (System.nanoTime() - writeStarted) / 1_000_000;
     }
-    beside.shutdown();
+    background.shutdown();
     out.printf(
         "%s: %,d keys, %,d increments in %d minutes; a snapshot has %,d bytes, last written in"
             + " %,d ms%n",
@@ -166,7 +168,9 @@ public final class CutHarness implements Callable<Integer> {
     return 0;
   }
 
-  /** So that no class is loaded for the first time in what is measured. */
+  /**
+   * Keeps class loading out of the measurement.
+   */
   private void warmUp() {
     engine.cut(CHUNK_BYTES).write();
     engine.accounts();

@@ -17,21 +17,20 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * The whole engine in one thread: the bytes of batches in, exact counts in four windows and
- * rankings of them out, beside a map of arrays that is asked for the same.
+ * Compares the whole engine with a hash map of arrays, on one thread. Both apply serialized
+ * batches, count exactly in four windows and rank them.
  *
- * <p>Rankings are made every 250 ms of the time that the increments take to come, at a million a
- * second or another rate; both are fed as fast as they take them. The time of an increment is the
- * CPU time of the process, collection of garbage included, which others on the machine disturb less
- * than the clock. A stop is the longest single step of a kind, in CPU time of the writer's thread.
- * The heap is touched beforehand, or its first use would be counted as stops. Memory is the heap in
- * use after a collection, less that before, over the keys.
+ * <p>Rankings are computed once per 250 ms of input at the nominal rate (1,000,000/s by default),
+ * but batches are applied as fast as possible. The cost of an increment is process CPU time,
+ * including GC, which other processes disturb less than wall-clock time. A stall is the longest
+ * step of a kind, in CPU time of the writer thread. Pre-touch the heap, or page faults count as
+ * stalls. Memory per key is the growth of the live heap divided by the number of keys.
  *
  * <pre>
  * mvn -q -pl benchmarks -am -DskipTests package
  * java -Xms8g -Xmx8g -XX:+AlwaysPreTouch -XX:+UseParallelGC -XX:+UseTransparentHugePages \
- *     -cp benchmarks/target/benchmarks/benchmarks.jar \
- *     org.tallyring.benchmarks.engine.EngineHarness --keys 1000000
+ *   -cp benchmarks/target/benchmarks/benchmarks.jar \
+ *   org.tallyring.benchmarks.engine.EngineHarness --keys 1000000
  * </pre>
  */
 @Command(
@@ -41,7 +40,9 @@ import picocli.CommandLine.Option;
     description = "One engine against a HashMap<String, long[]>, at the same work.")
 public final class EngineHarness implements Callable<Integer> {
 
-  /** How old a ranking may be. */
+  /**
+   * The interval between rankings.
+   */
   private static final long RANKING_MILLIS = 250;
 
   private static final int SNAPSHOTS = 3;
@@ -94,7 +95,9 @@ public final class EngineHarness implements Callable<Integer> {
       (OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean();
   private final PrintStream out = System.out;
 
-  /** Runs it. */
+  /**
+   * Runs the benchmark.
+   */
   public static void main(String[] arguments) {
     System.exit(new CommandLine(new EngineHarness()).execute(arguments));
   }
@@ -123,7 +126,9 @@ public final class EngineHarness implements Callable<Integer> {
     return 0;
   }
 
-  /** Measures one, and gives the nanoseconds of an increment. */
+  /**
+   * Measures a contender, and returns its nanoseconds per increment.
+   */
   private double measure(Contender contender, KeyStream stream) throws Exception {
     long before = heapInUse();
     for (int i = 0; i < stream.batchesOfAllKeys(); i++) {
@@ -140,11 +145,11 @@ public final class EngineHarness implements Callable<Integer> {
     Run run = new Run(contender, stream, warmUp.timeMillis);
     run.run(seconds);
     run.print();
-    Run stops = new Run(contender, stream, run.timeMillis);
-    stops.runWithSnapshots();
-    stops.print("snapshot", stops.snapshots);
-    stops.print("batch while snapshots are written", stops.applies);
-    return run.nanosOfAnIncrement();
+    Run stalls = new Run(contender, stream, run.timeMillis);
+    stalls.runWithSnapshots();
+    stalls.print("snapshot", stalls.snapshots);
+    stalls.print("batch while snapshots are written", stalls.applies);
+    return run.nanosPerIncrement();
   }
 
   private static long heapInUse() {
@@ -154,7 +159,9 @@ public final class EngineHarness implements Callable<Integer> {
     return ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed();
   }
 
-  /** One stretch of work. */
+  /**
+   * One warm-up or measurement phase.
+   */
   private final class Run {
 
     private final Contender contender;
@@ -198,12 +205,14 @@ public final class EngineHarness implements Callable<Integer> {
       processNanos = process.getProcessCpuTime() - processStarted;
     }
 
-    /** Takes snapshots while it goes on, and notes only how long each step takes. */
+    /**
+     * Takes snapshots while applying batches, and records only the duration of each step.
+     */
     void runWithSnapshots() throws InvalidProtocolBufferException, InterruptedException {
-      ExecutorService beside = Executors.newSingleThreadExecutor();
+      ExecutorService background = Executors.newSingleThreadExecutor();
       for (int i = 0; i < SNAPSHOTS; i++) {
         long started = threads.getCurrentThreadCpuTime();
-        Future<?> finished = beside.submit(contender.snapshot());
+        Future<?> finished = background.submit(contender.snapshot());
         snapshots.recordValue(threads.getCurrentThreadCpuTime() - started);
         for (int j = 0; j < BATCHES_PER_SNAPSHOT || !finished.isDone(); j++) {
           started = threads.getCurrentThreadCpuTime();
@@ -211,11 +220,11 @@ public final class EngineHarness implements Callable<Integer> {
           applies.recordValue(threads.getCurrentThreadCpuTime() - started);
         }
       }
-      beside.shutdown();
-      beside.awaitTermination(10, TimeUnit.MINUTES);
+      background.shutdown();
+      background.awaitTermination(10, TimeUnit.MINUTES);
     }
 
-    double nanosOfAnIncrement() {
+    double nanosPerIncrement() {
       return (double) processNanos / batches / KeyStream.increments();
     }
 
@@ -225,7 +234,7 @@ public final class EngineHarness implements Callable<Integer> {
           "%s: %.1f ns an increment (%.1f ns in the writer's thread), of which rankings %.1f ns;"
               + " %,d increments, %d rankings, highest count %,d%n",
           contender.name(),
-          nanosOfAnIncrement(),
+          nanosPerIncrement(),
           (double) threadNanos / batches / KeyStream.increments(),
           rankings.getMean() * rankings.getTotalCount() / batches / KeyStream.increments(),
           batches * KeyStream.increments(),

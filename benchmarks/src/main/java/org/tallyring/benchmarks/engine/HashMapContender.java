@@ -8,9 +8,9 @@ import java.util.PriorityQueue;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**
- * What one writes first: a {@code HashMap<String, long[]>} with one count per window, and a scan of
- * it with a bounded heap for each window's ranking. It has no late events, no retention and no
- * minutes; its windows never turn.
+ * The naive baseline: a {@code HashMap<String, long[]>} with one count per window, ranked by a full
+ * scan with a bounded heap. It has no late events, retention or minute buckets, and its windows
+ * never roll over.
  */
 final class HashMapContender implements Contender {
 
@@ -51,13 +51,13 @@ final class HashMapContender implements Contender {
     long highest = 0;
     for (int window = 0; window < WINDOWS; window++) {
       highest = 0;
-      PriorityQueue<Ranked> best = new PriorityQueue<>(HashMapContender::compare);
+      PriorityQueue<Ranked> top = new PriorityQueue<>(HashMapContender::compare);
       for (Map.Entry<String, long[]> entry : counts.entrySet()) {
         long count = entry.getValue()[window];
-        if (best.size() < K || count > best.element().count()) {
-          best.add(new Ranked(entry.getKey(), count));
-          if (best.size() > K) {
-            best.remove();
+        if (top.size() < K || count > top.element().count()) {
+          top.add(new Ranked(entry.getKey(), count));
+          if (top.size() > K) {
+            top.remove();
           }
         }
         highest = Math.max(highest, count);

@@ -9,12 +9,11 @@ import org.tallyring.load.keys.ZipfKeys;
 import org.tallyring.proto.v1.RecordBatch;
 
 /**
- * A stream of increments as batches in the bytes of the wire: Zipf(1.0) over keys of 16 hexadecimal
- * digits. What is hot has nothing to do with the order in which keys are first counted, so hot keys
- * lie far apart in memory.
+ * Generates serialized batches of increments, Zipf(1.0) over keys of 16 hexadecimal digits. A key's
+ * frequency is independent of its insertion order, so hot keys are far apart in memory.
  *
- * <p>A batch has a row for each key and says how many increments of it there are, as the client
- * library makes it; or a row for each increment, as a client may who does not.
+ * <p>A batch has either one row per key with a repeat count, as the client library sends, or one
+ * row per increment.
  */
 final class KeyStream {
 
@@ -26,9 +25,8 @@ final class KeyStream {
   private long rows;
 
   /**
-   * A stream of {@code batches} batches, the same for the same seed.
-   *
-   * @param combined whether increments of one key in a batch are one row
+   * Generates {@code batches} batches, deterministically for a seed.
+   * @param combined whether a key's increments in a batch share one row
    */
   KeyStream(int keys, int batches, boolean combined, long seed) {
     this.keys = keys;
@@ -45,38 +43,48 @@ final class KeyStream {
     }
   }
 
-  /** How many increments a batch has. */
+  /**
+   * The number of increments per batch.
+   */
   static int increments() {
     return INCREMENTS;
   }
 
-  /** How many rows a batch has on average. */
+  /**
+   * The mean number of rows per batch.
+   */
   double rows() {
     return (double) rows / batches.length;
   }
 
-  /** A batch of the stream, which begins again at its end. */
+  /**
+   * Returns a batch, wrapping around at the end of the stream.
+   */
   byte[] batch(long number) {
     return batches[(int) (number % batches.length)];
   }
 
-  /** How many batches hold every key once. */
+  /**
+   * The number of batches needed to hold every key once.
+   */
   int batchesOfAllKeys() {
     return (keys + INCREMENTS - 1) / INCREMENTS;
   }
 
-  /** One of the batches that hold every key once, in an order that has nothing to do with rank. */
+  /**
+   * Returns one of the batches that together hold every key once, in an order unrelated to rank.
+   */
   byte[] batchOfAllKeys(int number) {
     int[] ranks = new int[Math.min(INCREMENTS, keys - number * INCREMENTS)];
-    // A step that shares no factor with the number of keys visits each of them once.
-    long step = stepThroughKeys();
+    // A stride that is coprime to the number of keys visits each key once.
+    long step = coprimeStride();
     for (int i = 0; i < ranks.length; i++) {
       ranks[i] = (int) (((long) number * INCREMENTS + i) * step % keys);
     }
     return encode(ranks, new int[0]);
   }
 
-  private long stepThroughKeys() {
+  private long coprimeStride() {
     long step = (long) (keys * 0.618) | 1;
     while (greatestCommonDivisor(step, keys) != 1) {
       step += 2;

@@ -1,9 +1,9 @@
 package org.tallyring.benchmarks.engine;
 
 /**
- * What this machine's memory costs: the time of a load that misses the caches when many are under
- * way at once. No engine that keeps a key's count somewhere in a large table takes less for an
- * increment than a few of them, so its speed is best given in this unit.
+ * Measures the amortized time of a cache miss when many loads are in flight. An engine that stores
+ * counts in a large table needs a few misses per increment, so this is a machine-independent unit
+ * for its speed.
  */
 final class MemoryFloor {
 
@@ -14,7 +14,9 @@ final class MemoryFloor {
 
   private MemoryFloor() {}
 
-  /** The nanoseconds of one of many independent loads from 256 MiB; the best of some passes. */
+  /**
+   * Returns the nanoseconds per independent load from 256 MiB, in the fastest of several passes.
+   */
   static double independentMissNanos() {
     long[] memory = new long[LINES * LINE_LONGS];
     for (int i = 0; i < memory.length; i += LINE_LONGS) {

@@ -6,8 +6,8 @@ import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
 /**
- * The bytes of an increment's commands, in which only the member and the event are exchanged: a
- * copy costs a load less than putting them together. Used by one thread.
+ * The encoded commands of an increment, in which only the member and event id are overwritten. That
+ * costs the load generator less than encoding each command. Not thread-safe.
  */
 final class IncrementTemplate {
 
@@ -16,12 +16,11 @@ final class IncrementTemplate {
   private static final byte[] DIGITS = "0123456789abcdef".getBytes(US_ASCII);
 
   private final byte[] bytes;
-  private final int[] memberPlaces;
-  private final int[] eventPlaces;
+  private final int[] memberOffsets;
+  private final int[] eventOffsets;
 
   /**
-   * The template of a recipe.
-   *
+   * Encodes the commands of a recipe.
    * @param scriptHash the hash of {@link Recipe#script}
    */
   IncrementTemplate(Recipe recipe, String scriptHash) {
@@ -53,37 +52,36 @@ final class IncrementTemplate {
               Recipe.SETS.get(3),
               "event:" + EVENT,
               MEMBER,
-              Recipe.EVENT_LIFE));
+              Recipe.EVENT_TTL_SECONDS));
     }
     bytes = commands.toByteArray();
-    memberPlaces = places(MEMBER);
-    eventPlaces = places(EVENT);
+    memberOffsets = offsets(MEMBER);
+    eventOffsets = offsets(EVENT);
   }
 
-  private int[] places(String word) {
+  private int[] offsets(String word) {
     String text = new String(bytes, US_ASCII);
-    int[] places = new int[Recipe.SETS.size()];
+    int[] offsets = new int[Recipe.SETS.size()];
     int found = 0;
     for (int at = text.indexOf(word); at >= 0; at = text.indexOf(word, at + word.length())) {
-      places[found++] = at;
+      offsets[found++] = at;
     }
-    return Arrays.copyOf(places, found);
+    return Arrays.copyOf(offsets, found);
   }
 
   /**
-   * The commands of an increment, in an array that the next call uses again.
-   *
+   * Returns the commands of an increment, in an array that the next call reuses.
    * @param member 16 bytes
-   * @param event the event's number
+   * @param event the event number
    */
   byte[] with(byte[] member, long event) {
-    for (int place : memberPlaces) {
-      System.arraycopy(member, 0, bytes, place, member.length);
+    for (int offset : memberOffsets) {
+      System.arraycopy(member, 0, bytes, offset, member.length);
     }
-    for (int place : eventPlaces) {
+    for (int offset : eventOffsets) {
       long left = event;
       for (int i = EVENT.length() - 1; i >= 0; i--) {
-        bytes[place + i] = DIGITS[(int) (left & 0xf)];
+        bytes[offset + i] = DIGITS[(int) (left & 0xf)];
         left >>>= 4;
       }
     }

@@ -15,7 +15,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParentCommand;
 
-/** What many keys cost that come once each: time, processor and memory. */
+/**
+ * Measures throughput, CPU time and memory for many keys that are each incremented once.
+ */
 @Command(
     name = "new-keys",
     sortOptions = false,
@@ -27,10 +29,15 @@ import picocli.CommandLine.ParentCommand;
     })
 final class NewKeys implements Callable<Integer> {
 
-  /** How many are sent between two looks at the clock. */
+  /**
+   * The number of keys sent between progress updates.
+   */
   private static final int STEP = 1_000;
 
-  /** So many that Redis has work while others are written to, and an fsync serves them all. */
+  /**
+   * Enough to keep Redis busy while the driver writes to other connections, and to share each
+   * fsync.
+   */
   private static final int REDIS_CONNECTIONS = 50;
 
   private static final double SECOND = 1e9;
@@ -58,11 +65,15 @@ final class NewKeys implements Callable<Integer> {
       description = "Into how many ranges its keys are cut. Default: ${DEFAULT-VALUE}.")
   private int ranges = 8;
 
-  /** Sends the increments of some keys, a step's, and says how many are acknowledged by now. */
-  private interface Way {
+  /**
+   * Sends the increments of one step, and returns the total acknowledged so far.
+   */
+  private interface Sender {
     long send(long from, long until) throws IOException;
 
-    /** Waits for what is under way. */
+    /**
+     * Waits for the increments in flight.
+     */
     void finish() throws IOException;
   }
 
@@ -83,8 +94,8 @@ final class NewKeys implements Callable<Integer> {
                 .servers(cluster.address())
                 .onFailure(failure -> failures.increment())
                 .build()) {
-      Way way =
-          new Way() {
+      Sender sender =
+          new Sender() {
             @Override
             public long send(long from, long until) {
               for (long rank = from; rank < until; rank++) {
@@ -101,37 +112,37 @@ final class NewKeys implements Callable<Integer> {
               }
             }
           };
-      return measure("tallyring", cluster.process(), way);
+      return measure("tallyring", cluster.process(), sender);
     }
   }
 
   private double redis() throws IOException, InterruptedException {
     try (RedisServer server = comparison.redis(Fsync.ALWAYS, 0)) {
       RespConnection[] connections = new RespConnection[REDIS_CONNECTIONS];
-      int[] underWay = new int[REDIS_CONNECTIONS];
+      int[] inFlight = new int[REDIS_CONNECTIONS];
       for (int i = 0; i < REDIS_CONNECTIONS; i++) {
         connections[i] = server.connect();
       }
-      Way way =
-          new Way() {
+      Sender sender =
+          new Sender() {
             private long acknowledged;
             private int next;
 
             @Override
             public long send(long from, long until) throws IOException {
-              take(next);
+              readReplies(next);
               for (long rank = from; rank < until; rank++) {
                 connections[next].write(
                     RespConnection.encode("ZINCRBY", "hits:all", "1", ZipfKeys.key(rank)));
               }
               connections[next].flush();
-              underWay[next] = (int) (until - from);
+              inFlight[next] = (int) (until - from);
               next = (next + 1) % REDIS_CONNECTIONS;
               return acknowledged;
             }
 
-            private void take(int connection) throws IOException {
-              for (; underWay[connection] > 0; underWay[connection]--) {
+            private void readReplies(int connection) throws IOException {
+              for (; inFlight[connection] > 0; inFlight[connection]--) {
                 String reply = connections[connection].reply();
                 if (reply.startsWith("-")) {
                   throw new IOException("redis: " + reply.substring(1));
@@ -143,27 +154,29 @@ final class NewKeys implements Callable<Integer> {
             @Override
             public void finish() throws IOException {
               for (int i = 0; i < REDIS_CONNECTIONS; i++) {
-                take(i);
+                readReplies(i);
                 connections[i].close();
               }
             }
           };
-      return measure("redis", server.process(), way);
+      return measure("redis", server.process(), sender);
     }
   }
 
-  /** How many keys a second. */
-  private double measure(String system, ServerProcess server, Way way) throws IOException {
+  /**
+   * Returns the throughput in keys per second.
+   */
+  private double measure(String system, ServerProcess server, Sender sender) throws IOException {
     LoadProgress progress = comparison.progress();
     progress.phase(system, Duration.ZERO);
     double memory = server.residentBytes();
     double cpu = server.cpuNanos();
     long start = System.nanoTime();
     for (long from = 0; from < keys; from += STEP) {
-      long acknowledged = way.send(from, Math.min(keys, from + STEP));
+      long acknowledged = sender.send(from, Math.min(keys, from + STEP));
       progress.at(Duration.ofNanos(System.nanoTime() - start), acknowledged);
     }
-    way.finish();
+    sender.finish();
     double seconds = (System.nanoTime() - start) / SECOND;
     progress.close();
     System.out.printf(

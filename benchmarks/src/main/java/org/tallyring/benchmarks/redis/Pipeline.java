@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.LongAdder;
 import org.tallyring.load.Outcomes;
 
 /**
- * A connection with a bounded number of increments under way. Used by one thread, which sends and
- * takes in what was answered.
+ * A Redis connection with a bounded number of increments in flight. One thread both sends commands
+ * and reads replies.
  */
 final class Pipeline implements AutoCloseable {
 
@@ -16,19 +16,21 @@ final class Pipeline implements AutoCloseable {
   private final Outcomes outcomes;
   private final LongAdder acknowledged;
 
-  /** When the increments under way were due, and of which rank they are; a ring. */
+  /**
+   * Ring buffers with the scheduled send time, key rank and sampling flag of each increment in
+   * flight.
+   */
   private final long[] due;
 
   private final int[] ranks;
   private final boolean[] sampled;
   private long sent;
-  private long answered;
+  private long completed;
 
   /**
-   * A pipeline.
-   *
-   * @param depth the most increments under way
-   * @param acknowledged what to add answered increments to
+   * Creates a pipeline.
+   * @param depth the maximum number of increments in flight
+   * @param acknowledged the counter of successful increments
    */
   Pipeline(
       RespConnection connection,
@@ -47,16 +49,18 @@ final class Pipeline implements AutoCloseable {
     sampled = new boolean[depth];
   }
 
-  /** Sends an increment; first waits for answers if there is no room. */
+  /**
+   * Sends an increment, first waiting for replies if the pipeline is full.
+   */
   void send(byte[] member, int rank, long event, long dueNanos, boolean isSampled)
       throws IOException {
-    if (sent - answered == due.length) {
+    if (sent - completed == due.length) {
       awaitAtMost(due.length / 2);
     }
-    int place = (int) (sent % due.length);
-    due[place] = dueNanos;
-    ranks[place] = rank;
-    sampled[place] = isSampled;
+    int slot = (int) (sent % due.length);
+    due[slot] = dueNanos;
+    ranks[slot] = rank;
+    sampled[slot] = isSampled;
     sent++;
     connection.write(template.with(member, event));
     if (due.length == 1) {
@@ -64,24 +68,28 @@ final class Pipeline implements AutoCloseable {
     }
   }
 
-  /** Sends what is in the buffer, and takes in what has been answered. */
+  /**
+   * Flushes the buffer and reads the replies that have arrived.
+   */
   void idle() throws IOException {
     connection.flush();
-    while (answered < sent && connection.hasReply()) {
-      takeAnswer();
+    while (completed < sent && connection.hasReply()) {
+      completeOldest();
     }
   }
 
-  /** Waits until so many increments at most are under way. */
-  void awaitAtMost(int underWay) throws IOException {
+  /**
+   * Waits until at most {@code maxInFlight} increments are in flight.
+   */
+  void awaitAtMost(int maxInFlight) throws IOException {
     connection.flush();
-    while (sent - answered > underWay) {
-      takeAnswer();
+    while (sent - completed > maxInFlight) {
+      completeOldest();
     }
   }
 
-  private void takeAnswer() throws IOException {
-    int place = (int) (answered % due.length);
+  private void completeOldest() throws IOException {
+    int slot = (int) (completed % due.length);
     String error = null;
     for (int i = 0; i < replies; i++) {
       String reply = connection.reply();
@@ -89,14 +97,14 @@ final class Pipeline implements AutoCloseable {
         error = reply;
       }
     }
-    answered++;
+    completed++;
     if (error != null) {
-      outcomes.failed(error.substring(1).split(" ", 2)[0], 0, ranks[place], true);
+      outcomes.failed(error.substring(1).split(" ", 2)[0], 0, ranks[slot], true);
       return;
     }
     acknowledged.increment();
-    if (sampled[place]) {
-      outcomes.acknowledgements().record(due[place], System.nanoTime());
+    if (sampled[slot]) {
+      outcomes.acknowledgements().record(due[slot], System.nanoTime());
     }
   }
 

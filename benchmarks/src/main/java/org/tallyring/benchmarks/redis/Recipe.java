@@ -4,13 +4,15 @@ import java.util.List;
 
 /** How an increment is counted in Redis: in one sorted set for each window. */
 enum Recipe {
-  /** A {@code ZINCRBY} for each window. A repeat counts again. */
+  /**
+   * One {@code ZINCRBY} per window. A retry counts twice.
+   */
   SORTED_SETS,
   /** The same commands in one script. */
   SCRIPTED,
   /**
-   * A script that sets a key for the event, with a time to live, and does the same if it was not
-   * there. A repeat within that time counts once.
+   * A script that sets an event key with a TTL, and increments only if the key was absent. A retry
+   * within the TTL counts once.
    */
   IDEMPOTENT;
 
@@ -18,8 +20,10 @@ enum Recipe {
   static final List<String> SETS =
       List.of("hits:hour:2026-01-01T00", "hits:day:2026-01-01", "hits:month:2026-01", "hits:all");
 
-  /** As long as Tallyring knows an event by default, in seconds. */
-  static final String EVENT_LIFE = "3600";
+  /**
+   * The TTL of an event key in seconds, equal to Tallyring's default deduplication window.
+   */
+  static final String EVENT_TTL_SECONDS = "3600";
 
   private static final String COUNTING_SCRIPT =
       """
@@ -47,7 +51,9 @@ enum Recipe {
     return this == IDEMPOTENT ? IDEMPOTENT_SCRIPT : COUNTING_SCRIPT;
   }
 
-  /** How many replies an increment has. */
+  /**
+   * The number of replies per increment.
+   */
   int replies() {
     return this == SORTED_SETS ? SETS.size() : 1;
   }

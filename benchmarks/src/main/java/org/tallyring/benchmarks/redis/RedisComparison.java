@@ -26,7 +26,9 @@ import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** The same load into Tallyring and into Redis, in turn: A, B, A, B. */
+/**
+ * Runs the same load against Tallyring and Redis, alternating between them.
+ */
 @Command(
     name = "compare",
     sortOptions = false,
@@ -38,7 +40,9 @@ import picocli.CommandLine.Option;
     })
 public final class RedisComparison implements Callable<Integer> {
 
-  /** Enough under way that neither the network nor the disk is waited for. */
+  /**
+   * Deep enough to hide network and disk latency.
+   */
   private static final int PIPELINE_DEPTH = 1_000;
 
   private static final int SAMPLING = 100;
@@ -144,11 +148,15 @@ public final class RedisComparison implements Callable<Integer> {
 
   private final PrintStream out = System.out;
 
-  /** The script says whether somebody looks, since Java 17 cannot tell. */
+  /**
+   * The launcher script reports whether stderr is a terminal, which Java 17 cannot detect.
+   */
   private final LoadProgress progress =
       new LoadProgress(Boolean.getBoolean("tally.terminal.err"), System.err);
 
-  /** Runs it. */
+  /**
+   * Runs the comparison.
+   */
   public static void main(String[] arguments) {
     System.exit(
         new CommandLine(new RedisComparison())
@@ -183,7 +191,9 @@ public final class RedisComparison implements Callable<Integer> {
         tallyJar.toAbsolutePath(), heap, List.of(), shards, ranges, false, data);
   }
 
-  /** Starts the Redis beside it, with so many members in each set. */
+  /**
+   * Starts Redis with {@code members} members in each sorted set.
+   */
   RedisServer redis(RedisServer.Fsync fsync, int members) throws IOException, InterruptedException {
     return RedisServer.start(redisServer, fsync, members, data);
   }
@@ -230,7 +240,9 @@ public final class RedisComparison implements Callable<Integer> {
     }
   }
 
-  /** Redis is filled by a way of its own, with many members a call. */
+  /**
+   * Builds the load plan. Redis needs no {@code fill}, because it is preloaded in bulk at startup.
+   */
   private LoadPlan plan(Scenario scenario, boolean fill) {
     return new LoadPlan(
         0,

@@ -15,16 +15,20 @@ import org.tallyring.load.process.ServerProcess;
  */
 final class RedisServer implements AutoCloseable {
 
-  /** When the append-only file is forced to the disk. */
+  /**
+   * When the append-only file is fsynced.
+   */
   enum Fsync {
-    /** Once a second: what was acknowledged in the last second can be lost. */
+    /**
+     * Once per second, so the last second of acknowledged writes can be lost.
+     */
     EVERYSEC,
     /** Before each acknowledgement. */
     ALWAYS
   }
 
-  private static final Duration START_LIMIT = Duration.ofSeconds(30);
-  private static final int MEMBERS_A_CALL = 1_000;
+  private static final Duration START_TIMEOUT = Duration.ofSeconds(30);
+  private static final int MEMBERS_PER_CALL = 1_000;
 
   private final ServerProcess process;
   private final int port;
@@ -35,10 +39,9 @@ final class RedisServer implements AutoCloseable {
   }
 
   /**
-   * Starts one, with every member in every set, and then has it fsync as asked.
-   *
-   * @param program the path of {@code redis-server}, or its name
-   * @param parent where to make its directory; null for where temporary files are
+   * Starts a server, preloads every member into every set, then sets the fsync policy.
+   * @param program the path or name of {@code redis-server}
+   * @param parent the parent of its data directory; null for the system's temporary directory
    */
   static RedisServer start(String program, Fsync fsync, int members, @Nullable Path parent)
       throws IOException, InterruptedException {
@@ -63,7 +66,7 @@ final class RedisServer implements AutoCloseable {
             "0");
     RedisServer server =
         new RedisServer(
-            ServerProcess.start(command, directory, "Ready to accept connections", START_LIMIT),
+            ServerProcess.start(command, directory, "Ready to accept connections", START_TIMEOUT),
             port);
     try (RespConnection connection = server.connect()) {
       fill(connection, members);
@@ -76,8 +79,8 @@ final class RedisServer implements AutoCloseable {
   }
 
   private static void fill(RespConnection connection, int members) throws IOException {
-    for (int from = 0; from < members; from += MEMBERS_A_CALL) {
-      int count = Math.min(MEMBERS_A_CALL, members - from);
+    for (int from = 0; from < members; from += MEMBERS_PER_CALL) {
+      int count = Math.min(MEMBERS_PER_CALL, members - from);
       for (String set : Recipe.SETS) {
         String[] words = new String[2 + 2 * count];
         words[0] = "ZADD";

@@ -15,7 +15,9 @@ import org.tallyring.load.Shares;
 import org.tallyring.load.Target;
 import org.tallyring.load.keys.ZipfKeys;
 
-/** A Redis that a load goes to. */
+/**
+ * Adapts a Redis server to the load generator.
+ */
 final class RedisTarget implements Target {
 
   private final RedisServer server;
@@ -37,8 +39,7 @@ final class RedisTarget implements Target {
 
   /**
    * Opens the connections.
-   *
-   * @param depth how many increments each may have under way
+   * @param depth the maximum number of increments in flight per connection
    */
   static RedisTarget open(
       RedisServer server,
@@ -102,23 +103,25 @@ final class RedisTarget implements Target {
     }
   }
 
-  /** One sender's connections, which take turns. */
+  /**
+   * Sends round-robin over one sender's connections.
+   */
   private final class PipelineProducer implements Producer {
 
-    private final List<Pipeline> mine;
+    private final List<Pipeline> assigned;
     private long event;
     private int next;
 
-    PipelineProducer(int sender, List<Pipeline> mine) {
-      this.mine = mine;
-      // No two senders have an event in common.
+    PipelineProducer(int sender, List<Pipeline> assigned) {
+      this.assigned = assigned;
+      // Gives each sender a disjoint range of event numbers.
       event = (long) sender << Integer.SIZE;
     }
 
     @Override
     public boolean send(int metric, int rank, long dueNanos, boolean sampled) {
-      Pipeline pipeline = mine.get(next);
-      next = next + 1 == mine.size() ? 0 : next + 1;
+      Pipeline pipeline = assigned.get(next);
+      next = next + 1 == assigned.size() ? 0 : next + 1;
       try {
         pipeline.send(members[rank], rank, event++, dueNanos, sampled || waits);
         if (waits) {
@@ -138,7 +141,7 @@ final class RedisTarget implements Target {
     @Override
     public void idle() {
       try {
-        for (Pipeline pipeline : mine) {
+        for (Pipeline pipeline : assigned) {
           pipeline.idle();
         }
       } catch (IOException e) {
@@ -149,7 +152,7 @@ final class RedisTarget implements Target {
     @Override
     public void finish() {
       try {
-        for (Pipeline pipeline : mine) {
+        for (Pipeline pipeline : assigned) {
           pipeline.awaitAtMost(0);
         }
       } catch (IOException e) {

@@ -12,8 +12,8 @@ import java.net.InetAddress;
 import java.net.Socket;
 
 /**
- * A connection to a Redis on loopback, as far as a load needs its protocol: commands go into a
- * buffer, replies come back in their order. Used by one thread.
+ * A minimal RESP client for a Redis on loopback. Commands are buffered, and replies arrive in
+ * command order. Not thread-safe.
  */
 final class RespConnection implements AutoCloseable {
 
@@ -36,7 +36,9 @@ final class RespConnection implements AutoCloseable {
     return new RespConnection(socket);
   }
 
-  /** The bytes of a command. */
+  /**
+   * Encodes a command.
+   */
   static byte[] encode(String... words) {
     StringBuilder command = new StringBuilder("*" + words.length + "\r\n");
     for (String word : words) {
@@ -45,7 +47,9 @@ final class RespConnection implements AutoCloseable {
     return command.toString().getBytes(US_ASCII);
   }
 
-  /** Sends a command and waits for its reply; none may be under way. */
+  /**
+   * Sends a command and waits for its reply. No other command may be in flight.
+   */
   String call(String... words) throws IOException {
     write(encode(words));
     flush();
@@ -56,7 +60,9 @@ final class RespConnection implements AutoCloseable {
     return reply;
   }
 
-  /** Puts bytes of commands into the buffer, which may send it. */
+  /**
+   * Buffers encoded commands. A full buffer is sent.
+   */
   void write(byte[] bytes) throws IOException {
     out.write(bytes);
   }
@@ -71,8 +77,8 @@ final class RespConnection implements AutoCloseable {
   }
 
   /**
-   * The next reply: the text of a status, number or string; of an error with its minus before it.
-   *
+   * Reads the next reply: a status, integer or bulk string, or an error with its leading minus
+   * sign.
    * @throws IOException if the connection is lost, or the reply is an array
    */
   String reply() throws IOException {

@@ -3,15 +3,25 @@ package org.tallyring.benchmarks.redis;
 import org.tallyring.benchmarks.redis.RedisServer.Fsync;
 import org.tallyring.load.CallStyle;
 
-/** What is compared: the way in to Tallyring, and what Redis does beside it. */
+/**
+ * Pairs a Tallyring call style with the Redis recipe and fsync policy that it is compared with.
+ */
 enum Scenario {
-  /** Streams of the client library; pipelined ZINCRBYs, of which the last second can be lost. */
+  /**
+   * Client library streams against pipelined ZINCRBYs, whose last second can be lost.
+   */
   PIPELINED_EVERYSEC(Recipe.SORTED_SETS, Fsync.EVERYSEC, CallStyle.PIPELINED),
-  /** Streams of the client library; pipelined ZINCRBYs, on disk before the acknowledgement. */
+  /**
+   * Client library streams against pipelined ZINCRBYs, fsynced before the acknowledgement.
+   */
   PIPELINED_ALWAYS(Recipe.SORTED_SETS, Fsync.ALWAYS, CallStyle.PIPELINED),
-  /** The same with a script that counts an event once, as sessions do in Tallyring. */
+  /**
+   * The same with a script that deduplicates events, as producer sessions do in Tallyring.
+   */
   IDEMPOTENT_ALWAYS(Recipe.IDEMPOTENT, Fsync.ALWAYS, CallStyle.PIPELINED),
-  /** One increment a call, one call under way on each connection. */
+  /**
+   * One increment per call, and one call in flight per connection.
+   */
   UNARY_EVERYSEC(Recipe.SORTED_SETS, Fsync.EVERYSEC, CallStyle.UNARY),
   /** The same, on disk before the acknowledgement. */
   UNARY_ALWAYS(Recipe.SORTED_SETS, Fsync.ALWAYS, CallStyle.UNARY),

@@ -17,7 +17,9 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.load.Outcomes;
 import org.tallyring.load.keys.ZipfKeys;
 
-/** The protocol, against a socket that plays Redis. */
+/**
+ * Tests the protocol against a socket that fakes Redis.
+ */
 final class PipelineTest {
 
   private static final byte[] MEMBER = ZipfKeys.key(1).getBytes(US_ASCII);
@@ -52,7 +54,7 @@ final class PipelineTest {
     return new Pipeline(connection, recipe, "hash", depth, outcomes, acknowledged);
   }
 
-  private void answer(String replies) throws IOException {
+  private void sendReplies(String replies) throws IOException {
     redis.getOutputStream().write(replies.getBytes(US_ASCII));
   }
 
@@ -61,7 +63,7 @@ final class PipelineTest {
   }
 
   @Test
-  void anIncrementIsOneCommandForEachWindowAndAcknowledgedWithTheLastReply() throws IOException {
+  void sendsOneCommandPerWindowAndAcknowledgesAfterTheLastReply() throws IOException {
     Pipeline pipeline = pipeline(Recipe.SORTED_SETS, 10);
     String expected =
         String.join(
@@ -78,13 +80,13 @@ final class PipelineTest {
 
     assertThat(received(expected.length())).isEqualTo(expected);
     assertThat(acknowledged.sum()).isZero();
-    answer("$1\r\n2\r\n$1\r\n2\r\n$1\r\n2\r\n$2\r\n17\r\n");
+    sendReplies("$1\r\n2\r\n$1\r\n2\r\n$1\r\n2\r\n$2\r\n17\r\n");
     pipeline.awaitAtMost(0);
     assertThat(acknowledged.sum()).isEqualTo(1);
   }
 
   @Test
-  void theIdempotentScriptNamesEachEvent() throws IOException {
+  void passesTheEventIdToTheIdempotentScript() throws IOException {
     Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 10);
     String expected =
         new String(
@@ -105,13 +107,13 @@ final class PipelineTest {
     pipeline.idle();
 
     assertThat(received(expected.length())).isEqualTo(expected);
-    answer(":1\r\n");
+    sendReplies(":1\r\n");
     pipeline.awaitAtMost(0);
     assertThat(acknowledged.sum()).isEqualTo(1);
   }
 
   @Test
-  void atItsDepthASendWaitsForAnswers() throws Exception {
+  void sendBlocksWhileThePipelineIsFull() throws Exception {
     Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 1);
     pipeline.send(MEMBER, 1, 0, 0, false);
 
@@ -125,7 +127,7 @@ final class PipelineTest {
               }
             });
     assertThat(second).isNotDone();
-    answer(":1\r\n");
+    sendReplies(":1\r\n");
     second.get();
     assertThat(acknowledged.sum()).isEqualTo(1);
   }
@@ -135,7 +137,7 @@ final class PipelineTest {
     Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 10);
     pipeline.send(MEMBER, 1, 0, 0, false);
 
-    answer("-OOM command not allowed\r\n");
+    sendReplies("-OOM command not allowed\r\n");
     pipeline.awaitAtMost(0);
 
     assertThat(acknowledged.sum()).isZero();
@@ -143,7 +145,7 @@ final class PipelineTest {
   }
 
   @Test
-  void aConnectionThatIsCutIsAFailure() throws IOException {
+  void failsWhenTheConnectionIsClosed() throws IOException {
     Pipeline pipeline = pipeline(Recipe.IDEMPOTENT, 10);
     pipeline.send(MEMBER, 1, 0, 0, false);
     pipeline.idle();

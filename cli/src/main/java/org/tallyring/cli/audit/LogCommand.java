@@ -43,7 +43,7 @@ import picocli.CommandLine.Parameters;
     })
 public final class LogCommand implements Callable<Integer> {
 
-  private static final Pattern PLACE = Pattern.compile("(\\d{1,18}):(\\d{1,18})(?:\\.(\\d{1,9}))?");
+  private static final Pattern POSITION = Pattern.compile("(\\d{1,18}):(\\d{1,18})(?:\\.(\\d{1,9}))?");
 
   private final Console console;
 
@@ -147,7 +147,7 @@ public final class LogCommand implements Callable<Integer> {
 
   private void print(ServerConnection connection, ReadLogRequest.Builder next, LogPrinter printer) {
     boolean[] done = new boolean[1];
-    long most = next.getLimit();
+    long maxEntries = next.getLimit();
     long[] printed = new long[1];
     connection.follow(
         () ->
@@ -156,14 +156,16 @@ public final class LogCommand implements Callable<Integer> {
                 : AdminServiceGrpc.newBlockingStub(connection.channel()).readLog(next.build()),
         response -> {
           printer.print(response.getEntry());
-          goOnAfter(next, response.getEntry());
-          done[0] = ++printed[0] == most;
+          resumeAfter(next, response.getEntry());
+          done[0] = ++printed[0] == maxEntries;
         },
         failure -> console.note(failure.getMessage() + "; reconnecting"));
   }
 
-  /** What the next call asks for, should the server go away. */
-  private static void goOnAfter(ReadLogRequest.Builder next, LogEntry entry) {
+  /**
+   * Advances the request past an entry, so that a reconnect resumes after it.
+   */
+  private static void resumeAfter(ReadLogRequest.Builder next, LogEntry entry) {
     JournalPosition place = entry.getPosition();
     next.setFrom(place.toBuilder().setPart(place.getPart() + 1));
     if (next.getLimit() > 1) {
@@ -172,7 +174,7 @@ public final class LogCommand implements Callable<Integer> {
   }
 
   private static JournalPosition place(String text) {
-    Matcher place = PLACE.matcher(text);
+    Matcher place = POSITION.matcher(text);
     if (!place.matches()) {
       throw CliException.usage("--from", text, "SEGMENT:ENTRY, for example 4:120");
     }

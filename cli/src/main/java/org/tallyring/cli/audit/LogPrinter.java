@@ -23,27 +23,36 @@ import org.tallyring.proto.v1.LoggedRestore;
 import org.tallyring.proto.v1.LoggedSourceReset;
 import org.tallyring.proto.v1.RecordBatch;
 
-/** Shows entries of a journal, each part of them on a line of its own as soon as it comes. */
+/**
+ * Prints journal entries as they arrive, one line per batch, increment or other record.
+ */
 final class LogPrinter {
 
-  private static final String NOTHING = "-";
+  private static final String PLACEHOLDER = "-";
 
-  /** How much is shown. */
+  /**
+   * The level of detail.
+   */
   enum Detail {
-    /** A line for each batch. */
+    /**
+     * One line per batch.
+     */
     BATCHES,
-    /** A line for each increment. */
+    /**
+     * One line per increment.
+     */
     ROWS,
-    /** A line for each increment that counted, and nothing else. */
+    /**
+     * One line per counted increment; other records are omitted.
+     */
     COUNTED
   }
 
   /**
-   * A line.
-   *
-   * @param kind what kind of thing it tells
-   * @param time when that was accepted; empty where the journal does not say
-   * @param details the rest, by name: numbers and texts
+   * One output line.
+   * @param kind the record type
+   * @param time the acceptance time; empty if the journal has none
+   * @param details the other fields by name, as numbers and strings
    */
   private record Line(
       String kind,
@@ -114,7 +123,7 @@ final class LogPrinter {
                       entry.getHistoryDiscarded().getBuckets(),
                       "event_ids",
                       entry.getHistoryDiscarded().getEventIds())));
-      // Of a later version: place and owner still tell something.
+      // Written by a later version. Its position and owner are still useful.
       case CONTENT_NOT_SET -> List.of(line("unknown", "", Map.of()));
     };
   }
@@ -196,7 +205,7 @@ final class LogPrinter {
       long offset = batch.getTimeOffsetsMillisCount() == 0 ? 0 : batch.getTimeOffsetsMillis(row);
       details.put("event_time", time(base + offset));
       int userLength = batch.getUserLengthsCount() == 0 ? 0 : batch.getUserLengths(row);
-      // Always there for who reads what counted: a field that comes and goes is hard to read.
+      // With --counted the field is always present, which simplifies parsing.
       if (userLength > 0 || detail == Detail.COUNTED) {
         details.put(
             "user", batch.getUsers().substring(userAt, userAt += userLength).toStringUtf8());
@@ -233,7 +242,9 @@ final class LogPrinter {
     return batch.getDeltasCount() == 0 ? 1 : batch.getDeltas(row);
   }
 
-  /** How many increments alike the row is. */
+  /**
+   * Returns the number of identical increments that the row represents.
+   */
   private static int repeats(RecordBatch batch, int row) {
     return batch.getRepeatsCount() == 0 ? 1 : batch.getRepeats(row);
   }
@@ -248,7 +259,7 @@ final class LogPrinter {
   }
 
   private void print(LogEntry entry, Line line) {
-    String place = VerificationPrinter.place(entry.getPosition());
+    String position = VerificationPrinter.position(entry.getPosition());
     switch (format) {
       case TABLE ->
           console
@@ -257,20 +268,20 @@ final class LogPrinter {
                   TerminalText.of(
                       String.format(
                           "%-8s  %-24s  %-12s  %-17s  %s  %s  %s",
-                          place,
-                          orNothing(line.time()),
+                          position,
+                          orPlaceholder(line.time()),
                           entry.getOwner() + "@" + entry.getEpoch(),
                           line.kind(),
-                          orNothing(scope(line)),
-                          orNothing(line.key()),
-                          inWords(line.details()))));
+                          orPlaceholder(scope(line)),
+                          orPlaceholder(line.key()),
+                          formatDetails(line.details()))));
       case TSV ->
           console
               .out()
               .println(
                   String.join(
                       "\t",
-                      place,
+                      position,
                       line.time(),
                       entry.getOwner(),
                       Long.toString(entry.getEpoch()),
@@ -278,12 +289,12 @@ final class LogPrinter {
                       line.namespace(),
                       line.metric(),
                       line.key(),
-                      inWords(line.details())));
+                      formatDetails(line.details())));
       case JSON ->
           JsonLine.print(
               console.out(),
               json -> {
-                json.writeStringField("place", place);
+                json.writeStringField("place", position);
                 json.writeStringField("kind", line.kind());
                 json.writeStringField("owner", entry.getOwner());
                 json.writeNumberField("epoch", entry.getEpoch());
@@ -305,14 +316,14 @@ final class LogPrinter {
     return line.metric().isEmpty() ? line.namespace() : line.namespace() + "/" + line.metric();
   }
 
-  private static String orNothing(String text) {
-    return text.isEmpty() ? NOTHING : text;
+  private static String orPlaceholder(String text) {
+    return text.isEmpty() ? PLACEHOLDER : text;
   }
 
-  private static String inWords(Map<String, Object> details) {
-    List<String> words = new ArrayList<>();
-    details.forEach((name, value) -> words.add(name + "=" + value));
-    return String.join(" ", words);
+  private static String formatDetails(Map<String, Object> details) {
+    List<String> pairs = new ArrayList<>();
+    details.forEach((name, value) -> pairs.add(name + "=" + value));
+    return String.join(" ", pairs);
   }
 
   private static String hex(ByteString bytes) {

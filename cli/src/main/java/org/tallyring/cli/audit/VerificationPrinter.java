@@ -13,7 +13,9 @@ import org.tallyring.proto.v1.Mismatch;
 import org.tallyring.proto.v1.RangeVerification;
 import org.tallyring.proto.v1.Window;
 
-/** Adds up what was found in the ranges and shows it at the end: mismatches, then one line. */
+/**
+ * Accumulates the results of ranges, then prints the mismatches and a summary line.
+ */
 final class VerificationPrinter {
 
   private static final String LIVE = "live";
@@ -43,7 +45,9 @@ final class VerificationPrinter {
     this.format = format;
   }
 
-  /** Takes in one range; says at once what is wrong with it. */
+  /**
+   * Adds a range's result. Reports at once if it was not verified or its mismatches are truncated.
+   */
   void print(RangeVerification range) {
     if (!range.getProblem().isEmpty()) {
       console.note("range " + range.getRangeId() + ": not verified: " + range.getProblem());
@@ -71,7 +75,7 @@ final class VerificationPrinter {
     boolean hasStart = hasWindow && mismatch.getWindow() != Window.WINDOW_ALL;
     found.add(
         rangeId,
-        mismatch.hasSnapshot() ? "snapshot " + place(mismatch.getSnapshot()) : LIVE,
+        mismatch.hasSnapshot() ? "snapshot " + position(mismatch.getSnapshot()) : LIVE,
         mismatch.getWhat(),
         mismatch.getNamespace(),
         mismatch.getMetric(),
@@ -82,7 +86,9 @@ final class VerificationPrinter {
         mismatch.getReplayed());
   }
 
-  /** A session's id is no text. */
+  /**
+   * Formats the key. A producer session id is binary, so it is shown in hex.
+   */
   private static String text(Mismatch mismatch) {
     ByteString key = mismatch.getKey();
     return mismatch.getNamespace().isEmpty()
@@ -90,7 +96,7 @@ final class VerificationPrinter {
         : key.toStringUtf8();
   }
 
-  static String place(JournalPosition position) {
+  static String position(JournalPosition position) {
     return position.getSegment()
         + ":"
         + position.getEntry()
@@ -102,10 +108,9 @@ final class VerificationPrinter {
   }
 
   /**
-   * Shows what was found.
-   *
-   * @param total how many ranges there were to verify
-   * @return whether all of them were, and nothing was found
+   * Prints the mismatches and the summary.
+   * @param total the number of ranges to verify
+   * @return whether all ranges were verified without a mismatch
    */
   boolean end(int total) {
     String ranges = verified == total ? total + " ranges" : verified + " of " + total + " ranges";

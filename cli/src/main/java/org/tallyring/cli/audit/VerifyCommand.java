@@ -45,7 +45,7 @@ public final class VerifyCommand implements Callable<Integer> {
   private List<Integer> rangeIds = new ArrayList<>();
 
   private int total;
-  private final TreeSet<Integer> told = new TreeSet<>();
+  private final TreeSet<Integer> reported = new TreeSet<>();
 
   public VerifyCommand(Console console) {
     this.console = console;
@@ -66,7 +66,7 @@ public final class VerifyCommand implements Callable<Integer> {
           () -> AdminServiceGrpc.newBlockingStub(connection.channel()).verifyRanges(nextRequest()),
           response -> {
             print(response, printer);
-            progress.at(told.size(), total);
+            progress.at(reported.size(), total);
           },
           failure -> console.note(failure.getMessage() + "; reconnecting"));
     }
@@ -74,22 +74,24 @@ public final class VerifyCommand implements Callable<Integer> {
   }
 
   private void print(VerifyRangesResponse response, VerificationPrinter printer) {
-    // One that goes on asks for fewer.
+    // A resumed request covers fewer ranges, so keep the largest total.
     total = Math.max(total, response.getRangesTotal());
-    if (told.add(response.getRange().getRangeId())) {
+    if (reported.add(response.getRange().getRangeId())) {
       printer.print(response.getRange());
     }
   }
 
-  /** All that is asked for, less what was told before the server went away. */
+  /**
+   * Builds a request for the selected ranges that have not been reported yet.
+   */
   private VerifyRangesRequest nextRequest() {
-    TreeSet<Integer> left = new TreeSet<>(rangeIds);
+    TreeSet<Integer> remaining = new TreeSet<>(rangeIds);
     if (rangeIds.isEmpty()) {
       for (int rangeId = 0; rangeId < total; rangeId++) {
-        left.add(rangeId);
+        remaining.add(rangeId);
       }
     }
-    left.removeAll(told);
-    return VerifyRangesRequest.newBuilder().addAllRangeIds(left).build();
+    remaining.removeAll(reported);
+    return VerifyRangesRequest.newBuilder().addAllRangeIds(remaining).build();
   }
 }

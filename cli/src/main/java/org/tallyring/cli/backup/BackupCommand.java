@@ -90,7 +90,8 @@ public final class BackupCommand extends AdminCommand {
             .stream()
             .map(NamespaceDefinition::getName)
             .toList();
-    // Every cluster has it, and the list omits the namespaces for which the caller has no role.
+    // Every cluster has the default namespace. The list omits namespaces in which the caller has no
+    // role.
     if (!names.contains(Namespaces.DEFAULT)) {
       throw CliException.failed(
           "cannot back up: the caller cannot see all namespaces. Use a token with the role admin:*");
@@ -98,7 +99,10 @@ public final class BackupCommand extends AdminCommand {
     return names;
   }
 
-  /** They are not deleted here, because another backup may be using them. */
+  /**
+   * Reports leftover temporary snapshots. Does not delete them, because another backup may be using
+   * them.
+   */
   private void reportLeftovers(SnapshotClient snapshots) {
     for (SnapshotInfo snapshot : snapshots.list()) {
       if (snapshot.getName().matches(TEMPORARY_PATTERN)) {

@@ -124,7 +124,7 @@ public final class RestoreCommand extends AdminCommand {
     SnapshotClient snapshots = new SnapshotClient(console, server);
     NamespaceDefinition wanted = definition(file);
     String name = wanted.getName();
-    // First, so that nothing is deleted before the cluster has its replacement.
+    // Upload first, so that nothing is deleted before the cluster has its replacement.
     String snapshot = snapshots.upload(file);
     long keys;
     if (present == null || withoutIdentity(present).equals(withoutIdentity(wanted))) {
@@ -143,7 +143,9 @@ public final class RestoreCommand extends AdminCommand {
     return keys;
   }
 
-  /** Omits the URL, which often holds a secret. */
+  /**
+   * Reports that a webhook has a new signing secret. Omits the URL, which often holds a secret.
+   */
   private void reportSecret(String namespace, Webhook webhook) {
     String rules =
         webhook.getRulesCount() == 0 ? "" : " --rules " + String.join(",", webhook.getRulesList());

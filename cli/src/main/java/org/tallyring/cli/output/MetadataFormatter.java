@@ -12,8 +12,7 @@ import org.tallyring.proto.window.Windows;
 import org.tallyring.query.text.MetadataFields;
 
 /**
- * What an answer says about itself, for people and for programs. The names in JSON are those of the
- * REST interface.
+ * Formats response metadata as text or JSON. The JSON field names match the REST API.
  */
 public final class MetadataFormatter {
 
@@ -21,7 +20,6 @@ public final class MetadataFormatter {
 
   private final AnswerLabel label;
 
-  /** A view of a label. */
   public MetadataFormatter(AnswerLabel label) {
     this.label = label;
   }
@@ -59,7 +57,9 @@ public final class MetadataFormatter {
         + zone();
   }
 
-  /** How good the answer is, in words. */
+  /**
+   * Describes the freshness, completeness and error bound.
+   */
   public String quality() {
     String revision = label.getRevision() == 0 ? "" : ", revision " + label.getRevision();
     return "as of "
@@ -97,7 +97,9 @@ public final class MetadataFormatter {
     return standardError + maxError + since;
   }
 
-  /** Whether every range is in the answer. */
+  /**
+   * Whether all ranges are included and none is stale.
+   */
   public boolean isComplete() {
     return label.getRangesIncluded() >= label.getRangesTotal();
   }
@@ -107,9 +109,11 @@ public final class MetadataFormatter {
     return label.getRangesIncluded() + label.getRangesOutdated() < label.getRangesTotal();
   }
 
-  /** What a person should know when the answer is not complete. */
+  /**
+   * Returns the warning for an incomplete result.
+   */
   public String incomplete() {
-    // Missing keys are worse than old counts, and are told of first.
+    // Missing ranges are worse than stale ones, so their warning takes precedence.
     if (!lacksRanges()) {
       return label.getRangesOutdated()
           + " of "
@@ -136,18 +140,18 @@ public final class MetadataFormatter {
   }
 
   private @Nullable String start() {
-    return label.hasStartTime() ? border(label.getStartTime()) : null;
+    return label.hasStartTime() ? boundary(label.getStartTime()) : null;
   }
 
   private @Nullable String end() {
-    return label.hasEndTime() ? border(label.getEndTime()) : null;
+    return label.hasEndTime() ? boundary(label.getEndTime()) : null;
   }
 
   private String asOf() {
     return MetadataFields.instant(label.getAsOfTime());
   }
 
-  private String border(Timestamp time) {
+  private String boundary(Timestamp time) {
     return MetadataFields.boundaries(label).apply(time);
   }
 }

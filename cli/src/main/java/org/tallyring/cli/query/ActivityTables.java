@@ -20,11 +20,11 @@ final class ActivityTables {
     long largest = cohorts.stream().mapToLong(QueryRow::getCount).max().orElse(0);
     String padded =
         "%" + Math.max(Long.toString(largest).length(), ("+" + (steps - 1)).length()) + "s";
-    List<String> headings = new ArrayList<>(List.of("COHORT", "USERS"));
+    List<String> headers = new ArrayList<>(List.of("COHORT", "USERS"));
     for (int step = 1; step < steps; step++) {
-      headings.add(padded.formatted("+" + step));
+      headers.add(padded.formatted("+" + step));
     }
-    TextTable table = new TextTable(headings.toArray(String[]::new));
+    TextTable table = new TextTable(headers.toArray(String[]::new));
     Function<Timestamp, String> boundaries =
         MetadataFields.boundaries(result.response().getLabel());
     for (QueryRow cohort : cohorts) {

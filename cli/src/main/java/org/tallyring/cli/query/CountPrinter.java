@@ -17,14 +17,13 @@ import org.tallyring.proto.v1.QueryRequest;
 import org.tallyring.query.text.ResultTable;
 
 /**
- * Writes the counts of many requests as one answer. Its label is that of the worst part: the part
- * that lacks most ranges, else the oldest.
+ * Prints the counts of several responses as one result. Reports the metadata of the worst response:
+ * the one with the most missing ranges, or else the oldest.
  */
 abstract class CountPrinter {
 
   private @Nullable AnswerLabel worst;
 
-  /** A printer that writes in {@code format}. */
   static CountPrinter of(ResultFormat format, PrintWriter out, QueryRequest request) {
     return switch (format) {
       case TABLE -> new Table(out, request);
@@ -34,7 +33,9 @@ abstract class CountPrinter {
     };
   }
 
-  /** Takes the answer to the next part. */
+  /**
+   * Adds the counts of the next response.
+   */
   final void print(GetCountsResponse response) {
     AnswerLabel label = response.getLabel();
     AnswerLabel before = worst;
@@ -47,14 +48,16 @@ abstract class CountPrinter {
   }
 
   private static boolean isWorse(AnswerLabel label, AnswerLabel other) {
-    int lacking = label.getRangesTotal() - label.getRangesIncluded();
-    int otherLacking = other.getRangesTotal() - other.getRangesIncluded();
-    return lacking != otherLacking
-        ? lacking > otherLacking
+    int missing = label.getRangesTotal() - label.getRangesIncluded();
+    int otherMissing = other.getRangesTotal() - other.getRangesIncluded();
+    return missing != otherMissing
+        ? missing > otherMissing
         : label.getAsOfTime().getSeconds() < other.getAsOfTime().getSeconds();
   }
 
-  /** Ends the answer. */
+  /**
+   * Completes the output.
+   */
   final void finish() {
     AnswerLabel label = worst;
     finish(label == null ? null : new MetadataFormatter(label));
@@ -62,7 +65,9 @@ abstract class CountPrinter {
 
   abstract void print(String key, Number count);
 
-  /** Ends the answer; there is no label if nothing was asked. */
+  /**
+   * Completes the output. The metadata is null if there was no response.
+   */
   abstract void finish(@Nullable MetadataFormatter label);
 
   private static final class Table extends CountPrinter {

@@ -52,7 +52,9 @@ public abstract class QueryCommand implements Callable<Integer> {
     return new CommandLine(command);
   }
 
-  /** The steps of a funnel name its metrics. */
+  /**
+   * A funnel has no --metric option, because its steps name its metrics.
+   */
   private boolean hasMetric() {
     return form != QueryForm.FUNNEL;
   }

@@ -32,7 +32,10 @@ record Result(QueryRequest request, QueryResponse response) {
     return new MetadataFormatter(response.getLabel());
   }
 
-  /** The metadata of the time that lacks ranges, or else has stale ones; empty if neither does. */
+  /**
+   * The metadata of the selected or compared period with missing ranges, or else with stale ones;
+   * empty if both are complete.
+   */
   Optional<MetadataFormatter> gaps() {
     return Stream.of(metadata(), new MetadataFormatter(response.getCompared().getLabel()))
         .filter(time -> !time.isComplete())

@@ -29,14 +29,18 @@ public final class ResultPrinter {
   private final ResultFormat format;
   private final CsvWriter csv;
 
-  /** Each is printed once, however many parts have it. */
+  /**
+   * A set, so that a note shared by several parts is printed once.
+   */
   private final Set<String> notes = new LinkedHashSet<>();
 
   private @Nullable String advice;
   private boolean foundAnything;
   private boolean lacksRanges;
 
-  /** A printer of tables. */
+  /**
+   * Creates a printer with table output.
+   */
   public ResultPrinter(Console console) {
     this(console, ResultFormat.TABLE);
   }
@@ -124,13 +128,17 @@ public final class ResultPrinter {
     EmptyAdvice.of(result).ifPresentOrElse(text -> advice = text, () -> foundAnything = true);
   }
 
-  /** A script that reads TSV or CSV has no other way to notice a partial result. */
+  /**
+   * Returns a failure if ranges are missing, so that a script that reads TSV or CSV can detect a
+   * partial result.
+   */
   int exitCode() {
     return lacksRanges ? ExitCode.FAILED : ExitCode.DONE;
   }
 
   /**
-   * Prints the notes of all parts, and advice if all were empty: one key may well have no count.
+   * Prints the notes of all parts. Prints advice only if all parts were empty, because a single key
+   * without a count is normal.
    */
   void finish() {
     if (advice != null && !foundAnything) {

@@ -14,7 +14,7 @@ import org.tallyring.proto.v1.QueryRow;
 
 /** Lays out the innermost rows of a result, with shares and changes of rank. */
 final class RowTable {
-  private static final Map<String, String> TREND_HEADINGS =
+  private static final Map<String, String> TREND_HEADERS =
       Map.of("baseline_count", "BEFORE", "baseline_mean", "PER HOUR");
 
   private final Result result;
@@ -38,13 +38,13 @@ final class RowTable {
   }
 
   private TextTable table() {
-    List<String> headings = headings();
-    TextTable table = new TextTable(headings.toArray(String[]::new));
+    List<String> headers = headers();
+    TextTable table = new TextTable(headers.toArray(String[]::new));
     Consumer<List<Object>> add =
         cells ->
             table.add(
                 Stream.concat(cells.stream().map(Result::text), Stream.generate(() -> ""))
-                    .limit(headings.size())
+                    .limit(headers.size())
                     .toArray());
     result.leaves().forEach(leaf -> add.accept(cells(leaf)));
     if (result.isBreakdown()) {
@@ -59,23 +59,23 @@ final class RowTable {
     return table;
   }
 
-  private List<String> headings() {
-    Map<String, String> renamed = result.request().hasTrend() ? TREND_HEADINGS : Map.of();
-    List<String> headings = new ArrayList<>();
+  private List<String> headers() {
+    Map<String, String> renamed = result.request().hasTrend() ? TREND_HEADERS : Map.of();
+    List<String> headers = new ArrayList<>();
     result
         .presentColumns()
         .forEach(
-            column -> headings.add(renamed.getOrDefault(column, column.toUpperCase(Locale.ROOT))));
+            column -> headers.add(renamed.getOrDefault(column, column.toUpperCase(Locale.ROOT))));
     if (hasShare) {
-      headings.add("SHARE");
+      headers.add("SHARE");
     }
     if (compared && ranked) {
-      headings.addAll(
+      headers.addAll(
           List.of("WAS", "MOVE", result.isScored() ? "SCORE THEN" : "COUNT THEN", "SHARE THEN"));
     } else if (compared) {
-      headings.add(result.isScored() ? "SCORE THEN" : "THEN");
+      headers.add(result.isScored() ? "SCORE THEN" : "THEN");
     }
-    return headings;
+    return headers;
   }
 
   private List<Object> cells(Result.Leaf leaf) {

@@ -5,13 +5,16 @@ import java.util.Iterator;
 import java.util.List;
 import org.tallyring.proto.v1.Dimension;
 
-/** The cells of a result as TSV has them. A row that has no earlier value has no compared cells. */
+/**
+ * Converts a result to TSV rows. A row without an earlier value has no comparison cells.
+ */
 final class TsvRows {
   private TsvRows() {}
 
   static List<List<Object>> of(Result result) {
     Iterator<List<Object>> complete = result.table().rows().iterator();
-    // The released rank of a key shows its previous rank only in the table and in JSON.
+    // For compatibility with released output, a key's previous rank appears only in the table and
+    // in JSON.
     boolean compared = !(result.isRank() && result.request().getComparePrevious());
     List<List<Object>> rows = new ArrayList<>();
     for (Result.Leaf leaf : result.leaves()) {
@@ -19,7 +22,8 @@ final class TsvRows {
       if (!compared || !leaf.row().hasCompared()) {
         rows.add(leaf.cells());
       } else if (result.innermost() == Dimension.Kind.KIND_KEY) {
-        // Released rankings have two compared columns, whatever they include.
+        // For compatibility with released output, rankings have two comparison columns, regardless
+        // of --include.
         List<Object> cells = new ArrayList<>(leaf.cells());
         cells.add(leaf.row().getCompared().getRank());
         cells.add(result.value(leaf.row().getCompared()));

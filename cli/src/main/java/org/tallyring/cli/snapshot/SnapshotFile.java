@@ -16,30 +16,28 @@ import org.tallyring.proto.internal.v1.PortableEnd;
 import org.tallyring.proto.internal.v1.PortableHeader;
 
 /**
- * A file that {@link SnapshotFileWriter} wrote, looked through from end to end before anything of
- * it is used.
- *
- * @param file the file
- * @param header what it says of itself
- * @param blocks how many blocks it has, the end not among them
- * @param crc32c over all of it but the end: tells one snapshot from another
+ * A snapshot file from {@link SnapshotFileWriter} that has been fully verified before use.
+ * @param blocks the number of blocks, excluding the end block
+ * @param crc32c the checksum of everything before the end block, which identifies the snapshot
  */
 public record SnapshotFile(Path file, PortableHeader header, long blocks, int crc32c) {
 
-  /** Larger than any block that a server makes. */
+  /**
+   * Larger than any block that a server produces.
+   */
   private static final int MAX_BLOCK_BYTES = 4 << 20;
 
-  /** Takes blocks. */
+  /**
+   * Receives blocks in file order.
+   */
   @FunctionalInterface
   public interface BlockConsumer {
-    /** Takes the next one. */
     void accept(ByteString block);
   }
 
   /**
-   * Looks through a file.
-   *
-   * @throws DamagedFileException if it is no snapshot, not whole or changed
+   * Reads and verifies a whole file.
+   * @throws DamagedFileException if it is not a snapshot, or is truncated or corrupt
    * @throws IOException if it cannot be read
    */
   public static SnapshotFile check(Path file) throws IOException {
@@ -56,7 +54,9 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     return new SnapshotFile(file, header[0], blocks[0], crc);
   }
 
-  /** Gives all blocks but the end to a consumer. */
+  /**
+   * Passes all blocks except the end block to a consumer.
+   */
   public void forEach(BlockConsumer consumer) throws IOException {
     if (read(file, consumer) != crc32c) {
       throw new DamagedFileException(
@@ -77,7 +77,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
             new CheckedInputStream(
                 new BufferedInputStream(Files.newInputStream(file), 1 << 16), new CRC32C());
         DataInputStream in = new DataInputStream(checked)) {
-      readBeginning(file, in);
+      readPreamble(file, in);
       for (long blocks = 0; ; blocks++) {
         int crc = (int) checked.getChecksum().getValue();
         ByteString block = readBlock(file, in, blocks);
@@ -96,7 +96,7 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     }
   }
 
-  private static void readBeginning(Path file, DataInputStream in) throws IOException {
+  private static void readPreamble(Path file, DataInputStream in) throws IOException {
     byte[] magic = in.readNBytes(SnapshotFileWriter.MAGIC.length());
     if (!new String(magic, StandardCharsets.ISO_8859_1).equals(SnapshotFileWriter.MAGIC)) {
       throw new DamagedFileException(
@@ -140,12 +140,12 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
   }
 
   private static void checkEnd(
-      Path file, PortableEnd end, long blocks, int crc, boolean nothingFollows)
+      Path file, PortableEnd end, long blocks, int crc, boolean atEof)
       throws DamagedFileException {
-    if (end.getBlocks() != blocks || !nothingFollows) {
+    if (end.getBlocks() != blocks || !atEof) {
       throw new DamagedFileException(
           file,
-          blocks + " blocks" + (nothingFollows ? "" : " and trailing data"),
+          blocks + " blocks" + (atEof ? "" : " and trailing data"),
           Long.toString(end.getBlocks()));
     }
     if (end.getCrc32C() != crc) {
@@ -154,13 +154,15 @@ public record SnapshotFile(Path file, PortableHeader header, long blocks, int cr
     }
   }
 
-  /** A file is no snapshot, or no whole and unchanged one. */
+  /**
+   * Thrown if a file is not a snapshot, or is truncated or corrupt.
+   */
   public static final class DamagedFileException extends IOException {
 
     private static final long serialVersionUID = 1L;
 
-    DamagedFileException(Path file, String what, String expected) {
-      super(file + ": " + what + " (expected: " + expected + ")");
+    DamagedFileException(Path file, String problem, String expected) {
+      super(file + ": " + problem + " (expected: " + expected + ")");
     }
   }
 }

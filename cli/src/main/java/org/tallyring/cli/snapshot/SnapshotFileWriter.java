@@ -17,20 +17,20 @@ import org.tallyring.proto.internal.v1.PortableBlock;
 import org.tallyring.proto.internal.v1.PortableEnd;
 
 /**
- * Writes a snapshot's blocks to a file that is there whole or not at all: what is being written has
- * another name. Not thread-safe.
+ * Writes a snapshot file atomically, by writing a temporary file and renaming it. Not thread-safe.
  *
- * <p>The layout, numbers from the top byte down: 8 bytes {@code TALLYSNP}; 4 bytes with the
- * layout's number, 1; then blocks, each as 4 bytes with its length, 4 bytes with the CRC-32C of its
- * bytes, and its bytes, a {@code PortableBlock}. The last block says how many there are before it
- * and the CRC-32C over all of the file before it.
+ * <p>The format is big-endian: the 8 bytes {@code TALLYSNP}, a 4-byte version (1), then blocks.
+ * Each block is a 4-byte length, a 4-byte CRC-32C of the payload, and the payload, a {@code
+ * PortableBlock}. The end block holds the number of preceding blocks and the CRC-32C of all
+ * preceding bytes.
  */
 public final class SnapshotFileWriter implements AutoCloseable {
 
-  /** What the file begins with. */
   static final String MAGIC = "TALLYSNP";
 
-  /** The layout's number. */
+  /**
+   * The file format version.
+   */
   static final int VERSION = 1;
 
   private final Path file;
@@ -50,9 +50,8 @@ public final class SnapshotFileWriter implements AutoCloseable {
   }
 
   /**
-   * Begins a file.
-   *
-   * @throws IOException if it exists or cannot be made
+   * Starts writing a new file.
+   * @throws IOException if it exists or cannot be created
    */
   public static SnapshotFileWriter create(Path file) throws IOException {
     if (Files.exists(file)) {
@@ -69,7 +68,9 @@ public final class SnapshotFileWriter implements AutoCloseable {
             StandardOpenOption.WRITE));
   }
 
-  /** Adds a block, as it came. */
+  /**
+   * Appends a serialized block unchanged.
+   */
   public void write(ByteString block) throws IOException {
     CRC32C checksum = new CRC32C();
     checksum.update(block.asReadOnlyByteBuffer());
@@ -79,7 +80,9 @@ public final class SnapshotFileWriter implements AutoCloseable {
     blocks++;
   }
 
-  /** Makes the file whole, on stable storage and under its name. */
+  /**
+   * Writes the end block, fsyncs the file and renames it to its final name.
+   */
   public void finish() throws IOException {
     int crc = (int) checked.getChecksum().getValue();
     write(
@@ -95,7 +98,9 @@ public final class SnapshotFileWriter implements AutoCloseable {
     finished = true;
   }
 
-  /** Takes back what was not finished. */
+  /**
+   * Deletes the temporary file unless {@link #finish} has succeeded.
+   */
   @Override
   public void close() throws IOException {
     if (!finished) {

@@ -22,13 +22,12 @@ final class SnapshotUpload {
       ServerConnection connection, String name, SnapshotFile file, TaskProgress progress) {
     this.exchange =
         connection.exchange(
-            answers -> AdminServiceGrpc.newStub(connection.channel()).importSnapshot(answers));
+            responses -> AdminServiceGrpc.newStub(connection.channel()).importSnapshot(responses));
     this.name = name;
     this.file = file;
     this.progress = progress;
   }
 
-  /** Sends all of them. */
   void run() throws IOException {
     file.forEach(this::send);
     exchange.end();

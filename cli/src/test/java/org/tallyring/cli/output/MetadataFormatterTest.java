@@ -20,7 +20,7 @@ final class MetadataFormatterTest {
           .build();
 
   @Test
-  void aSpanThatIsWiderThanAskedForSaysSo() {
+  void reportsASpanWiderThanRequested() {
     AnswerLabel wider = DAYS.toBuilder().setWider(true).build();
 
     assertThat(new MetadataFormatter(DAYS).window())
@@ -41,7 +41,7 @@ final class MetadataFormatterTest {
   }
 
   @Test
-  void outdatedRangesDoNotHideMissingOnes() {
+  void staleRangesDoNotHideMissingOnes() {
     assertThat(incomplete(40, 0)).startsWith("INCOMPLETE: only 40 of 64 ranges are in this result");
     assertThat(incomplete(40, 20))
         .startsWith("INCOMPLETE: only 60 of 64 ranges are in this result");

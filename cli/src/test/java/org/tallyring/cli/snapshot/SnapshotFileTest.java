@@ -61,7 +61,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void givesBackTheBlocksThatWereWritten() throws IOException {
+  void readsBackTheWrittenBlocks() throws IOException {
     write();
 
     SnapshotFile read = SnapshotFile.check(file);
@@ -73,7 +73,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void refusesAFileThatEndsAtAnyEarlierByte() throws IOException {
+  void rejectsAFileTruncatedAtAnyByte() throws IOException {
     byte[] whole = write();
     for (int length = 0; length < whole.length; length++) {
       Files.write(file, Arrays.copyOf(whole, length));
@@ -84,7 +84,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void refusesAFileInWhichAnyBitIsAnother() throws IOException {
+  void rejectsAFileWithAFlippedBit() throws IOException {
     byte[] whole = write();
     for (int bit = 0; bit < 8 * whole.length; bit++) {
       byte[] flipped = whole.clone();
@@ -97,7 +97,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void refusesAFileWhoseBlocksHaveChangedPlaces() throws IOException {
+  void rejectsReorderedBlocks() throws IOException {
     byte[] whole = write();
     // The magic and the version, then the header block and two chunks of one length.
     int first = 12 + 8 + blocks().get(0).size();
@@ -113,7 +113,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void refusesAFileWithSomethingBehindItsEnd() throws IOException {
+  void rejectsTrailingData() throws IOException {
     byte[] whole = write();
     Files.write(file, Arrays.copyOf(whole, whole.length + 1));
 
@@ -123,7 +123,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void refusesAnotherVersionAndAnotherKindOfFile() throws IOException {
+  void rejectsAnUnknownVersionOrFileType() throws IOException {
     byte[] whole = write();
     whole[11] = 2;
     Files.write(file, whole);
@@ -135,7 +135,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void leavesNoFileThatIsNotWhole() throws IOException {
+  void leavesNoPartialFile() throws IOException {
     try (SnapshotFileWriter writer = SnapshotFileWriter.create(file)) {
       writer.write(blocks().get(0));
     }
@@ -146,7 +146,7 @@ class SnapshotFileTest {
   }
 
   @Test
-  void writesOverNoFile() throws IOException {
+  void doesNotOverwriteAnExistingFile() throws IOException {
     write();
 
     assertThatThrownBy(() -> SnapshotFileWriter.create(file))

@@ -40,7 +40,9 @@ record Comparison(QuerySpec query, Interval present) {
         .filter(query::isRetained);
   }
 
-  /** Whether the clock showed the earlier time, which a change to summer time may have skipped. */
+  /**
+   * Whether the earlier local time exists; a daylight saving transition may have skipped it.
+   */
   boolean exists(ZonedDateTime time) {
     return query.option("compare").equals("period") || shift(time).getHour() == time.getHour();
   }

@@ -13,7 +13,9 @@ import org.tallyring.client.SourceRecorder;
 import org.tallyring.client.SourceUndo;
 import org.tallyring.client.TallyringClient;
 
-/** Loads a shop by a detour through every kind of correction. */
+/**
+ * Loads a shop through a sequence that exercises every kind of correction.
+ */
 final class Corrections {
 
   private Corrections() {}

@@ -19,7 +19,9 @@ import java.util.stream.Stream;
 enum Shop {
   UTC("UTC", false),
   BERLIN("Europe/Berlin", false),
-  /** Its hours start at half past those of UTC, its summer is in January, and it has decimals. */
+  /**
+   * A shop with a half-hour UTC offset, daylight saving time in January, and decimal counts.
+   */
   ADELAIDE("Australia/Adelaide", false),
   NEW_YORK("America/New_York", true);
 
@@ -97,7 +99,9 @@ enum Shop {
     return ZonedDateTime.of(2024, 11, 20, 14, 20, 30, 0, zone);
   }
 
-  /** A time in the last 700 days, most often near the end or near a change of the clock. */
+  /**
+   * A time in the last 700 days, usually near the end or near a daylight saving transition.
+   */
   ZonedDateTime randomTime(Random random) {
     int kind = random.nextInt(10);
     if (kind < 2 && this != UTC) {
@@ -126,7 +130,7 @@ enum Shop {
           random.nextInt(1, 4) * (random.nextInt(6) == 0 ? -1L : 1L) * denomination(metric);
       facts.add(new Fact(metric, key, randomTime(random).toInstant(), delta, labels));
     }
-    // Keys that come and go, without which all keys would be in the first cohort.
+    // Short-lived keys, without which all keys would be in the first cohort.
     for (int visitor = 0; visitor < 60; visitor++) {
       ZonedDateTime last = randomTime(random);
       for (int visit = 0; visit < 5; visit++) {

@@ -6,7 +6,9 @@ import java.time.temporal.ChronoUnit;
 import java.time.temporal.IsoFields;
 import java.util.Locale;
 
-/** A unit of the calendar, on the clock of a zone. */
+/**
+ * A calendar unit in a time zone's local time.
+ */
 enum Unit {
   MINUTE,
   HOUR,

@@ -154,7 +154,9 @@ final class QueryOptionsIT {
     assertThat(items(get(M + "top-k?where=country=DE&where=device!=phone"))).containsExactly("a 1");
   }
 
-  /** On any date, one of these spans or its earlier time contains a change of the clock. */
+  /**
+   * On any date, one of these spans or its comparison period contains a daylight saving transition.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"90d", "180d"})
   void aSpanOfDaysThatEndsNowSurvivesDaylightSavingTime(String last) {
