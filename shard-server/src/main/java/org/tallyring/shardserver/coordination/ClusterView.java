@@ -14,14 +14,13 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.history.StorageFormat;
 
 /**
- * Everything the coordination service holds about a cluster, as last seen. Immutable. It can be
- * outdated; every decision taken on it is checked again by a compare-and-set.
- *
- * @param config what was fixed at the cluster's creation
+ * An immutable snapshot of the cluster's coordination state. It can be stale, so every decision
+ * based on it is validated by a compare-and-set.
+ * @param config the settings fixed at cluster creation
  * @param members the live shards by id
- * @param controller the id of the elected controller; empty while there is none
+ * @param controller the id of the elected controller; empty if there is none
  * @param assignment the newest assignment
- * @param ranges the record of each range, by id; the default instance for one never taken
+ * @param ranges the record of each range, by id; the default instance if it never had an owner
  * @param namespaces the definitions by name
  */
 public record ClusterView(
@@ -32,7 +31,9 @@ public record ClusterView(
     List<RangeRecord> ranges,
     SortedMap<String, NamespaceDefinition> namespaces) {
 
-  /** This view with an assignment that was read otherwise. */
+  /**
+   * Returns a copy with a separately read assignment.
+   */
   public ClusterView withAssignment(Versioned<AssignmentTarget> read) {
     return new ClusterView(config, members, controller, read, ranges, namespaces);
   }
@@ -43,12 +44,14 @@ public record ClusterView(
     return rangeId < target.getOwnersCount() ? target.getOwners(rangeId) : "";
   }
 
-  /** The ids of the live shards that are to own nothing. */
+  /**
+   * The ids of the live shards that are being drained.
+   */
   public Set<String> draining() {
     Set<String> draining = new HashSet<>();
     for (Drain drain : assignment.value().getDrainsList()) {
       Member member = members.get(drain.getShardId());
-      // The process that follows the drained one under its id is not meant.
+      // A drain does not apply to a restarted process with the same id.
       if (member != null && member.getIncarnation() == drain.getIncarnation()) {
         draining.add(member.getId());
       }
@@ -64,7 +67,9 @@ public record ClusterView(
     return takers;
   }
 
-  /** How many ranges a shard owns or should own; with none it can end without being missed. */
+  /**
+   * Counts the ranges that a shard owns or is assigned. At 0 it can stop safely.
+   */
   public int rangesNaming(String shardId) {
     int naming = 0;
     for (int rangeId = 0; rangeId < ranges.size(); rangeId++) {
@@ -75,7 +80,9 @@ public record ClusterView(
     return naming;
   }
 
-  /** Whether a shard has announced that it serves all that it should own, which is something. */
+  /**
+   * Whether a shard has at least one assigned range and has announced that it serves them all.
+   */
   public boolean servesItsShare(String shardId) {
     boolean serves = false;
     for (int rangeId = 0; rangeId < ranges.size(); rangeId++) {
@@ -92,7 +99,7 @@ public record ClusterView(
 
   /** The newest storage format that every live shard reads, and this release too. */
   public int readableFormat() {
-    // A view without members says nothing about those that are about to register again.
+    // An empty view says nothing about members that are about to register again.
     return members.values().stream()
         .mapToInt(ClusterView::formatOf)
         .min()

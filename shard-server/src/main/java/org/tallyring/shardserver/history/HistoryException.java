@@ -10,12 +10,10 @@ public final class HistoryException extends RuntimeException {
 
   private final @Nullable Long unreadableFile;
 
-  /** A failure without a cause. */
   public HistoryException(String message) {
     this(message, null, null);
   }
 
-  /** A failure of the underlying storage. */
   public HistoryException(String message, Throwable cause) {
     this(message + ": " + cause, cause, null);
   }

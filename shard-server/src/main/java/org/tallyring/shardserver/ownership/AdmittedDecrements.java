@@ -90,7 +90,9 @@ final class AdmittedDecrements {
     }
   }
 
-  /** Notes that nothing is in flight. */
+  /**
+   * Called when nothing is in flight.
+   */
   void quiet() {
     controlInFlight = false;
   }

@@ -18,13 +18,12 @@ import org.tallyring.shardserver.engine.deduplication.EventId;
 import org.tallyring.shardserver.engine.deduplication.EventIdLookup;
 
 /**
- * The event ids of batches that are admitted and not yet applied, so that a contradiction is found
- * however close together its two increments come in. A repeat is none: it is recognised when it is
- * applied.
+ * Tracks the event ids of admitted but unapplied batches, to detect conflicts between concurrent
+ * increments. A duplicate is not a conflict; it is detected when applied.
  *
- * <p>A batch is compared with what is on its way and with the engine. Both are needed: what is on
- * its way is not in the engine, and what the engine knows may be forgotten before the batch is
- * applied, but never earlier than at the time of its acceptance. Not thread-safe.
+ * <p>A batch is checked against both the in-flight ids, which the engine lacks, and the engine. The
+ * engine's ids may expire before the batch is applied, but never earlier than at its acceptance
+ * time. Not thread-safe.
  */
 final class AdmittedEventIds {
 
@@ -49,7 +48,9 @@ final class AdmittedEventIds {
     }
   }
 
-  /** What is on its way of one event. */
+  /**
+   * The payload and the number of in-flight rows of one event id.
+   */
   private static final class Admission {
     final long payload;
     int rows;
@@ -64,9 +65,8 @@ final class AdmittedEventIds {
   private final BatchColumns columns = new BatchColumns();
 
   /**
-   * Admits the event ids of a batch, or none of them if some row contradicts.
-   *
-   * @return the rows that contradict what the engine knows, what is on its way, or an earlier row
+   * Admits all event ids of a batch, or none if a row conflicts.
+   * @return the rows that conflict with the engine, an in-flight batch or an earlier row
    */
   List<RowViolation> admit(
       RangeEngine engine, AcceptedBatch accepted, @Nullable EventIdLookup lookup) {
@@ -99,7 +99,9 @@ final class AdmittedEventIds {
     return conflicts;
   }
 
-  /** A batch that was admitted is on its way no more. */
+  /**
+   * Releases the ids of a batch that is no longer in flight.
+   */
   void release(AcceptedBatch accepted) {
     List<Event> admitted = batches.remove(accepted);
     if (admitted != null) {
@@ -116,7 +118,6 @@ final class AdmittedEventIds {
     return IdentifiedRow.of(columns);
   }
 
-  /** Nothing is on its way any more. */
   void clear() {
     admissions.clear();
     batches.clear();

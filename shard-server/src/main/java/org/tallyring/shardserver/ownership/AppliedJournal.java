@@ -4,9 +4,8 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredJournal;
 
 /**
- * A range's journal as far as its owner has applied it.
- *
- * @param stored the journal; to be closed by whoever reads it
- * @param upTo the last entry that was applied
+ * A range's journal up to the last entry that its owner has applied.
+ * @param stored the journal; the reader must close it
+ * @param upTo the last applied entry
  */
 public record AppliedJournal(StoredJournal stored, Position upTo) {}

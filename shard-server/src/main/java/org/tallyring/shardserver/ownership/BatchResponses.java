@@ -21,19 +21,29 @@ import org.tallyring.shardserver.engine.batch.BatchViolation;
 import org.tallyring.shardserver.engine.batch.RowViolation;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
-/** The answers that a batch can get, in one place so that each outcome is worded once. */
+/**
+ * Builds the responses to batches, so that each outcome is worded in one place.
+ */
 public final class BatchResponses {
 
-  /** When to try again while a range changes hands. */
+  /**
+   * Retry delay during a hand-off.
+   */
   private static final Duration HANDOFF_DELAY = Duration.ofMillis(50);
 
-  /** When to try again while a shard is full. */
+  /**
+   * Retry delay under backpressure.
+   */
   private static final Duration OVERLOAD_DELAY = Duration.ofMillis(100);
 
-  /** When to try again while a shard's heap is full. */
+  /**
+   * Retry delay while the heap is exhausted.
+   */
   private static final Duration OUT_OF_MEMORY_DELAY = Duration.ofSeconds(1);
 
-  /** How many row violations are described; all are listed by number. */
+  /**
+   * The maximum number of row violations with a description. All are listed by index.
+   */
   private static final int DESCRIBED_ROWS = 20;
 
   private static final String AFTER_MOVE_KEY = "afterMove";
@@ -42,9 +52,8 @@ public final class BatchResponses {
   private BatchResponses() {}
 
   /**
-   * Applied.
-   *
-   * @param duplicateRows the rows that did not count
+   * Acknowledges a batch.
+   * @param duplicateRows the rows that were not counted
    */
   static RecordStreamResponse.Builder applied(int[] duplicateRows) {
     RecordStreamResponse.Builder response =
@@ -67,14 +76,18 @@ public final class BatchResponses {
             "the request id was already used for other increments. Send these with a new request id"));
   }
 
-  /** Refused for a reason that an exception built by {@link Errors} describes. */
+  /**
+   * Rejects a batch with an exception built by {@link Errors}.
+   */
   public static RecordStreamResponse.Builder refused(Throwable error) {
     return RecordStreamResponse.newBuilder()
         .setOutcome(Outcome.OUTCOME_REFUSED)
         .setError(Errors.toProto(error));
   }
 
-  /** Perhaps applied, perhaps not. */
+  /**
+   * Reports that the batch may or may not have been applied.
+   */
   public static RecordStreamResponse.Builder inDoubt(String message) {
     return RecordStreamResponse.newBuilder()
         .setOutcome(Outcome.OUTCOME_IN_DOUBT)
@@ -116,21 +129,21 @@ public final class BatchResponses {
   }
 
   /**
-   * Refused, since a namespace asks for more at a time than it may.
-   *
-   * @param delay when there will be room
+   * Rejects a batch because of a namespace's rate or concurrency limit.
+   * @param delay when to retry
    */
   static RecordStreamResponse.Builder busy(
       NamespaceDefinition namespace, NamespaceLimit limit, Duration delay) {
     return refused(LimitErrors.busy(namespace, limit, delay));
   }
 
-  /** Refused, since a namespace has as many bytes in flight as it may. */
   static RecordStreamResponse.Builder tooManyBytes(NamespaceDefinition namespace) {
     return busy(namespace, NamespaceLimit.MAX_BYTES_IN_FLIGHT, OVERLOAD_DELAY);
   }
 
-  /** Refused before the heap is full, whatever it is that would fill it. */
+  /**
+   * Rejects a batch to prevent an OutOfMemoryError, whatever fills the heap.
+   */
   static RecordStreamResponse.Builder outOfMemory() {
     return refused(
         Errors.retryable(
@@ -141,11 +154,10 @@ public final class BatchResponses {
   }
 
   /**
-   * Refused for rows with new keys. They may be many, again and again, so only those that are
-   * described cost a text.
-   *
-   * @param rows all of them
-   * @param use how full the memory is
+   * Rejects rows with new keys for lack of memory. This can be frequent, so messages are built only
+   * for the described rows.
+   * @param rows all rejected rows
+   * @param use a description of the memory usage
    */
   static RecordStreamResponse.Builder tooManyKeys(int[] rows, String use) {
     return newKeys(
@@ -153,9 +165,7 @@ public final class BatchResponses {
   }
 
   /**
-   * Refused for rows with new keys, since their namespace has as many as it may.
-   *
-   * @param rows all of them
+   * Rejects rows with new keys because their namespace has reached its key limit.
    */
   static RecordStreamResponse.Builder full(int[] rows, NamespaceDefinition namespace) {
     return newKeys(
@@ -183,9 +193,8 @@ public final class BatchResponses {
   }
 
   /**
-   * Refused, since the session is not known.
-   *
-   * @param afterMove whether the range has just been taken from another owner
+   * Rejects a batch of an unknown producer session.
+   * @param afterMove whether the range recently changed owner
    */
   static RecordStreamResponse.Builder sessionExpired(long sequence, boolean afterMove) {
     return refused(
@@ -199,9 +208,8 @@ public final class BatchResponses {
   }
 
   /**
-   * Refused, since one before it is missing.
-   *
-   * @param afterMove whether the range has just been taken from another owner
+   * Rejects a batch because an earlier one is missing.
+   * @param afterMove whether the range recently changed owner
    */
   static RecordStreamResponse.Builder sequenceGap(long sequence, long last, boolean afterMove) {
     Map<String, String> metadata = new HashMap<>(afterMove ? AFTER_MOVE : Map.of());
@@ -214,23 +222,29 @@ public final class BatchResponses {
             metadata));
   }
 
-  /** Whether an answer is one of those two, after a move. */
+  /**
+   * Whether a response reports an expired session or a sequence gap shortly after a move.
+   */
   static boolean isAfterMove(RecordStreamResponse answer) {
     return answer.hasError()
         && Errors.metadataOf(Errors.fromProto(answer.getError())).containsKey(AFTER_MOVE_KEY);
   }
 
-  /** Refused, since it has more bytes than an entry of the journal has room for. */
-  static RecordStreamResponse.Builder tooLarge(int bytes, int mostBytes) {
+  /**
+   * Rejects a batch that does not fit in a journal entry.
+   */
+  static RecordStreamResponse.Builder tooLarge(int bytes, int maxBytes) {
     return invalid(
         new BatchViolation(
             ErrorReason.ERROR_REASON_BAD_SIZE,
             "batch",
-            "batch: " + bytes + " bytes (expected: at most " + mostBytes + ")",
+            "batch: " + bytes + " bytes (expected: at most " + maxBytes + ")",
             List.of()));
   }
 
-  /** Refused for rows that would take a count beyond 64 bits. */
+  /**
+   * Rejects rows that would overflow a 64-bit count.
+   */
   static RecordStreamResponse.Builder overflowing(int[] rows) {
     List<RowViolation> violations = new ArrayList<>();
     for (int row : rows) {
@@ -245,7 +259,9 @@ public final class BatchResponses {
     return invalid(BatchViolation.of(violations));
   }
 
-  /** Refused as a whole or because of some rows, which are all listed. */
+  /**
+   * Rejects an invalid batch, listing all invalid rows if there are any.
+   */
   public static RecordStreamResponse.Builder invalid(BatchViolation violation) {
     return invalid(violation, Map.of());
   }

@@ -8,54 +8,57 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Lets somebody wait until something happens in any range of the shard: it has applied an entry, or
- * begins or ceases to be served here. Whoever follows the ranges then needs not ask again and again
- * while nothing does. Thread-safe.
+ * Notifies waiters when any range of the shard applies an entry, or starts or stops serving, so
+ * that subscribers need not poll idle ranges. Thread-safe.
  */
 public final class ChangeNotifier {
 
-  /** What came less than this ago may not be in the published rankings yet. */
+  /**
+   * A more recent change may not be in the published rankings yet.
+   */
   private static final Duration PUBLISHED_AFTER = RangeQueries.PUBLISH_EVERY.plusMillis(10);
 
   private final LongSupplier nanoTime;
   private final Set<CompletableFuture<Boolean>> waiting = ConcurrentHashMap.newKeySet();
-  private volatile long toldAt;
+  private volatile long changedAtNanos;
 
-  /** Nothing has happened yet. */
   ChangeNotifier(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.toldAt = nanoTime.getAsLong();
+    this.changedAtNanos = nanoTime.getAsLong();
   }
 
-  /** Something has happened. */
+  /**
+   * Records a change and wakes all waiters.
+   */
   void tell() {
-    toldAt = nanoTime.getAsLong();
+    changedAtNanos = nanoTime.getAsLong();
     if (!waiting.isEmpty()) {
       waiting.forEach(each -> each.complete(true));
     }
   }
 
   /**
-   * Completes with true at the next news, with false when the patience ends without any. If there
-   * were some a moment ago it completes with true when those can be read. To be completed by who
-   * needs it no more.
+   * Completes with true at the next change, or with false on timeout. After a very recent change,
+   * completes with true once that is published. A caller that stops waiting must complete the
+   * future.
    */
-  public CompletableFuture<Boolean> next(Duration patience) {
+  public CompletableFuture<Boolean> next(Duration timeout) {
     CompletableFuture<Boolean> next = new CompletableFuture<>();
     waiting.add(next);
-    next.thenAccept(told -> waiting.remove(next));
-    boolean unpublished = nanoTime.getAsLong() - toldAt < PUBLISHED_AFTER.toNanos();
+    next.thenAccept(changed -> waiting.remove(next));
+    boolean unpublished = nanoTime.getAsLong() - changedAtNanos < PUBLISHED_AFTER.toNanos();
     Duration longest =
-        unpublished && patience.compareTo(PUBLISHED_AFTER) > 0 ? PUBLISHED_AFTER : patience;
+        unpublished && timeout.compareTo(PUBLISHED_AFTER) > 0 ? PUBLISHED_AFTER : timeout;
     return next.completeOnTimeout(unpublished, longest.toNanos(), TimeUnit.NANOSECONDS);
   }
 
-  /** Another number after each news. */
+  /**
+   * A token that differs after each change.
+   */
   public long latest() {
-    return toldAt;
+    return changedAtNanos;
   }
 
-  /** How many wait. */
   int waiting() {
     return waiting.size();
   }

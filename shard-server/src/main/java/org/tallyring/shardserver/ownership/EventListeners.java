@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.engine.RangeEngine;
 
 /**
- * Who is woken when a range has new events, and how many of its hits the engine samples for them.
- * Belongs to the range's loop.
+ * Wakes listeners when a range has new events, and sets the engine's hit sampling rate to the
+ * highest that they request. Confined to the range's loop.
  */
 final class EventListeners {
 
@@ -16,7 +16,9 @@ final class EventListeners {
   private @Nullable RangeEngine engine;
   private long seen;
 
-  /** The range serves, and its events are those of this engine. */
+  /**
+   * Attaches the engine once the range serves.
+   */
   void attend(RangeEngine served) {
     engine = served;
     sampleHits();
@@ -40,9 +42,8 @@ final class EventListeners {
   }
 
   /**
-   * Wakes all of them if there is anything new.
-   *
-   * @param events how many events there have been, hits included; never falls
+   * Wakes all listeners if there are new events.
+   * @param events the monotonic count of events, including hits
    */
   void wake(long events) {
     if (events != seen) {
@@ -51,7 +52,6 @@ final class EventListeners {
     }
   }
 
-  /** Wakes all of them. */
   void wake() {
     List.copyOf(hitRates.keySet()).forEach(Runnable::run);
   }

@@ -6,24 +6,27 @@ import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.engine.event.EventQuery;
 
 /**
- * The events of one tenure of a range. Thread-safe.
+ * The events of one ownership term of a range. Thread-safe.
  *
- * <p>Watchers come for events when they can take some; until then the range keeps them within its
- * own bounds. So no watcher can slow a range or take its memory.
+ * <p>Watchers pull events at their own pace from the range's bounded buffer, so they cannot slow
+ * the range or exhaust its memory.
  */
 public interface EventSource {
 
-  /** What a watcher has not seen yet; null when the range does not serve. */
+  /**
+   * Returns the events that a watcher has not seen yet; null if the range is not serving.
+   */
   CompletableFuture<@Nullable EventPage> events(EventQuery query);
 
   /**
-   * Calls the listener after each entry with new events, and when the range ceases to serve, on the
-   * range's loop. It must do next to nothing there.
-   *
-   * @param hitRate which share of the increments the listener wants as hits
+   * Calls the listener after each entry with new events, and when the range stops serving. It runs
+   * on the range's loop and must return quickly.
+   * @param hitRate the fraction of increments to sample as hits
    */
   void listen(Runnable listener, double hitRate);
 
-  /** Ends what {@link #listen} began; a call may be on its way. */
+  /**
+   * Removes a listener. One call may still be in flight.
+   */
   void unlisten(Runnable listener);
 }

@@ -64,7 +64,7 @@ final class FinalRejections {
   }
 
   /**
-   * Rejects the batch if another attempt of it was rejected for good, and returns whether it did.
+   * Rejects the batch if another attempt of it got a final rejection, and returns whether it did.
    */
   boolean repeat(Submission submission) {
     Attempt attempt = new Attempt(submission);

@@ -15,26 +15,27 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 
 /**
- * The way of what a range has admitted through the journal into the engine. Belongs to the range's
- * loop.
+ * Group commit: appends admitted writes to the journal and applies them to the engine. Confined to
+ * the range's loop.
  *
- * <p>With nothing in flight the queue goes out at once, so a lone batch waits for nothing; with
- * entries in flight it waits until it is worthwhile ({@link PendingQueue}) or the earlier entries
- * are acknowledged. Under load entries grow by themselves, at rest latency is one append.
+ * <p>With nothing in flight, the queue is appended at once, so idle latency is one append.
+ * Otherwise it waits until it is large enough ({@link PendingQueue}) or the earlier entries are
+ * acknowledged, so entries grow with load.
  *
- * <p>Entries are applied in journal order and answered after that: no read shows what is not
- * durable, and an answer is never ahead of a read. The journal completes appends in order, but on
- * several threads, whose news can overtake each other on the way to the loop.
+ * <p>Entries are applied in journal order and then acknowledged: reads see only durable writes, and
+ * all acknowledged ones. The journal completes appends in order but on several threads, so
+ * completions can reach the loop out of order.
  *
- * <p>After a failed append nothing in flight has a known outcome; after an entry that the engine
- * fails to apply or to take a snapshot after, nothing that the engine holds can be relied on.
- * Either ends this for good.
+ * <p>A failed append leaves everything in flight in doubt. A failure to apply an entry, or to take
+ * a snapshot after it, leaves the engine unreliable. Both are terminal.
  */
 final class GroupAppend {
 
   private static final int MAX_ENTRIES_IN_FLIGHT = 8;
 
-  /** An entry that was appended, and what is answered when it is applied. */
+  /**
+   * An appended entry, and the writes to acknowledge once it is applied.
+   */
   private static final class Appended {
     final JournalEntry entry;
     final List<PendingWrite> group;
@@ -59,16 +60,15 @@ final class GroupAppend {
 
   private final PendingQueue queue;
   private final ArrayDeque<Appended> inFlight = new ArrayDeque<>();
-  private boolean over;
+  private boolean failed;
 
   /**
-   * Nothing is under way.
-   *
-   * @param onApplied hears of each entry when the engine has applied it
-   * @param answering answers a group, of which everything is applied; its batches, if it has any,
-   *     are those that the engine applied last
-   * @param onQuiet hears that nothing is under way any more
-   * @param onLost hears why this is over; what was under way is still there to {@link #abandon}
+   * Creates an idle pipeline.
+   * @param onApplied called after the engine has applied an entry
+   * @param answering acknowledges a fully applied group; its batches, if any, are those that the
+   * engine applied last
+   * @param onQuiet called when nothing is queued or in flight any more
+   * @param onLost receives the terminal failure; pending writes remain for {@link #abandon}
    */
   GroupAppend(
       RangeEngine engine,
@@ -97,18 +97,22 @@ final class GroupAppend {
 
   /** Whether the range is lost. */
   boolean isOver() {
-    return over;
+    return failed;
   }
 
-  /** Queues something; {@link #flush} sends it. */
+  /**
+   * Queues a write until {@link #flush}.
+   */
   void add(PendingWrite pending) {
     queue.add(pending);
   }
 
-  /** Appends what need not wait for more. */
+  /**
+   * Appends the queued groups that need not wait for more writes.
+   */
   void flush() {
     while (!queue.isEmpty()
-        && !over
+        && !failed
         && (inFlight.isEmpty()
             || (queue.isWorthwhile() && inFlight.size() < MAX_ENTRIES_IN_FLIGHT))) {
       List<PendingWrite> group = queue.nextGroup();
@@ -116,10 +120,10 @@ final class GroupAppend {
       if (entry != null) {
         append(new Appended(withFormat(entry), group));
       } else if (inFlight.isEmpty()) {
-        // Only repeats whose originals are applied already: nothing to append.
+        // Only duplicates of applied batches: nothing to append.
         answering.accept(group);
       } else {
-        // Only repeats whose originals are in flight at the latest: answered after those.
+        // Only duplicates of applied or in-flight batches: acknowledge them after those.
         inFlight.getLast().group.addAll(group);
       }
     }
@@ -149,7 +153,7 @@ final class GroupAppend {
 
   private void completed(
       Appended appended, @Nullable Position position, @Nullable Throwable failure) {
-    if (over) {
+    if (failed) {
       return;
     }
     if (failure != null || position == null) {
@@ -161,7 +165,7 @@ final class GroupAppend {
     }
     appended.position = position;
     for (Appended first = inFlight.peek();
-        !over && first != null && first.position != null;
+        !failed && first != null && first.position != null;
         first = inFlight.peek()) {
       applyFirst(first.position, first.entry);
     }
@@ -171,31 +175,30 @@ final class GroupAppend {
     try {
       engine.apply(entry);
       onApplied.accept(position, entry);
-    } catch (RuntimeException | Error defect) {
-      // What the engine holds now nobody knows; the next tenure begins with the journal.
+    } catch (RuntimeException | Error error) {
+      // The engine's state is now unknown. The next term rebuilds it from the journal.
       lose(
           new IllegalStateException(
-              "entry at " + position + " not applied: " + defect.getMessage(), defect));
+              "entry at " + position + " not applied: " + error.getMessage(), error));
       return;
     }
     answering.accept(inFlight.remove().group);
     flush();
-    // Only after the flush: repeats that were left in the queue are no reason to wait any longer.
+    // Check after the flush, so that queued duplicates do not delay the waiters.
     if (isQuiet()) {
       onQuiet.run();
     }
   }
 
   private void lose(Throwable cause) {
-    over = true;
+    failed = true;
     onLost.accept(cause);
   }
 
   /**
-   * Lets go of everything that was under way when the range was lost.
-   *
-   * @param appended takes what may be in the journal
-   * @param queued takes what is not
+   * Drops all pending writes after the range is lost.
+   * @param appended receives those that may be in the journal
+   * @param queued receives those that are not
    */
   void abandon(Consumer<PendingWrite> appended, Consumer<PendingWrite> queued) {
     inFlight.forEach(each -> each.group.forEach(appended));

@@ -11,30 +11,34 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.proto.error.Errors;
 
 /**
- * The way of one range from the shard that serves it to this one.
+ * Moves one range from its current owner to this shard.
  *
- * <p>The range's journal is followed until it is nearly caught up with. Then the owner is asked for
- * the range: it takes nothing new, finishes what is in flight and closes the journal. What is left
- * to replay is what the owner appended since the last look, so producers wait for a moment only.
+ * <p>This shard follows the journal until it has nearly caught up, then requests the range. The
+ * owner stops admitting writes, finishes those in flight and closes the journal. Only the tail
+ * remains to replay, so producers pause briefly.
  *
- * <p><b>Nothing depends on the owner's answer.</b> However the range is taken, it is by the next
- * epoch and by fencing, which find everything that was ever acknowledged. So when the owner dies,
- * or does not answer, the range is taken all the same, with what was replayed so far as a head
- * start. And while it has not been asked, this shard may stop or die without anybody noticing.
+ * <p><b>Safety does not depend on the owner's response.</b> Every takeover uses the next epoch and
+ * fencing, which recovers all acknowledged writes. If the owner dies or does not respond, the
+ * takeover continues from the replayed state. Until the request is sent, this shard can stop
+ * without affecting the range.
  *
- * <p>Confined to the range's loop, but for what may be called from anywhere.
+ * <p>Confined to the range's loop, except where noted.
  */
 final class HandOff {
 
   private static final Logger log = LoggerFactory.getLogger(HandOff.class);
 
-  /** So few entries are replayed in the time that one append takes. */
+  /**
+   * This many entries replay in about the time of one append.
+   */
   private static final long NEARLY_CAUGHT_UP_ENTRIES = 32;
 
   private static final long RETRY_MILLIS = 100;
 
-  /** A shard that answers so often nothing at all does not hold up the range any more. */
-  private static final int MOST_UNANSWERED = 3;
+  /**
+   * After this many requests without a response, the range is taken without a hand-off.
+   */
+  private static final int MAX_FAILED_REQUESTS = 3;
 
   private final OwnedRange range;
   private final HandOffRequests requests;
@@ -48,16 +52,15 @@ final class HandOff {
   private CompletableFuture<Void> prepared = CompletableFuture.completedFuture(null);
   private boolean replaying;
   private boolean ownerGone;
-  private int unanswered;
+  private int failedRequests;
 
   /**
-   * A hand-off that does nothing before {@link #begin}.
-   *
+   * Creates a hand-off that is idle until {@link #begin}.
    * @param range follows the journal
    * @param owner the shard that serves the range
-   * @param epoch the owner's
-   * @param taking takes the range, called on the loop; completes when it is served, or not wanted
-   *     any more
+   * @param epoch the owner's epoch
+   * @param taking takes over the range, on the loop; completes when it is served or no longer
+   * wanted
    */
   HandOff(
       OwnedRange range,
@@ -78,12 +81,13 @@ final class HandOff {
     this.taking = taking;
   }
 
-  /** What is to be taken. */
   OwnedRange range() {
     return range;
   }
 
-  /** Begins; from any thread, once. */
+  /**
+   * Starts the hand-off. Call once, from any thread.
+   */
   void begin() {
     loop.execute(
         () -> {
@@ -93,16 +97,20 @@ final class HandOff {
         });
   }
 
-  /** The range is served by this shard now; from any thread. */
-  void ownerIs(String present, long presentEpoch) {
+  /**
+   * Updates the range's current owner. Callable from any thread.
+   */
+  void ownerIs(String currentOwner, long currentEpoch) {
     loop.execute(
         () -> {
-          owner = present;
-          epoch = presentEpoch;
+          owner = currentOwner;
+          epoch = currentEpoch;
         });
   }
 
-  /** Nobody serves the range any more: it is taken without asking. From any thread. */
+  /**
+   * Takes over without a request, because the range has no serving owner. Callable from any thread.
+   */
   void ownerIsGone() {
     loop.execute(
         () -> {
@@ -139,7 +147,7 @@ final class HandOff {
               } else if (entries > NEARLY_CAUGHT_UP_ENTRIES) {
                 advance();
               } else {
-                whenPrepared(this::ask);
+                whenPrepared(this::requestHandOff);
               }
             },
             loop);
@@ -160,10 +168,10 @@ final class HandOff {
         loop);
   }
 
-  private void ask() {
-    long asked = epoch;
+  private void requestHandOff() {
+    long requestedEpoch = epoch;
     requests
-        .handOff(owner, range.rangeId(), asked)
+        .handOff(owner, range.rangeId(), requestedEpoch)
         .whenCompleteAsync(
             (handedOff, failure) -> {
               if (isOver()) {
@@ -175,9 +183,9 @@ final class HandOff {
                 take(Optional.empty());
               } else if (Errors.unwrap(failure) instanceof HandOffRefusedException refused) {
                 log.debug("range {}: {}", range.rangeId(), refused.getMessage());
-                again();
-              } else if (++unanswered < MOST_UNANSWERED) {
-                again();
+                retryLater();
+              } else if (++failedRequests < MAX_FAILED_REQUESTS) {
+                retryLater();
               } else {
                 log.warn(
                     "range {}: {} did not respond; taking over without a hand-off: {}",
@@ -190,7 +198,7 @@ final class HandOff {
             loop);
   }
 
-  private void again() {
+  private void retryLater() {
     scheduler.schedule(() -> loop.execute(this::advance), RETRY_MILLIS, TimeUnit.MILLISECONDS);
   }
 

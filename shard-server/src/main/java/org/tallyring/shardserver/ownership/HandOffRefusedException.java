@@ -1,11 +1,12 @@
 package org.tallyring.shardserver.ownership;
 
-/** A shard goes on serving a range that another one asked for; it may be asked again. */
+/**
+ * The owner rejected a hand-off request and keeps serving the range. The request may be retried.
+ */
 public final class HandOffRefusedException extends RuntimeException {
 
   private static final long serialVersionUID = 1L;
 
-  /** A refusal with its reason. */
   public HandOffRefusedException(String message) {
     super(message);
   }

@@ -3,22 +3,24 @@ package org.tallyring.shardserver.ownership;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Asks other shards to hand ranges off to this one. Thread-safe. */
+/**
+ * Requests hand-offs from other shards. Thread-safe.
+ */
 public interface HandOffRequests {
 
-  /** A shard will soon be asked: what that takes can be done beforehand. */
+  /**
+   * Prepares for an upcoming request to a shard.
+   */
   void expect(String owner);
 
   /**
-   * Asks the owner of a range for it.
-   *
+   * Requests a range from its owner.
    * @param owner the shard that serves it
    * @param rangeId the range
    * @param epoch the owner's epoch
-   * @return completes when that shard takes nothing for the range any more, with what the next
-   *     owner has to find, or empty if the shard did not serve it. Fails with {@link
-   *     HandOffRefusedException} if it goes on serving and is to be asked again, with any other
-   *     exception if it gave no answer
+   * @return completes when the owner has stopped accepting writes, with its final state, or empty
+   * if it was not serving the range. Fails with {@link HandOffRefusedException} if it keeps serving
+   * and the request should be retried, and with another exception if it did not respond
    */
   CompletableFuture<Optional<HandOffResult>> handOff(String owner, int rangeId, long epoch);
 }

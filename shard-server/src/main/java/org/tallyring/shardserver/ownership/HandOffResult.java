@@ -1,21 +1,20 @@
 package org.tallyring.shardserver.ownership;
 
 /**
- * What an owner knew of a range when it had closed the journal. The next owner must find the same.
- *
- * @param epoch the owner's
- * @param increments how many increments the range had applied, ever
- * @param stoppedMillis for how long it had taken nothing by then
+ * The state of a range when its owner closed the journal. The next owner's replay must match it.
+ * @param epoch the owner's epoch
+ * @param increments the total number of increments applied
+ * @param stoppedMillis how long the range had been rejecting writes by then
  */
 public record HandOffResult(long epoch, long increments, long stoppedMillis) {
 
   /**
-   * A replay that has not what the owner before had would serve wrong counts. This is no check of
-   * the journal, which is what counts in the end, but of those who wrote and read it.
-   *
-   * @param nextEpoch of the tenure that has replayed; says nothing if others came in between
-   * @param replayed how many increments it has
-   * @throws IllegalStateException if that is not as many
+   * Checks that the replay matches the previous owner, so that wrong counts are not served. The
+   * journal is authoritative; this detects bugs in its writer or reader.
+   * @param nextEpoch the epoch of the replaying term; the check is skipped if another term
+   * intervened
+   * @param replayed the number of increments after the replay
+   * @throws IllegalStateException if the numbers differ
    */
   void requireFound(int rangeId, long nextEpoch, long replayed) {
     if (epoch + 1 == nextEpoch && increments != replayed) {

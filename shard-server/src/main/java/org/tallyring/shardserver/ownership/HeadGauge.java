@@ -57,7 +57,9 @@ final class HeadGauge {
     }
   }
 
-  /** The head was frozen, and the next one is empty. */
+  /**
+   * Resets the size after the head is frozen.
+   */
   void frozen() {
     bytes = 0;
   }

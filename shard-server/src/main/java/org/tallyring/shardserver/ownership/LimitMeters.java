@@ -22,18 +22,18 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 
 /**
- * Limits of namespaces, what is used of them on a shard, and how often they hold. Nothing is shown
- * of namespaces without limits. Thread-safe.
+ * Exports namespace limits, their usage on this shard, and the rejections that they cause.
+ * Namespaces without limits are omitted. Thread-safe.
  */
 final class LimitMeters {
 
-  private record Held(String namespace, String limit) {}
+  private record LimitKey(String namespace, String limit) {}
 
   private final MeterRegistry registry;
   private final Tags shard;
   private final Map<NamespaceLimit, MultiGauge> limits = new EnumMap<>(NamespaceLimit.class);
   private final Map<NamespaceLimit, MultiGauge> uses = new EnumMap<>(NamespaceLimit.class);
-  private final Map<Held, Counter> refused = new ConcurrentHashMap<>();
+  private final Map<LimitKey, Counter> refused = new ConcurrentHashMap<>();
 
   LimitMeters(MeterRegistry registry, Tags shard) {
     this.registry = registry;
@@ -56,25 +56,29 @@ final class LimitMeters {
         .register(registry);
   }
 
-  /** A batch was refused; counts it if that was for a limit. */
+  /**
+   * Counts a rejected batch if a limit caused the rejection.
+   */
   void refused(String namespace, long increments, RecordStreamResponse answer) {
     String limit = Errors.metadataOf(Errors.fromProto(answer.getError())).get("limit");
     if (limit != null) {
       refused
           .computeIfAbsent(
-              new Held(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, limit), this::counter)
+              new LimitKey(namespace.isEmpty() ? Namespaces.DEFAULT : namespace, limit), this::counter)
           .increment(increments);
     }
   }
 
-  private Counter counter(Held held) {
+  private Counter counter(LimitKey key) {
     return Counter.builder("tallyring.limited.increments")
         .description("Increments in batches rejected by a namespace limit")
-        .tags(shard.and("namespace", held.namespace(), "limit", held.limit()))
+        .tags(shard.and("namespace", key.namespace(), "limit", key.limit()))
         .register(registry);
   }
 
-  /** Shows the limits of the namespaces that there are. */
+  /**
+   * Updates the gauges, and removes the meters of deleted namespaces.
+   */
   void show(Collection<NamespaceDefinition> namespaces, Quotas quotas) {
     Map<NamespaceDefinition, GetNamespaceUseResponse> used =
         namespaces.stream()
@@ -105,9 +109,9 @@ final class LimitMeters {
     Set<String> names =
         namespaces.stream().map(NamespaceDefinition::getName).collect(Collectors.toSet());
     refused.forEach(
-        (held, counter) -> {
-          if (!names.contains(held.namespace())) {
-            refused.remove(held);
+        (key, counter) -> {
+          if (!names.contains(key.namespace())) {
+            refused.remove(key);
             registry.remove(counter);
           }
         });

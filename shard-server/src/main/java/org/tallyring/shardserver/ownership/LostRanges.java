@@ -6,8 +6,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The ranges that a shard lost, and when it tries again to take them: ever later while nothing
- * opens. Belongs to {@link ShardRanges}, under whose lock it is used.
+ * Schedules the reopening of lost ranges, with exponential backoff until a range opens. Guarded by
+ * the lock of {@link ShardRanges}.
  */
 final class LostRanges {
 
@@ -15,7 +15,8 @@ final class LostRanges {
   private static final long MAX_DELAY_MILLIS = 5_000;
 
   /**
-   * A view will tell who fenced a range. If none comes, nobody owns it: the bookies' repair did it.
+   * Time to wait for a view that names the new owner of a fenced range. If none arrives, bookie
+   * recovery fenced it and it has no owner.
    */
   private static final long FENCED_DELAY_MILLIS = 1_000;
 
@@ -23,18 +24,17 @@ final class LostRanges {
   private final Runnable retry;
 
   /**
-   * Ids of those that wait for the retry. Views open them as little as anything else does: an
-   * attempt claims the range's record first, and so makes the next view itself.
+   * Ranges that wait for the retry. A new view must not reopen them: each attempt claims the
+   * range's record, which itself triggers a view.
    */
-  private final Set<Integer> resting = new HashSet<>();
+  private final Set<Integer> backingOff = new HashSet<>();
 
   private boolean retryScheduled;
   private long delayMillis = FIRST_DELAY_MILLIS;
 
   /**
-   * None are lost.
-   *
-   * @param retry opens what is assigned here, after {@link #wake}
+   * Creates an empty schedule.
+   * @param retry calls {@link #wake}, then opens the assigned ranges
    */
   LostRanges(ScheduledExecutorService scheduler, Runnable retry) {
     this.scheduler = scheduler;
@@ -42,12 +42,12 @@ final class LostRanges {
   }
 
   /**
-   * A range was lost. A fenced one need not rest: the view that tells who has it is what it waits
-   * for.
+   * Schedules a retry. A fenced range does not back off: it waits for the view that names its
+   * owner.
    */
   void add(int rangeId, boolean fenced) {
     if (!fenced) {
-      resting.add(rangeId);
+      backingOff.add(rangeId);
     }
     if (retryScheduled) {
       return;
@@ -62,18 +62,24 @@ final class LostRanges {
     scheduler.schedule(retry, delay, TimeUnit.MILLISECONDS);
   }
 
-  /** Whether a range is not to be opened before the retry. */
+  /**
+   * Whether a range must wait for the retry.
+   */
   boolean isResting(int rangeId) {
-    return resting.contains(rangeId);
+    return backingOff.contains(rangeId);
   }
 
-  /** The retry has come. */
+  /**
+   * Ends the backoff when the retry runs.
+   */
   void wake() {
     retryScheduled = false;
-    resting.clear();
+    backingOff.clear();
   }
 
-  /** Some range was opened, so others may open as well. */
+  /**
+   * Resets the delay, because other ranges are likely to open too.
+   */
   void opened() {
     delayMillis = FIRST_DELAY_MILLIS;
   }

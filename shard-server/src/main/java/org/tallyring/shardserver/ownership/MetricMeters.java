@@ -20,52 +20,54 @@ import org.tallyring.shardserver.engine.MetricTally;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
 /**
- * What each metric of each namespace counted on a shard, and what it holds there. Nothing is shown
- * of namespaces that do not exist any more. Thread-safe.
+ * Exports the activity and size of each metric on a shard. Deleted namespaces are omitted.
+ * Thread-safe.
  */
 final class MetricMeters {
 
-  /** A number that each metric has. */
-  private record Figure<T>(String name, String description, ToLongFunction<T> of) {}
+  /**
+   * A per-metric statistic.
+   */
+  private record Statistic<T>(String name, String description, ToLongFunction<T> of) {}
 
-  private static final List<Figure<MetricTally>> COUNTED =
+  private static final List<Statistic<MetricTally>> COUNTERS =
       List.of(
-          new Figure<>("tallyring.metric.hits", "Increments applied", MetricTally::hits),
-          new Figure<>(
+          new Statistic<>("tallyring.metric.hits", "Increments applied", MetricTally::hits),
+          new Statistic<>(
               "tallyring.metric.pruned.entries",
               "Hits expired from a sliding window, and keys evicted by heavy_hitters",
               MetricTally::pruned),
-          new Figure<>(
+          new Statistic<>(
               "tallyring.late.increments",
               "Increments that arrived after their hour was final",
               MetricTally::lateIncrements),
-          new Figure<>(
+          new Statistic<>(
               "tallyring.beyond.retention.increments",
               "Increments older than the retention of at least one bucket size",
               MetricTally::beyondRetention));
 
-  private static final List<Figure<MetricAccount>> HELD =
+  private static final List<Statistic<MetricAccount>> GAUGES =
       List.of(
-          new Figure<>(
+          new Statistic<>(
               "tallyring.metric.keys",
               "Keys with an all-time count",
               account -> account.stats().keys()),
-          new Figure<>(
+          new Statistic<>(
               "tallyring.metric.entries",
               "Counts in buckets, and hits of a sliding window",
               account -> account.stats().entries()),
-          new Figure<>(
+          new Statistic<>(
               "tallyring.metric.bytes",
               "Estimated memory used by counts and hits, excluding keys",
               account -> account.stats().bytes()),
-          new Figure<>(
+          new Statistic<>(
               "tallyring.metric.disk.bytes",
               "Size of the counts in history files, per replica",
               account -> account.stats().diskBytes()));
 
-  private record Named(String namespace, String metric) {
-    static Named of(MetricAccount account) {
-      return new Named(account.namespace(), account.metric());
+  private record MetricId(String namespace, String metric) {
+    static MetricId of(MetricAccount account) {
+      return new MetricId(account.namespace(), account.metric());
     }
 
     Tags tags() {
@@ -75,8 +77,8 @@ final class MetricMeters {
 
   private final MeterRegistry registry;
   private final Tags shard;
-  private final Map<Named, List<Counter>> counted = new ConcurrentHashMap<>();
-  private final Map<Figure<MetricAccount>, MultiGauge> held = new LinkedHashMap<>();
+  private final Map<MetricId, List<Counter>> counted = new ConcurrentHashMap<>();
+  private final Map<Statistic<MetricAccount>, MultiGauge> held = new LinkedHashMap<>();
   private final MultiGauge strategies;
   private final MultiGauge eventIds;
   private volatile long keys;
@@ -84,8 +86,8 @@ final class MetricMeters {
   MetricMeters(MeterRegistry registry, Tags shard) {
     this.registry = registry;
     this.shard = shard;
-    for (Figure<MetricAccount> figure : HELD) {
-      held.put(figure, multiGauge(figure.name(), figure.description()));
+    for (Statistic<MetricAccount> statistic : GAUGES) {
+      held.put(statistic, multiGauge(statistic.name(), statistic.description()));
     }
     strategies = multiGauge("tallyring.metric.strategy", "1 for the metric's current strategy");
     eventIds =
@@ -103,35 +105,33 @@ final class MetricMeters {
   }
 
   /**
-   * A metric counted something in some range.
-   *
-   * @param before what it had counted there when it was told last; null for nothing
+   * Adds a metric's growth in one range to the counters.
+   * @param before the previously reported tally; null if there is none
    */
   void grew(@Nullable MetricTally before, MetricTally now) {
     List<Counter> counters =
         counted.computeIfAbsent(
-            new Named(now.namespace(), now.metric()),
-            named -> COUNTED.stream().map(figure -> counter(figure, named)).toList());
+            new MetricId(now.namespace(), now.metric()),
+            id -> COUNTERS.stream().map(statistic -> counter(statistic, id)).toList());
     for (int i = 0; i < counters.size(); i++) {
-      ToLongFunction<MetricTally> figure = COUNTED.get(i).of();
-      long growth = figure.applyAsLong(now) - (before == null ? 0 : figure.applyAsLong(before));
+      ToLongFunction<MetricTally> statistic = COUNTERS.get(i).of();
+      long growth = statistic.applyAsLong(now) - (before == null ? 0 : statistic.applyAsLong(before));
       // A metric that was deleted and created again starts at 0.
-      counters.get(i).increment(growth < 0 ? figure.applyAsLong(now) : growth);
+      counters.get(i).increment(growth < 0 ? statistic.applyAsLong(now) : growth);
     }
   }
 
-  private Counter counter(Figure<MetricTally> figure, Named named) {
-    return Counter.builder(figure.name())
-        .description(figure.description())
-        .tags(shard.and(named.tags()))
+  private Counter counter(Statistic<MetricTally> statistic, MetricId id) {
+    return Counter.builder(statistic.name())
+        .description(statistic.description())
+        .tags(shard.and(id.tags()))
         .register(registry);
   }
 
   /**
-   * Shows what the ranges hold.
-   *
-   * @param balances of all ranges that serve
-   * @param namespaces those that exist; nothing is shown of others any more
+   * Updates the size gauges.
+   * @param balances those of all serving ranges
+   * @param namespaces the existing namespaces; meters of others are removed
    */
   void hold(Collection<Balance> balances, Set<String> namespaces) {
     List<MetricAccount> accounts =
@@ -141,11 +141,11 @@ final class MetricMeters {
             .toList();
     keys = balances.stream().mapToLong(Balance::keys).sum();
     held.forEach(
-        (figure, gauge) -> {
-          Map<Named, Long> sums = new LinkedHashMap<>();
+        (statistic, gauge) -> {
+          Map<MetricId, Long> sums = new LinkedHashMap<>();
           accounts.forEach(
               account ->
-                  sums.merge(Named.of(account), figure.of().applyAsLong(account), Long::sum));
+                  sums.merge(MetricId.of(account), statistic.of().applyAsLong(account), Long::sum));
           gauge.register(
               sums.entrySet().stream()
                   .<Row<?>>map(sum -> Row.of(sum.getKey().tags(), sum.getValue()))
@@ -166,15 +166,15 @@ final class MetricMeters {
         true);
     strategies.register(
         accounts.stream()
-            .map(account -> Named.of(account).tags().and("strategy", account.strategy()))
+            .map(account -> MetricId.of(account).tags().and("strategy", account.strategy()))
             .distinct()
             .<Row<?>>map(tags -> Row.of(tags, 1))
             .toList(),
         true);
     counted.forEach(
-        (named, counters) -> {
-          if (!namespaces.contains(named.namespace())) {
-            counted.remove(named);
+        (id, counters) -> {
+          if (!namespaces.contains(id.namespace())) {
+            counted.remove(id);
             counters.forEach(registry::remove);
           }
         });

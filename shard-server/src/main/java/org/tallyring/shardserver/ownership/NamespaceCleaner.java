@@ -13,15 +13,13 @@ import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
 /**
- * Ends deleted namespaces in the ranges held here.
+ * Drops deleted namespaces from this shard's ranges.
  *
- * <p>A range that is not served when a namespace is deleted cannot be told. So each range is
- * compared, too, when it begins to serve.
+ * <p>A range misses deletions while it is not served, so it is also checked when it starts serving.
  *
- * <p>A namespace that vanishes from a view is looked up in the store, past every cache, before its
- * counts are dropped: a view can be incomplete while a connection comes back, and this is the one
- * place where believing it would destroy data. A namespace deleted and created again has another
- * uid.
+ * <p>A namespace that vanishes from a view is first looked up in the store, bypassing caches: a
+ * view can be incomplete during a reconnect, and trusting it here would destroy data. A recreated
+ * namespace has a new uid.
  */
 final class NamespaceCleaner {
 
@@ -46,12 +44,14 @@ final class NamespaceCleaner {
     before.forEach(
         (uid, name) -> {
           if (!present.containsKey(uid)) {
-            endIfDeleted(uid, name, held);
+            dropIfDeleted(uid, name, held);
           }
         });
   }
 
-  /** Ends in a range that begins to serve what was deleted while it did not. */
+  /**
+   * Drops the namespaces that were deleted while the range was not served.
+   */
   void compare(OwnedRange range, ClusterView view) {
     range
         .namespaces()
@@ -59,12 +59,12 @@ final class NamespaceCleaner {
             names -> {
               if (names != null) {
                 view.namespaces().values().forEach(present -> names.remove(present.getUid()));
-                names.forEach((uid, name) -> endIfDeleted(uid, name, () -> List.of(range)));
+                names.forEach((uid, name) -> dropIfDeleted(uid, name, () -> List.of(range)));
               }
             });
   }
 
-  private void endIfDeleted(long uid, String name, Supplier<Collection<OwnedRange>> ranges) {
+  private void dropIfDeleted(long uid, String name, Supplier<Collection<OwnedRange>> ranges) {
     store
         .read(name)
         .whenComplete(
@@ -75,7 +75,7 @@ final class NamespaceCleaner {
                         + " retrying at the next cluster change",
                     name,
                     failure);
-                askAgain(uid, name);
+                recheckLater(uid, name);
               } else if (stored.version() == Versioned.ABSENT || stored.value().getUid() != uid) {
                 log.info("namespace {} ({}): deleted; dropping its counts", name, uid);
                 ranges.get().forEach(range -> range.deleteNamespace(uid));
@@ -83,7 +83,7 @@ final class NamespaceCleaner {
             });
   }
 
-  private synchronized void askAgain(long uid, String name) {
+  private synchronized void recheckLater(long uid, String name) {
     known.putIfAbsent(uid, name);
   }
 }

@@ -5,14 +5,13 @@ import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.journal.Position;
 
 /**
- * A namespace in one range, at one place of its journal.
- *
- * @param upTo the last entry whose effect is in it
- * @param epoch the owner's
- * @param revision that of the definition in effect, or {@code RangeEngine.UNDEFINED} where the
- *     namespace was never counted
+ * A namespace's state in one range at one journal position.
+ * @param upTo the last entry included
+ * @param epoch the owner's epoch
+ * @param revision the revision of the effective definition, or {@code RangeEngine.UNDEFINED} if the
+ * range never counted the namespace
  * @param keys distinct keys
- * @param state null if the range holds nothing of the namespace
+ * @param state null if the range has no data of the namespace
  */
 public record NamespaceCut(
     Position upTo, long epoch, long revision, long keys, @Nullable SnapshotCut state) {}

@@ -30,8 +30,8 @@ import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * A range that this shard has, as its services see it: what they send into it and ask of it. How
- * the shard came by it, and how that ends, is its {@link OwnershipTerm}.
+ * The interface through which services write to and query a range on this shard. {@link
+ * OwnershipTerm} manages its lifecycle.
  *
  * <p>Methods may be called from any thread and do their work on the range's loop.
  */
@@ -49,7 +49,6 @@ public final class OwnedRange implements EventSource {
   private final QueryDispatcher questions;
   private final EventListeners eventListeners;
 
-  /** A range whose tenure has yet to begin. */
   OwnedRange(
       int rangeId,
       String shardId,
@@ -58,12 +57,12 @@ public final class OwnedRange implements EventSource {
       InstantSource clock,
       Executor loop,
       Executor replayer,
-      SnapshotThrottle snapshotTurns,
+      SnapshotThrottle snapshotThrottle,
       InFlightBudget budget,
       StateMemory memory,
       Quotas quotas,
       ShardMeters meters,
-      ChangeNotifier news,
+      ChangeNotifier notifier,
       Consumer<OwnedRange> onLost) {
     this.rangeId = rangeId;
     this.shardId = shardId;
@@ -81,75 +80,77 @@ public final class OwnedRange implements EventSource {
             clock,
             loop,
             replayer,
-            snapshotTurns,
+            snapshotThrottle,
             memory,
             quotas,
             meters,
-            news,
+            notifier,
             () -> onLost.accept(this));
     this.questions = tenure.questions();
     this.eventListeners = tenure.eventListeners();
   }
 
-  /** The life of the range on this shard. */
   OwnershipTerm tenure() {
     return tenure;
   }
 
-  /** The range's number. */
   public int rangeId() {
     return rangeId;
   }
 
-  /** The present state; a moment later it can be another. */
+  /**
+   * The current state, which can change concurrently.
+   */
   public RangeState state() {
     return tenure.state();
   }
 
-  /** The epoch of this tenure; 0 while it is not known yet. */
+  /**
+   * The epoch of this term; 0 until it is known.
+   */
   public long epoch() {
     return tenure.epoch();
   }
 
   /**
-   * The epoch of the tenure that is read from, which every answer names: the one before while this
-   * one does not serve yet. Once nothing is answered any more it is this one's, since an answer may
-   * be on its way; 0 if there was none.
+   * The epoch that query responses report: the previous term's until this one serves. After queries
+   * have ended it is this term's, because a response may be in flight; 0 if there was none.
    */
   public long readEpoch() {
     RangeQueries open = questions.present();
     return open == null ? epoch() : open.epoch();
   }
 
-  /** Whether new entries get fewer copies than there should be. */
+  /**
+   * Whether new entries get fewer replicas than configured.
+   */
   public boolean isDegraded() {
     return tenure.isDegraded();
   }
 
-  /** Whether the range takes writes at the moment. */
   public boolean isWritable() {
     return tenure.isWritable() && memory.takesIncrements();
   }
 
   /**
-   * Sends a batch in. It counts towards the shard's bytes in flight from here to its answer: were
-   * it admitted only on the loop, what waits there for its turn would have no bound.
+   * Submits a batch. It counts towards the bytes in flight from this call until its response;
+   * admitting it only on the loop would leave the loop's queue unbounded.
    */
   public void submit(Submission submission) {
     if (!memory.takesIncrements()) {
       meters.counting(submission).answer(BatchResponses.outOfMemory());
-      sendIn(RangeIntake::letTimePass);
+      withIntake(RangeIntake::letTimePass);
       return;
     }
     int bytes = submission.bytes();
     NamespaceDefinition namespace = submission.namespace();
     Quota quota = quotas.of(namespace);
-    long ofNamespace = quota.takeBytes(namespace.getLimits(), bytes);
-    if (ofNamespace == 0) {
+    long namespaceBytes = quota.takeBytes(namespace.getLimits(), bytes);
+    if (namespaceBytes == 0) {
       meters.counting(submission).answer(BatchResponses.tooManyBytes(namespace));
       return;
     }
-    if (!budget.tryTake(bytes, ofNamespace)) {
+    if (!budget.tryTake(bytes, namespaceBytes)) {
       quota.giveBackBytes(bytes);
       meters.counting(submission).answer(BatchResponses.overloaded());
       return;
@@ -176,12 +177,12 @@ public final class OwnedRange implements EventSource {
   }
 
   /**
-   * Journals an entry that is no batch and reads from the engine when it is applied; null when the
-   * range does not serve, or no more. A piece of a snapshot is rejected while new keys are, and
-   * while the head waits for a flush.
+   * Journals a control entry and queries the engine once it is applied; null if the range is not
+   * serving or is lost. A restore chunk is rejected while new keys are, and while the head waits
+   * for a flush.
    */
   public <T> CompletableFuture<@Nullable T> append(
-      JournalEntry control, Function<RangeEngine, T> question) {
+      JournalEntry control, Function<RangeEngine, T> reader) {
     if (control.hasNamespaceRestored() && !memory.takesNewKeys()) {
       return CompletableFuture.failedFuture(
           Errors.of(
@@ -213,27 +214,30 @@ public final class OwnedRange implements EventSource {
               .whenComplete(
                   (applied, failure) -> {
                     try {
-                      answer.complete(failure == null ? question.apply(open.engine()) : null);
-                    } catch (RuntimeException | Error defect) {
-                      answer.completeExceptionally(defect);
+                      answer.complete(failure == null ? reader.apply(open.engine()) : null);
+                    } catch (RuntimeException | Error error) {
+                      answer.completeExceptionally(error);
                     }
                   });
         });
     return answer;
   }
 
-  /** Ends a namespace in this range. */
   void deleteNamespace(long namespaceUid) {
-    sendIn(intake -> intake.deleteNamespace(namespaceUid));
+    withIntake(intake -> intake.deleteNamespace(namespaceUid));
   }
 
-  /** Makes newer definitions of the namespaces that the range holds take effect. */
+  /**
+   * Applies newer definitions of the namespaces that the range holds.
+   */
   void redefineNamespaces(Collection<NamespaceDefinition> namespaces) {
-    sendIn(intake -> intake.redefineNamespaces(namespaces));
+    withIntake(intake -> intake.redefineNamespaces(namespaces));
   }
 
-  /** Does something with the intake, if the range serves. */
-  private void sendIn(Consumer<RangeIntake> message) {
+  /**
+   * Runs an action on the loop if the range is serving.
+   */
+  private void withIntake(Consumer<RangeIntake> message) {
     loop.execute(
         () -> {
           ServedRange open = tenure.serving();
@@ -250,11 +254,10 @@ public final class OwnedRange implements EventSource {
   }
 
   /**
-   * Cuts a namespace at the present place of the journal, first making a definition of it take
-   * effect if the range holds an older one.
-   *
-   * @param maxChunkBytes how large a chunk may be
-   * @return null when the range does not serve
+   * Captures a namespace at the current journal position, first applying the given definition if
+   * the range has an older one.
+   * @param maxChunkBytes the maximum chunk size
+   * @return null if the range is not serving
    */
   public CompletableFuture<@Nullable NamespaceCut> cut(
       NamespaceDefinition namespace, int maxChunkBytes) {
@@ -272,21 +275,20 @@ public final class OwnedRange implements EventSource {
                                 NamespaceDefined.newBuilder().setDefinition(namespace))
                             .build(),
                         engine -> engine.definitionRevision(uid)))
-        .thenCompose(revision -> askServed(open -> open.cut(uid, maxChunkBytes)));
+        .thenCompose(revision -> queryServed(open -> open.cut(uid, maxChunkBytes)));
   }
 
   /**
-   * Runs a query, which may be repeated and must have no side effects; null when the range answers
-   * nothing.
+   * Runs a query, which may be retried and must have no side effects; null if the range is not
+   * readable.
    */
-  public <T> CompletableFuture<@Nullable T> read(Function<RangeEngine, T> question) {
-    return questions.ask(open -> open.ask(question));
+  public <T> CompletableFuture<@Nullable T> read(Function<RangeEngine, T> reader) {
+    return questions.ask(open -> open.ask(reader));
   }
 
   /**
-   * The rankings of the open windows, computed anew if they are due or hold less than is needed.
-   *
-   * @param floors below which counts keys may be left out
+   * The rankings of the open windows, recomputed if they are stale or too short.
+   * @param floors the counts below which keys may be omitted
    */
   public CompletableFuture<@Nullable PublishedRankings> published(RankingFloors floors) {
     return questions.ask(open -> CompletableFuture.completedFuture(open.published(floors)));
@@ -312,9 +314,11 @@ public final class OwnedRange implements EventSource {
     loop.execute(() -> eventListeners.remove(listener));
   }
 
-  /** How the range is; null when it does not serve. */
+  /**
+   * The range's status; null if it is not serving.
+   */
   public CompletableFuture<@Nullable RangeStatus> status() {
-    return askServed(
+    return queryServed(
         open ->
             open.status()
                 .setRangeId(rangeId)
@@ -323,9 +327,11 @@ public final class OwnedRange implements EventSource {
                 .build());
   }
 
-  /** What the metrics hold; the meters are told what they counted. Null when it does not serve. */
+  /**
+   * Updates the counters and returns the metrics' sizes; null if the range is not serving.
+   */
   CompletableFuture<RangeAccounts.@Nullable Balance> account() {
-    return askServed(ServedRange::balance);
+    return queryServed(ServedRange::balance);
   }
 
   /** The namespaces that the range holds, uid and name; null when it does not serve. */
@@ -334,43 +340,47 @@ public final class OwnedRange implements EventSource {
   }
 
   /**
-   * The state as it is, to be looked at elsewhere when the journal can be read up to it; null when
-   * the range does not serve.
+   * Captures the state for use on another thread. Completes once the journal is readable up to it;
+   * null if the range is not serving.
    */
   CompletableFuture<@Nullable RangeCut> cut() {
-    return askSettled(ServedRange::cut);
+    return querySettled(ServedRange::cut);
   }
 
   /**
-   * The last entry that was applied, as {@link RangeCut} says, when the journal can be read up to
-   * it; null when the range does not serve.
+   * The last applied entry (see {@link RangeCut}). Completes once the journal is readable up to it;
+   * null if the range is not serving.
    */
   CompletableFuture<@Nullable Position> applied() {
-    return askSettled(ServedRange::applied);
+    return querySettled(ServedRange::applied);
   }
 
-  /** Reads from the engine of this tenure; null when it does not serve. */
-  private <T> CompletableFuture<@Nullable T> readServed(Function<RangeEngine, T> question) {
-    return askServed(open -> question.apply(open.engine()));
+  /**
+   * Reads from this term's engine; null if the range is not serving.
+   */
+  private <T> CompletableFuture<@Nullable T> readServed(Function<RangeEngine, T> reader) {
+    return queryServed(open -> reader.apply(open.engine()));
   }
 
-  private <T> CompletableFuture<@Nullable T> askServed(Function<ServedRange, T> question) {
+  private <T> CompletableFuture<@Nullable T> queryServed(Function<ServedRange, T> reader) {
     return questions.onLoop(
         () -> {
           ServedRange open = tenure.serving();
-          return CompletableFuture.completedFuture(open == null ? null : question.apply(open));
+          return CompletableFuture.completedFuture(open == null ? null : reader.apply(open));
         });
   }
 
-  /** Answers when the journal can be read up to what the answer says. */
-  private <T> CompletableFuture<@Nullable T> askSettled(Function<ServedRange, T> question) {
+  /**
+   * Completes once the journal is readable up to the state that the query saw.
+   */
+  private <T> CompletableFuture<@Nullable T> querySettled(Function<ServedRange, T> reader) {
     return questions.onLoop(
         () -> {
           ServedRange open = tenure.serving();
           if (open == null) {
             return CompletableFuture.completedFuture(null);
           }
-          T answer = question.apply(open);
+          T answer = reader.apply(open);
           return open.journal().settle().thenApply(done -> answer);
         });
   }

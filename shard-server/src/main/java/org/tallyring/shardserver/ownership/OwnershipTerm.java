@@ -25,17 +25,19 @@ import org.tallyring.topology.range.RangeTable;
 import org.tallyring.topology.window.Elapsed;
 
 /**
- * The life of one range on this shard: from following or taking its journal to giving it up or
- * losing it. A lost or released range is never revived; the next tenure is another object.
+ * The lifecycle of one range on this shard, from following or opening its journal until it is
+ * released or lost. A term is never revived; the next one is a new object.
  *
- * <p>The fields belong to the range's loop, but for {@link #state} and {@link #served}, which
- * anybody may look at. {@link #release} may be called from any thread.
+ * <p>Fields are confined to the range's loop, except that any thread may read {@link #state} and
+ * {@link #served}. {@link #release} may be called from any thread.
  */
 final class OwnershipTerm {
 
   private static final Logger log = LoggerFactory.getLogger(OwnershipTerm.class);
 
-  /** Clients retry well within this time, so an older rejection says nothing about now. */
+  /**
+   * Clients retry well within this time, so an older rejection is stale.
+   */
   private static final long RETRY_MILLIS = 2_000;
 
   private final int rangeId;
@@ -45,9 +47,9 @@ final class OwnershipTerm {
   private final StateMemory memory;
   private final Quotas quotas;
   private final ShardMeters meters;
-  private final ChangeNotifier news;
+  private final ChangeNotifier notifier;
   private final Runnable onLost;
-  private final StateReservation held;
+  private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
   private final RangeOpening opening;
   private final QueryDispatcher questions;
@@ -61,10 +63,11 @@ final class OwnershipTerm {
   /** Null before the journal is open. */
   private volatile @Nullable ServedRange served;
 
-  /** Completes when the journal is open, or will not be. */
+  /**
+   * Completes when the journal is open or opening has failed.
+   */
   private CompletableFuture<Void> whenOpen = CompletableFuture.completedFuture(null);
 
-  /** Neither opened nor followed yet. */
   OwnershipTerm(
       int rangeId,
       String shardId,
@@ -73,11 +76,11 @@ final class OwnershipTerm {
       InstantSource clock,
       Executor loop,
       Executor replayer,
-      SnapshotThrottle snapshotTurns,
+      SnapshotThrottle snapshotThrottle,
       StateMemory memory,
       Quotas quotas,
       ShardMeters meters,
-      ChangeNotifier news,
+      ChangeNotifier notifier,
       Runnable onLost) {
     this.rangeId = rangeId;
     this.table = table;
@@ -86,39 +89,47 @@ final class OwnershipTerm {
     this.memory = memory;
     this.quotas = quotas;
     this.meters = meters;
-    this.news = news;
+    this.notifier = notifier;
     this.onLost = onLost;
-    this.held = new StateReservation(memory, shardId, rangeId);
+    this.reservation = new StateReservation(memory, shardId, rangeId);
     this.snapshots =
         new SnapshotSchedule(
             rangeId,
             settings,
             clock,
             loop,
-            snapshotTurns,
+            snapshotThrottle,
             memory,
             meters,
             () -> state == RangeState.SERVING);
-    this.opening = new RangeOpening(rangeId, shardId, clock, replayer, held, snapshots);
+    this.opening = new RangeOpening(rangeId, shardId, clock, replayer, reservation, snapshots);
     this.questions = new QueryDispatcher(loop);
   }
 
-  /** The present state; a moment later it can be another. */
+  /**
+   * The current state, which can change concurrently.
+   */
   RangeState state() {
     return state;
   }
 
-  /** What is served; null before and after. */
+  /**
+   * Null unless the range is serving.
+   */
   @Nullable ServedRange serving() {
     return state == RangeState.SERVING ? served : null;
   }
 
-  /** What is asked of the range; it may have answers before it serves, and after. */
+  /**
+   * Dispatches queries, which can be available before and after the range serves.
+   */
   QueryDispatcher questions() {
     return questions;
   }
 
-  /** Who is woken by events. Belongs to the loop. */
+  /**
+   * Confined to the loop.
+   */
   EventListeners eventListeners() {
     return eventListeners;
   }
@@ -129,7 +140,9 @@ final class OwnershipTerm {
     return open == null ? 0 : open.journal().epoch();
   }
 
-  /** Says whether the range is to be handed off. From any thread. */
+  /**
+   * Tells the journal whether a hand-off is expected. Callable from any thread.
+   */
   void expectHandOff(boolean expected) {
     ServedRange open = serving();
     if (open != null) {
@@ -137,40 +150,42 @@ final class OwnershipTerm {
     }
   }
 
-  /** Whether new entries get fewer copies than there should be. */
+  /**
+   * Whether new entries get fewer replicas than configured.
+   */
   boolean isDegraded() {
     ServedRange open = served;
     return open != null && open.journal().health().state() == JournalHealth.State.DEGRADED;
   }
 
-  /** Whether the range takes writes at the moment. From any thread. */
+  /**
+   * Whether the range currently accepts writes. Callable from any thread.
+   */
   boolean isWritable() {
     return state == RangeState.SERVING
         && Elapsed.atLeast(RETRY_MILLIS, heldBackAtMillis, clock.millis());
   }
 
   /**
-   * The questions that go on being answered after a loss that nobody else caused, for the next
-   * tenure to answer until it serves; null when there are none.
+   * The queries that stay available after a loss without fencing, for the next term to use until it
+   * serves; null if there are none.
    */
   @Nullable RangeQueries queriesLeft() {
     return state == RangeState.LOST ? questions.present() : null;
   }
 
   /**
-   * Takes room for the state before it is opened or followed.
-   *
-   * @param bytes what it needs, at least
-   * @return whether there is so much; if not, this tenure must not begin
+   * Reserves memory for the state before it is opened or followed.
+   * @param bytes the minimum needed
+   * @return false if there is not enough; the term must not start then
    */
   boolean reserve(long bytes) {
-    return held.reserve(bytes);
+    return reservation.reserve(bytes);
   }
 
   /**
-   * Takes the journal and serves. Completes when serving, or exceptionally when lost; if released
-   * meanwhile, when the journal is closed again.
-   *
+   * Opens the journal and starts serving. Completes when serving, or exceptionally when lost; if
+   * released meanwhile, when the journal is closed again.
    * @param discards see {@link HistoryRepair#pending}
    */
   CompletableFuture<Void> open(RangeJournals journals, List<JournalEntry> discards) {
@@ -178,23 +193,23 @@ final class OwnershipTerm {
     return whenOpen;
   }
 
-  /** Begins as one that another shard serves; in place of {@link #open}. */
+  /**
+   * Starts following a range that another shard serves. An alternative to {@link #open}.
+   */
   void follow(RangeJournals journals) {
     state = RangeState.FOLLOWING;
     opening.follow(journals);
   }
 
   /**
-   * Takes the journal again of a range that this shard had, lost for want of bookies and has not
-   * ceased to own; in place of {@link #open}. Until it serves, or ends, what the tenure before had
-   * applied is answered from.
+   * Reopens a range that this shard still owns but lost for lack of bookies. An alternative to
+   * {@link #open}. Until this term serves or ends, queries read the previous term's state.
    *
-   * <p>That is all that was ever acknowledged, so no read goes back. The record keeps saying that
-   * this shard serves the range until a new segment is there to name in it: so nobody takes the
-   * range without asking this shard first, just as if it had never stopped taking increments.
-   *
-   * @param before the questions to the tenure before
-   * @return completes as {@link #open} does, or fails when no segment could be prepared
+   * <p>That state includes every acknowledged write, so reads stay monotonic. The range's record
+   * shows this shard as serving until a new segment exists, so other shards still request a
+   * hand-off before taking over.
+   * @param before the previous term's queries
+   * @return completes as {@link #open} does, or fails if no segment could be prepared
    */
   CompletableFuture<Void> reopen(RangeJournals journals, RangeQueries before) {
     questions.borrow(before);
@@ -220,21 +235,24 @@ final class OwnershipTerm {
         .thenCompose(Function.identity());
   }
 
-  /** Replays what the owner has appended since; completes with how many entries that were. */
+  /**
+   * Replays the owner's new entries, and completes with their number.
+   */
   CompletableFuture<Long> advance() {
     return opening.advance();
   }
 
-  /** Makes beforehand what {@link #take} would have to wait for. */
+  /**
+   * Does the slow part of {@link #take} in advance.
+   */
   CompletableFuture<Void> prepare() {
     return opening.prepare();
   }
 
   /**
-   * Takes the journal that was followed, and serves. On the loop, while nothing else is asked of
-   * the journal. Completes as {@link #open} does.
-   *
-   * @param handedOff what the owner before left, if that is known
+   * Takes over the followed journal and starts serving. Call on the loop, with no other journal
+   * operation in progress. Completes as {@link #open} does.
+   * @param handedOff the previous owner's final state, if known
    */
   CompletableFuture<Void> take(Optional<HandOffResult> handedOff) {
     state = state.to(RangeState.RECOVERING);
@@ -261,11 +279,11 @@ final class OwnershipTerm {
                     left ->
                         left.requireFound(
                             rangeId, opened.journal().epoch(), opened.engine().increments()));
-              } catch (IllegalStateException defect) {
-                log.error("{}", defect.getMessage());
+              } catch (IllegalStateException mismatch) {
+                log.error("{}", mismatch.getMessage());
                 closeJournal(opened.journal());
-                lost(defect);
-                throw defect;
+                lost(mismatch);
+                throw mismatch;
               }
               if (!opened.journal().historyFiles().containsAll(opened.engine().history().files())) {
                 // The next attempt starts from the newest snapshot.
@@ -311,9 +329,9 @@ final class OwnershipTerm {
             loop,
             journal.history().queries(),
             memory.publishedBytes() / Math.max(1, table.rangeCount())));
-    held.look(engine, clock.millis());
+    reservation.look(engine, clock.millis());
     state = state.to(RangeState.SERVING);
-    news.tell();
+    notifier.tell();
     eventListeners.attend(engine);
     log.debug("range {}: serving at epoch {}, {} keys", rangeId, journal.epoch(), engine.keys());
   }
@@ -323,12 +341,12 @@ final class OwnershipTerm {
     RangeEngine engine = open.engine();
     open.applied(position);
     if (entry.hasNamespaceRestored() || entry.hasKeysDeleted()) {
-      held.look(engine, clock.millis());
+      reservation.look(engine, clock.millis());
     } else {
-      held.applied(engine, clock.millis());
+      reservation.applied(engine, clock.millis());
     }
     eventListeners.wake(engine.eventsSoFar());
-    news.tell();
+    notifier.tell();
     snapshots.applied(open, entry);
   }
 
@@ -357,9 +375,9 @@ final class OwnershipTerm {
   }
 
   /**
-   * Takes nothing new, finishes what is in flight, closes the journal; or stops following it.
-   *
-   * @return what the next owner has to find; empty if the range did not serve or was lost meanwhile
+   * Stops admitting writes, finishes those in flight and closes the journal, or stops following it.
+   * @return the state that the next owner must match; empty if the range was not serving or was
+   * lost meanwhile
    */
   CompletableFuture<Optional<HandOffResult>> release() {
     CompletableFuture<Optional<HandOffResult>> released = new CompletableFuture<>();
@@ -369,7 +387,7 @@ final class OwnershipTerm {
           if (open != null) {
             finishServing(open, released);
           } else {
-            giveUpBeginning(released);
+            abortOpening(released);
           }
         });
     return released;
@@ -387,14 +405,14 @@ final class OwnershipTerm {
         .thenCompose(drained -> open.journal().close())
         .whenCompleteAsync(
             (closed, failure) -> {
-              boolean whole = state == RangeState.HANDING_OFF && failure == null;
+              boolean closedCleanly = state == RangeState.HANDING_OFF && failure == null;
               if (state == RangeState.HANDING_OFF) {
                 open.countAccounts();
                 state = state.to(RangeState.RELEASED);
               }
-              endHolding();
+              releaseResources();
               released.complete(
-                  whole
+                  closedCleanly
                       ? Optional.of(
                           new HandOffResult(
                               open.journal().epoch(),
@@ -405,38 +423,40 @@ final class OwnershipTerm {
             loop);
   }
 
-  private void giveUpBeginning(CompletableFuture<Optional<HandOffResult>> released) {
+  private void abortOpening(CompletableFuture<Optional<HandOffResult>> released) {
     stopFollowing();
     questions.end();
-    endHolding();
+    releaseResources();
     if (state.next().contains(RangeState.RELEASED)) {
       state = state.to(RangeState.RELEASED);
     }
     whenOpen.whenComplete((done, failure) -> released.complete(Optional.empty()));
   }
 
-  /** Ends the tenure, if it has not ended. On the loop. */
+  /**
+   * Ends the term unless it has already ended. Call on the loop.
+   */
   void lost(Throwable cause) {
     if (!state.next().contains(RangeState.LOST)) {
       return;
     }
     meters.lost();
     ServedRange open = served;
-    boolean began = state == RangeState.FOLLOWING || state == RangeState.RECOVERING;
-    if (began || cause instanceof JournalLostException) {
+    boolean wasOpening = state == RangeState.FOLLOWING || state == RangeState.RECOVERING;
+    if (wasOpening || cause instanceof JournalLostException) {
       log.info("range {}: lost in state {} ({})", rangeId, state, rootMessage(cause));
       if (open != null) {
-        // Before the engine is let go.
+        // Report the counters before the engine is dropped.
         open.countAccounts();
       }
     } else {
       log.error("range {}: lost in state {} after an unexpected error", rangeId, state, cause);
     }
     stopFollowing();
-    endHolding();
+    releaseResources();
     RangeState end = JournalLostException.isFenced(cause) ? RangeState.FENCED : RangeState.LOST;
     state = state.to(state.next().contains(end) ? end : RangeState.LOST);
-    if (end == RangeState.FENCED || !(began || cause instanceof JournalLostException)) {
+    if (end == RangeState.FENCED || !(wasOpening || cause instanceof JournalLostException)) {
       questions.end();
     }
     eventListeners.wake();
@@ -446,10 +466,12 @@ final class OwnershipTerm {
     onLost.run();
   }
 
-  /** The state takes nothing from anybody any more. */
-  private void endHolding() {
-    held.end();
-    news.tell();
+  /**
+   * Releases the state's memory reservation and key quotas.
+   */
+  private void releaseResources() {
+    reservation.end();
+    notifier.tell();
     ServedRange open = served;
     if (open != null) {
       quotas.letGo(open.engine());
@@ -462,7 +484,9 @@ final class OwnershipTerm {
     }
   }
 
-  /** Completes in any case: what is not closed is recovered by the next owner. */
+  /**
+   * Never fails: the next owner recovers a journal that is left open.
+   */
   private CompletableFuture<Void> closeJournal(RangeJournal open) {
     return open.close()
         .exceptionally(

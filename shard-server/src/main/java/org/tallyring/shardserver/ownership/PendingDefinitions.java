@@ -6,17 +6,21 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.shardserver.engine.RangeEngine;
 
 /**
- * The definitions of namespaces in one tenure of a range: those that the engine has applied, and
- * those before them in the queue. Not thread-safe.
+ * Tracks the applied and queued namespace definitions in one ownership term of a range. Not
+ * thread-safe.
  */
 final class PendingDefinitions {
 
   private final RangeEngine engine;
 
-  /** By namespace uid, the newest definition that was queued in this tenure. */
+  /**
+   * The newest definition queued in this term, by namespace uid.
+   */
   private final Map<Long, NamespaceDefinition> queued = new HashMap<>();
 
-  /** By the uid of a namespace that a restore replaced, the definition of what took its place. */
+  /**
+   * Maps the uid of a namespace that a restore replaced to the definition of its replacement.
+   */
   private final Map<Long, NamespaceDefinition> successors = new HashMap<>();
 
   PendingDefinitions(RangeEngine engine) {
@@ -24,14 +28,15 @@ final class PendingDefinitions {
     engine.definitions().forEach(this::noteSuccessor);
   }
 
-  /** Notes a definition that is on its way into the journal, if it replaces another namespace. */
   private void noteSuccessor(NamespaceDefinition namespace) {
     if (namespace.getReplacesUid() != 0) {
       successors.put(namespace.getReplacesUid(), namespace);
     }
   }
 
-  /** Takes a definition as queued; false if one as new is applied or under way. */
+  /**
+   * Records a definition as queued; false if the same or a newer revision is applied or pending.
+   */
   boolean takeIfNewer(NamespaceDefinition namespace) {
     long uid = namespace.getUid();
     if (namespace.getRevision() <= revision(uid)) {
@@ -47,7 +52,9 @@ final class PendingDefinitions {
     return revision(namespaceUid) != RangeEngine.UNDEFINED || engine.restoredUpTo(namespaceUid) > 0;
   }
 
-  /** The newest revision of a namespace's definition that is applied or under way. */
+  /**
+   * The newest applied or pending revision of a namespace's definition.
+   */
   private long revision(long namespaceUid) {
     NamespaceDefinition newest = queued.get(namespaceUid);
     long applied = engine.definitionRevision(namespaceUid);
@@ -55,8 +62,8 @@ final class PendingDefinitions {
   }
 
   /**
-   * The definition to judge and count a batch by: that of what was restored in its namespace's
-   * place, if the shard that the batch came through has not seen that yet.
+   * Resolves a definition to that of its restored replacement, which the forwarding shard may not
+   * have seen yet.
    */
   NamespaceDefinition present(NamespaceDefinition candidate) {
     NamespaceDefinition present = candidate;
@@ -69,9 +76,9 @@ final class PendingDefinitions {
   }
 
   /**
-   * The definition that will hold when a batch admitted now is applied: the one it came with,
-   * unless a newer one is applied or under way. A metric's strategy decides what its rows need, so
-   * a row must be judged by the strategy that will count it.
+   * The definition that will be in effect when a batch admitted now is applied: its own, unless a
+   * newer one is applied or pending. Rows must be validated against the strategy that will count
+   * them.
    */
   NamespaceDefinition inEffect(NamespaceDefinition candidate) {
     NamespaceDefinition newest = candidate;

@@ -9,8 +9,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatches;
 import org.tallyring.proto.internal.v1.JournalEntry;
 
 /**
- * What a range has admitted and not appended yet, in order, and how it is cut into entries. Not
- * thread-safe.
+ * Queues admitted writes in order, and groups them into journal entries. Not thread-safe.
  */
 final class PendingQueue {
 
@@ -21,7 +20,6 @@ final class PendingQueue {
   private final int entryBytes;
   private int bytes;
 
-  /** An empty queue in front of a journal that takes entries of at most this size. */
   PendingQueue(int maxEntryBytes) {
     entryBytes = Math.min(ENTRY_BYTES, maxEntryBytes);
   }
@@ -35,12 +33,16 @@ final class PendingQueue {
     return queue.isEmpty();
   }
 
-  /** Whether there is enough for an entry of its own while others are under way: 16 KiB. */
+  /**
+   * Whether enough is queued (16 KiB) to append while other entries are in flight.
+   */
   boolean isWorthwhile() {
     return bytes >= WORTHWHILE_BYTES;
   }
 
-  /** Takes what makes the next entry, 64 KiB at most or one batch; a control entry stands alone. */
+  /**
+   * Removes the writes of the next entry: at most 64 KiB, or one batch, or one control entry.
+   */
   List<PendingWrite> nextGroup() {
     List<PendingWrite> group = new ArrayList<>();
     int groupBytes = 0;
@@ -61,7 +63,9 @@ final class PendingQueue {
     return group;
   }
 
-  /** The entry of a group; null for one of repeats only, which need none. */
+  /**
+   * Builds a group's entry; null if the group has only duplicates.
+   */
   static @Nullable JournalEntry entryOf(List<PendingWrite> group) {
     JournalEntry control = group.get(0).control();
     if (control != null) {
@@ -78,7 +82,6 @@ final class PendingQueue {
         : JournalEntry.newBuilder().setBatches(batches).build();
   }
 
-  /** Empties it. */
   void drainTo(Consumer<PendingWrite> consumer) {
     queue.forEach(consumer);
     queue.clear();

@@ -6,8 +6,7 @@ import org.tallyring.proto.internal.v1.AcceptedBatch;
 import org.tallyring.proto.internal.v1.JournalEntry;
 
 /**
- * One thing in the queue: a batch to append, a repeat that waits for the original, or a namespace's
- * definition or end.
+ * A queued write: a batch, a duplicate that waits for its original, or a control entry.
  */
 record PendingWrite(
     @Nullable Submission submission,
@@ -25,7 +24,9 @@ record PendingWrite(
     return control(entry, null);
   }
 
-  /** With something that is told when the entry is applied. */
+  /**
+   * A control entry with a future that completes when it is applied.
+   */
   static PendingWrite control(JournalEntry entry, @Nullable CompletableFuture<Void> applied) {
     return new PendingWrite(null, null, entry, applied, entry.getSerializedSize(), 0);
   }

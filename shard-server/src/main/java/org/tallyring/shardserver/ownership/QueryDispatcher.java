@@ -7,32 +7,40 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is asked of a range, on its loop. Questions come from any thread; that there is something to
- * ask begins and ends on the loop.
+ * Runs a range's queries on its loop. Any thread may submit a query; the query target is set and
+ * cleared on the loop.
  */
 final class QueryDispatcher {
 
   private final Executor loop;
 
-  /** What is asked; of the tenure before while the present one does not serve yet. */
+  /**
+   * The query target; the previous term's until the current one serves.
+   */
   private volatile @Nullable RangeQueries open;
 
   QueryDispatcher(Executor loop) {
     this.loop = loop;
   }
 
-  /** From now on these are asked, and those before no more. */
+  /**
+   * Ends the current target and replaces it.
+   */
   void begin(RangeQueries queries) {
     end();
     open = queries;
   }
 
-  /** From now on these are asked, of a tenure that others may ask too. */
+  /**
+   * Uses a target that is shared with another term.
+   */
   void borrow(RangeQueries queries) {
     open = queries;
   }
 
-  /** Nothing is answered any more. */
+  /**
+   * Stops serving queries.
+   */
   void end() {
     RangeQueries ended = open;
     if (ended != null) {
@@ -41,44 +49,50 @@ final class QueryDispatcher {
     }
   }
 
-  /** What is asked; null if nothing is. */
+  /**
+   * The query target; null if there is none.
+   */
   @Nullable RangeQueries present() {
     return open;
   }
 
-  /** Asks; null when the range answers nothing. */
+  /**
+   * Runs a query; null if the range is not readable.
+   */
   <T> CompletableFuture<@Nullable T> ask(
-      Function<RangeQueries, CompletableFuture<@Nullable T>> question) {
+      Function<RangeQueries, CompletableFuture<@Nullable T>> query) {
     return onLoop(
         () -> {
-          RangeQueries asked = open;
-          // The next tenure ends what it answered from until then, and has counted further.
-          return asked == null || asked.isEnded()
+          RangeQueries target = open;
+          // The next term ends a borrowed target, whose counts are stale from then on.
+          return target == null || target.isEnded()
               ? CompletableFuture.completedFuture(null)
-              : question.apply(asked);
+              : query.apply(target);
         });
   }
 
-  /** Answers on the loop; a question that throws fails its answer and nothing else. */
-  <T> CompletableFuture<@Nullable T> onLoop(Supplier<CompletableFuture<@Nullable T>> question) {
-    CompletableFuture<@Nullable T> answer = new CompletableFuture<>();
+  /**
+   * Runs a query on the loop. An exception fails only that query's future.
+   */
+  <T> CompletableFuture<@Nullable T> onLoop(Supplier<CompletableFuture<@Nullable T>> query) {
+    CompletableFuture<@Nullable T> response = new CompletableFuture<>();
     loop.execute(
         () -> {
           try {
-            question
+            query
                 .get()
                 .whenComplete(
                     (result, failure) -> {
                       if (failure == null) {
-                        answer.complete(result);
+                        response.complete(result);
                       } else {
-                        answer.completeExceptionally(failure);
+                        response.completeExceptionally(failure);
                       }
                     });
-          } catch (RuntimeException | Error defect) {
-            answer.completeExceptionally(defect);
+          } catch (RuntimeException | Error error) {
+            response.completeExceptionally(error);
           }
         });
-    return answer;
+    return response;
   }
 }

@@ -8,21 +8,18 @@ import org.tallyring.shardserver.engine.MetricTally;
 import org.tallyring.shardserver.engine.RangeEngine;
 
 /**
- * What the metrics of one tenure of a range counted, told to the shard's meters each time somebody
- * looks.
+ * Reports the activity of a range's metrics to the shard's meters at each sample.
  *
- * <p>A range brings along what it counted under earlier owners and in earlier processes. That must
- * not go into counters, which only rise: a range that comes would make them leap, and one that goes
- * would make them fall. So a tenure tells by how much it grew.
+ * <p>A range's totals include earlier owners and processes, so exporting them would make monotonic
+ * counters jump and fall as ranges move. Each term reports only its own growth.
  *
- * <p>Belongs to the range's loop.
+ * <p>Confined to the range's loop.
  */
 final class RangeAccounts {
 
   /**
-   * What a range holds.
-   *
-   * @param metrics all that were ever counted in it
+   * The size of a range.
+   * @param metrics all metrics ever counted in it
    * @param keys distinct keys, over all namespaces
    */
   record Balance(List<MetricAccount> metrics, long keys, Map<String, Long> eventIdDiskBytes) {}
@@ -37,14 +34,18 @@ final class RangeAccounts {
   private final ShardMeters meters;
   private Map<Counted, MetricTally> last = new HashMap<>();
 
-  /** Begins with what the engine holds, by which no counter is raised. */
+  /**
+   * Uses the engine's current totals as the baseline.
+   */
   RangeAccounts(RangeEngine engine, ShardMeters meters) {
     this.engine = engine;
     this.meters = meters;
     engine.tallies().forEach(tally -> last.put(Counted.of(tally), tally));
   }
 
-  /** Raises the counters by what was counted since the last time. */
+  /**
+   * Adds the growth since the last call to the counters.
+   */
   void raiseCounters() {
     Map<Counted, MetricTally> next = new HashMap<>();
     for (MetricTally tally : engine.tallies()) {
@@ -54,7 +55,9 @@ final class RangeAccounts {
     last = next;
   }
 
-  /** Raises them, and reads what the range holds. Slow, see {@link RangeEngine#accounts}. */
+  /**
+   * Updates the counters and measures the range. Slow, see {@link RangeEngine#accounts}.
+   */
   Balance balance() {
     raiseCounters();
     return new Balance(engine.accounts(), engine.keys(), engine.history().eventIdDiskBytes());

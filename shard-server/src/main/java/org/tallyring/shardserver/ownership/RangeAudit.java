@@ -15,15 +15,16 @@ import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.ownership.RangeReplay.ReplayException;
 
 /**
- * Reads the journals of ranges that are held here, while the ranges go on: to verify them, and to
- * show what is in them. One range is verified at a time, since a second engine takes as much memory
- * as the range. Thread-safe.
+ * Verifies and inspects the journals of this shard's ranges while they serve. Verifies one range at
+ * a time, because the second engine takes as much memory as the range. Thread-safe.
  */
 public final class RangeAudit {
 
   private static final Logger log = LoggerFactory.getLogger(RangeAudit.class);
 
-  /** How often a verification is attempted. It fails for a moment after the journal was rolled. */
+  /**
+   * Verification is retried because it fails briefly after the journal rolls.
+   */
   private static final int ATTEMPTS = 5;
 
   private static final long RETRY_MILLIS = 200;
@@ -35,10 +36,9 @@ public final class RangeAudit {
   private CompletableFuture<?> last = CompletableFuture.completedFuture(null);
 
   /**
-   * Nothing is read yet.
-   *
-   * @param executor where entries are applied and states compared; not a loop
-   * @param scheduler begins anew what failed
+   * Creates an idle auditor.
+   * @param executor applies entries and compares states; must not be a range's loop
+   * @param scheduler runs retries
    */
   RangeAudit(
       RangeJournals journals,
@@ -52,9 +52,9 @@ public final class RangeAudit {
   }
 
   /**
-   * Compares a range's live state and its stored snapshots with a replay of its journal, when the
-   * verifications asked for before have ended. Null when it does not serve. Fails when what is
-   * stored cannot be read.
+   * Compares a range's live state and stored snapshots with a replay of its journal, after earlier
+   * verifications have finished. Null if the range is not serving. Fails if stored data cannot be
+   * read.
    */
   public synchronized CompletableFuture<@Nullable RangeVerification> verify(OwnedRange range) {
     CompletableFuture<@Nullable RangeVerification> verified =
@@ -78,15 +78,15 @@ public final class RangeAudit {
     return replay(range)
         .exceptionallyCompose(
             failure -> {
-              boolean passing = !(Errors.unwrap(failure) instanceof ReplayException);
-              if (!passing || number == ATTEMPTS || range.state() != RangeState.SERVING) {
+              boolean retryable = !(Errors.unwrap(failure) instanceof ReplayException);
+              if (!retryable || number == ATTEMPTS || range.state() != RangeState.SERVING) {
                 return CompletableFuture.failedFuture(Errors.unwrap(failure));
               }
               log.info(
                   "range {}: retrying the verification: {}", range.rangeId(), failure.toString());
               CompletableFuture<Void> pause = new CompletableFuture<>();
-              Runnable goOn = () -> pause.complete(null);
-              scheduler.schedule(goOn, RETRY_MILLIS, TimeUnit.MILLISECONDS);
+              Runnable resume = () -> pause.complete(null);
+              scheduler.schedule(resume, RETRY_MILLIS, TimeUnit.MILLISECONDS);
               return pause.thenCompose(waited -> attempt(range, number + 1));
             });
   }
@@ -96,7 +96,7 @@ public final class RangeAudit {
     if (pin == null) {
       return CompletableFuture.completedFuture(null);
     }
-    // The journal first: its newest snapshot is where a state is that nothing was applied to since.
+    // Open the journal first: a state with no applied entries is positioned at its newest snapshot.
     return journals
         .stored(range.rangeId())
         .thenCompose(
@@ -118,10 +118,10 @@ public final class RangeAudit {
   }
 
   /**
-   * The journal of a range, as far as it was applied by now. Null when the range does not serve.
+   * The journal of a range up to its last applied entry; null if the range is not serving.
    */
   public CompletableFuture<@Nullable AppliedJournal> journal(OwnedRange range) {
-    // The place first: the record knows its segment then.
+    // Read the position first, so that the range's record includes its segment.
     return range
         .applied()
         .thenCompose(

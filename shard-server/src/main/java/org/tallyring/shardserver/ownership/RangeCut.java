@@ -6,14 +6,13 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.StoredJournal;
 
 /**
- * The live state of a range at one place of its journal.
- *
- * @param epoch the epoch of the tenure
- * @param applied the last entry that was applied in this tenure or replayed at its beginning;
- *     {@link Position#START} if the state is still what the newest snapshot gave
- * @param keys how many keys it has
- * @param maxChunkBytes how large the chunks of its snapshots may be
- * @param state the state
+ * The live state of a range at one journal position.
+ * @param epoch the epoch of the ownership term
+ * @param applied the last entry applied or replayed in this term; {@link Position#START} if the
+ * state is still that of the newest snapshot
+ * @param keys the number of keys
+ * @param maxChunkBytes the maximum size of a snapshot chunk
+ * @param state the captured state
  */
 record RangeCut(
     long epoch,
@@ -23,7 +22,9 @@ record RangeCut(
     SnapshotCut state,
     Set<Long> historyFiles) {
 
-  /** Up to where the journal is in a state. */
+  /**
+   * The journal position of a state, resolving {@link Position#START} to the newest snapshot.
+   */
   static Position reached(Position applied, StoredJournal stored) {
     return applied.equals(Position.START)
         ? stored.snapshots().stream().findFirst().orElse(Position.START)

@@ -38,40 +38,42 @@ import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.window.Elapsed;
 
 /**
- * The way of a batch into a serving range: admitted, brought into the journal and the engine by
- * {@link GroupAppend}, answered. Everything happens on the range's loop.
+ * The write path of a serving range: admits batches, passes them to {@link GroupAppend} and
+ * responds. Confined to the range's loop.
  *
- * <p><b>Admission looks ahead.</b> Checks must hold when the batch is applied, not when it comes
- * in, so sequences are checked against the last <em>admitted</em> batch of the session ({@link
- * #admitted}), event ids also against those under way ({@link AdmittedEventIds}), and the sum of
- * what is under way counts towards the overflow bound. A repeat of a batch still in flight is
- * answered after it, by standing behind it in the queue. Only when a 64-bit overflow is possible at
- * all (the sum of all absolute deltas ever nears 2^63) does a batch wait until nothing is in flight
- * and is then checked row by row; later ones wait behind it.
+ * <p><b>Admission looks ahead.</b> Checks must hold when the batch is applied. So sequences are
+ * checked against the session's last <em>admitted</em> batch ({@link #admitted}), event ids also
+ * against those in flight ({@link AdmittedEventIds}), and in-flight deltas count towards the
+ * overflow bound. A duplicate of an in-flight batch queues behind it. Only if a 64-bit overflow is
+ * possible (the sum of all absolute deltas nears 2^63) does a batch wait until nothing is in
+ * flight, to be checked row by row; later batches wait behind it.
  *
  * <p><b>Minimums</b> work alike. A batch that passes even if every decrement in flight counts is
  * admitted at once ({@link AdmittedDecrements}). Any other is checked row by row against the
  * applied state, after waiting if something in flight affects it. So no rejection depends on a
  * write that may still be lost.
  *
- * <p><b>Event ids in history files</b> are looked up on another thread before a batch is admitted,
- * and later batches wait so that the order stays.
+ * <p><b>Event ids in history files</b> are looked up on another thread before admission. Later
+ * batches wait, to preserve order.
  *
- * <p><b>Definitions go through the journal.</b> Before the first batch that is admitted under a
- * newer definition of its namespace stands an entry with the definition, so that a change takes
- * effect at one place in the journal, for this owner and for every replay.
+ * <p><b>Definitions are journaled</b> before the first batch that uses them, so a change takes
+ * effect at the same position for this owner and every replay.
  *
- * <p><b>Loss.</b> When the range is lost, what was appended is answered as in doubt, what was only
- * queued as refused, and the intake is dead.
+ * <p><b>Loss is terminal.</b> Appended batches are reported as in doubt, and queued ones are
+ * rejected.
  */
 final class RangeIntake {
 
   private static final long TIME_EVERY_MILLIS = 1_000;
 
-  /** The client repeats within a second; a minute is less than an alert waits for. */
+  /**
+   * Clients retry within a second, and alerts wait longer than a minute.
+   */
   private static final long AFTER_MOVE_MILLIS = 60_000;
 
-  /** Room in an entry for what surrounds a batch. */
+  /**
+   * Bytes reserved for a batch's framing in an entry.
+   */
   private static final int ENVELOPE_BYTES = 256;
 
   private final int rangeId;
@@ -92,16 +94,22 @@ final class RangeIntake {
   private final AdmittedEventIds admittedEventIds = new AdmittedEventIds();
   private final AdmittedDecrements admittedDecrements = new AdmittedDecrements();
 
-  /** Scratch: the batch that is being looked at. */
+  /**
+   * Scratch space for the batch being admitted.
+   */
   private final BatchColumns columns = new BatchColumns();
 
   private final List<CompletableFuture<Void>> drains = new ArrayList<>();
 
-  /** An upper bound on what is under way; it falls back to 0 when nothing is. */
+  /**
+   * An upper bound on the sum of absolute deltas in flight; reset when nothing is in flight.
+   */
   private long absoluteSumPending;
 
-  /** Whether something is under way that may bring keys which the engine does not know yet. */
-  private boolean newKeysUnderWay;
+  /**
+   * Whether an in-flight batch may add keys that the engine does not have yet.
+   */
+  private boolean newKeysInFlight;
 
   /** The batch whose event ids are being looked up; later ones wait behind it. */
   private @Nullable Submission lookingUp;
@@ -137,7 +145,7 @@ final class RangeIntake {
             loop,
             meters,
             onApplied,
-            this::answerAll,
+            this::acknowledgeAll,
             this::becomeQuiet,
             this::lose);
     this.admitted = new AdmittedSessions(engine);
@@ -147,7 +155,9 @@ final class RangeIntake {
     this.limits = new RangeLimits(engine, quotas);
   }
 
-  /** Takes a batch; its answer comes through the submission. */
+  /**
+   * Admits or rejects a batch. The response goes to the submission's callback.
+   */
   void submit(Submission submission) {
     if (groupAppend.isOver()) {
       submission.answer(BatchResponses.recovering(rangeId));
@@ -160,8 +170,8 @@ final class RangeIntake {
   }
 
   /**
-   * Journals an entry that is no batch. Completes when it is applied; fails when the range is lost,
-   * and then the entry may be in the journal all the same.
+   * Journals a control entry. Completes when it is applied. Fails if the range is lost, in which
+   * case the entry may still be in the journal.
    */
   CompletableFuture<Void> append(JournalEntry control) {
     CompletableFuture<Void> applied = new CompletableFuture<>();
@@ -178,7 +188,9 @@ final class RangeIntake {
     return applied;
   }
 
-  /** Ends a namespace in this range, durably. */
+  /**
+   * Journals the deletion of a namespace.
+   */
   void deleteNamespace(long namespaceUid) {
     if (groupAppend.isOver()) {
       return;
@@ -192,8 +204,8 @@ final class RangeIntake {
   }
 
   /**
-   * Journals the time, now and then, while increments are refused for want of memory: what is
-   * forgotten with time makes room.
+   * Periodically journals the time while increments are rejected for lack of memory, so that expiry
+   * can free some.
    */
   void letTimePass() {
     long now = clock.millis();
@@ -207,7 +219,9 @@ final class RangeIntake {
     }
   }
 
-  /** Makes newer definitions of namespaces that the range holds take effect, durably. */
+  /**
+   * Journals newer definitions of the namespaces that the range holds.
+   */
   void redefineNamespaces(Collection<NamespaceDefinition> namespaces) {
     if (groupAppend.isOver()) {
       return;
@@ -221,7 +235,9 @@ final class RangeIntake {
     flush();
   }
 
-  /** Queues a definition unless one as new is applied or under way. */
+  /**
+   * Queues a definition unless the same or a newer revision is applied or pending.
+   */
   private void define(NamespaceDefinition namespace) {
     if (definitions.takeIfNewer(namespace)) {
       enqueue(
@@ -261,20 +277,20 @@ final class RangeIntake {
       submission.answer(BatchResponses.requestIdConflict());
       return;
     }
-    if (!submission.sessionId().isEmpty() && answeredBySequence(submission)) {
+    if (!submission.sessionId().isEmpty() && handledBySequence(submission)) {
       return;
     }
-    int mostBytes = journal.maxEntryBytes() - ENVELOPE_BYTES;
-    if (submission.bytes() > mostBytes) {
-      submission.answer(BatchResponses.tooLarge(submission.bytes(), mostBytes));
+    int maxBytes = journal.maxEntryBytes() - ENVELOPE_BYTES;
+    if (submission.bytes() > maxBytes) {
+      submission.answer(BatchResponses.tooLarge(submission.bytes(), maxBytes));
       return;
     }
     NamespaceDefinition namespace =
         definitions.inEffect(definitions.present(submission.namespace()));
-    // Behind the sequence, so that what counts already can be asked about at any time.
-    RecordStreamResponse.Builder tooFast = limits.refusal(namespace, batch.increments());
-    if (tooFast != null) {
-      submission.answer(tooFast);
+    // After the sequence check, so that retries of admitted batches are never rate limited.
+    RecordStreamResponse.Builder rateLimited = limits.refusal(namespace, batch.increments());
+    if (rateLimited != null) {
+      submission.answer(rateLimited);
       return;
     }
     long now = clock.millis();
@@ -296,8 +312,8 @@ final class RangeIntake {
       return;
     }
     if (memory.takesNewKeys()) {
-      newKeysUnderWay = true;
-    } else if (!isOfKnownKeys(submission)) {
+      newKeysInFlight = true;
+    } else if (!hasOnlyKnownKeys(submission)) {
       return;
     }
     accept(submission, now, lookup);
@@ -334,8 +350,10 @@ final class RangeIntake {
     flush();
   }
 
-  /** Whether the sequence alone decides: a repeat, a gap or a forgotten session. */
-  private boolean answeredBySequence(Submission submission) {
+  /**
+   * Handles a duplicate, a sequence gap or an expired session, and returns whether it did.
+   */
+  private boolean handledBySequence(Submission submission) {
     ByteString session = submission.sessionId();
     long sequence = submission.batch().sequence();
     long applied = engine.lastSequence(session);
@@ -343,11 +361,11 @@ final class RangeIntake {
     if (sequence == last + 1 || (last == -1 && sequence == 1)) {
       return false;
     }
-    RecordStreamResponse.Builder tooFast =
+    RecordStreamResponse.Builder rateLimited =
         sequence > last ? limits.refusal(submission.namespace(), 0) : null;
-    if (tooFast != null) {
-      // The one before it was refused for that, as a rule. Its producer does nothing wrong.
-      submission.answer(tooFast);
+    if (rateLimited != null) {
+      // The gap is most likely caused by a rate-limited batch, not by a producer error.
+      submission.answer(rateLimited);
     } else if (last == -1) {
       submission.answer(BatchResponses.sessionExpired(sequence, isAfterMove()));
     } else if (sequence > last) {
@@ -361,25 +379,25 @@ final class RangeIntake {
   }
 
   /**
-   * Whether batches may still come in the wrong order because the range has moved: what was in
-   * flight then is repeated, and what was sent after it may arrive first.
+   * Whether the range moved so recently that newer batches may overtake the retries of those that
+   * were in flight.
    */
   private boolean isAfterMove() {
     return !Elapsed.atLeast(AFTER_MOVE_MILLIS, begunAtMillis, clock.millis());
   }
 
   /**
-   * Whether a batch may be let in while there is no memory for new keys. If not it is answered, or
-   * waits for those under way that may bring its keys: they were let in before memory was short.
+   * Whether a batch may be admitted while there is no memory for new keys. If not, it is rejected,
+   * or waits for in-flight batches that were admitted earlier and may add its keys.
    */
-  private boolean isOfKnownKeys(Submission submission) {
+  private boolean hasOnlyKnownKeys(Submission submission) {
     int[] rows =
         engine.rowsOfNewCounters(
             definitions.inEffect(definitions.present(submission.namespace())), columns);
     if (rows.length == 0) {
       return true;
     }
-    if (newKeysUnderWay && !groupAppend.isQuiet()) {
+    if (newKeysInFlight && !groupAppend.isQuiet()) {
       waitingForQuiet.add(submission);
     } else {
       submission.answer(BatchResponses.tooManyKeys(rows, memory.use()));
@@ -414,9 +432,9 @@ final class RangeIntake {
       }
     }
     long absoluteSum = columns.absoluteSum();
-    long underWay = AbsoluteSum.add(absoluteSumPending, absoluteSum);
-    // A saturated sum is no bound any more.
-    if (underWay == Long.MAX_VALUE || engine.couldOverflow(underWay)) {
+    long inFlightSum = AbsoluteSum.add(absoluteSumPending, absoluteSum);
+    // A saturated sum is no longer an upper bound.
+    if (inFlightSum == Long.MAX_VALUE || engine.couldOverflow(inFlightSum)) {
       if (!groupAppend.isQuiet()) {
         waitingForQuiet.add(submission);
         return;
@@ -469,7 +487,7 @@ final class RangeIntake {
 
   private void becomeQuiet() {
     absoluteSumPending = 0;
-    newKeysUnderWay = false;
+    newKeysInFlight = false;
     admittedDecrements.quiet();
     List<Submission> waiting = List.copyOf(waitingForQuiet);
     waitingForQuiet.clear();
@@ -477,12 +495,14 @@ final class RangeIntake {
     completeDrains();
   }
 
-  /** Answers what is applied; the engine still knows what became of the rows of its batches. */
-  private void answerAll(List<PendingWrite> group) {
+  /**
+   * Acknowledges an applied group, while the engine still has the outcomes of its rows.
+   */
+  private void acknowledgeAll(List<PendingWrite> group) {
     int batch = 0;
     for (PendingWrite pending : group) {
       if (pending.batch() == null) {
-        finishRepeat(pending);
+        finishDuplicateOrControl(pending);
       } else {
         finish(pending, pending.batch(), engine.duplicateRows(batch++));
       }
@@ -502,8 +522,10 @@ final class RangeIntake {
     }
   }
 
-  /** Answers a repeat whose original is applied; what is no batch at all has nobody to answer. */
-  private static void finishRepeat(PendingWrite pending) {
+  /**
+   * Acknowledges a duplicate whose original is applied, or completes a control entry.
+   */
+  private static void finishDuplicateOrControl(PendingWrite pending) {
     Submission submission = pending.submission();
     if (submission != null) {
       submission.answer(BatchResponses.duplicate());

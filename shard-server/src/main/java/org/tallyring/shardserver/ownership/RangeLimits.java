@@ -19,32 +19,37 @@ import org.tallyring.shardserver.engine.batch.BatchColumns;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 
 /**
- * What the limits of namespaces say of the batches that come into one range. They are asked before
- * a batch is journalled, and never when it is applied. Belongs to the range's loop.
+ * Enforces namespace limits on the batches of one range. Limits are checked before a batch is
+ * journaled, never when it is applied. Confined to the range's loop.
  */
 final class RangeLimits {
 
   private static final int[] NO_ROWS = {};
 
-  /** New keys that came in with a batch. */
+  /**
+   * The new keys of an in-flight batch.
+   */
   private record Arrival(Submission with, long namespaceUid, Set<ByteString> keys) {}
 
   private final RangeEngine engine;
   private final Quotas quotas;
 
-  /** In the order in which they will be applied; only of namespaces with a limit on keys. */
+  /**
+   * In apply order; only for namespaces with a key limit.
+   */
   private final ArrayDeque<Arrival> arrivals = new ArrayDeque<>();
 
   /** The keys of the arrivals, by namespace. */
   private final Map<Long, Set<ByteString>> arriving = new HashMap<>();
 
-  /** Nothing is on its way into the range. */
   RangeLimits(RangeEngine engine, Quotas quotas) {
     this.engine = engine;
     this.quotas = quotas;
   }
 
-  /** Why increments have to wait; null if they need not. */
+  /**
+   * The rate limit rejection for these increments; null if they are admitted.
+   */
   RecordStreamResponse.@Nullable Builder refusal(NamespaceDefinition namespace, long increments) {
     long nanos = quotas.of(namespace).waitNanos(namespace.getLimits(), increments);
     return nanos == 0
@@ -53,9 +58,8 @@ final class RangeLimits {
   }
 
   /**
-   * Takes room for the new keys of a batch that is about to go into the journal.
-   *
-   * @return the rows of those that there is no room for, rising; if there are any, none is taken
+   * Reserves quota for the new keys of a batch that is about to be journaled.
+   * @return the rows whose keys exceed the quota, ascending; if there are any, nothing is reserved
    */
   int[] takeKeys(NamespaceDefinition namespace, Submission submission, BatchColumns columns) {
     if (!namespace.getLimits().hasMaxKeys()) {
@@ -68,39 +72,43 @@ final class RangeLimits {
     long uid = namespace.getUid();
     Set<ByteString> known = arriving.getOrDefault(uid, Set.of());
     List<ByteString> keys = columns.keys(rows);
-    Set<ByteString> fresh = new LinkedHashSet<>(keys);
-    fresh.removeAll(known);
-    if (fresh.isEmpty()) {
+    Set<ByteString> newKeys = new LinkedHashSet<>(keys);
+    newKeys.removeAll(known);
+    if (newKeys.isEmpty()) {
       return NO_ROWS;
     }
     long room =
         quotas
             .of(uid)
-            .takeKeys(namespace.getLimits(), engine, engine.keys(uid) + known.size(), fresh.size());
-    if (room >= fresh.size()) {
-      arrivals.add(new Arrival(submission, uid, fresh));
-      arriving.computeIfAbsent(uid, none -> new HashSet<>()).addAll(fresh);
+            .takeKeys(namespace.getLimits(), engine, engine.keys(uid) + known.size(), newKeys.size());
+    if (room >= newKeys.size()) {
+      arrivals.add(new Arrival(submission, uid, newKeys));
+      arriving.computeIfAbsent(uid, none -> new HashSet<>()).addAll(newKeys);
       return NO_ROWS;
     }
-    // The first keys find room when the batch comes again without the others.
-    Set<ByteString> refused = new HashSet<>(List.copyOf(fresh).subList((int) room, fresh.size()));
+    // The first keys will fit when the batch is retried without the others.
+    Set<ByteString> rejected = new HashSet<>(List.copyOf(newKeys).subList((int) room, newKeys.size()));
     int[] full = new int[rows.length];
     int count = 0;
     for (int i = 0; i < rows.length; i++) {
-      if (refused.contains(keys.get(i))) {
+      if (rejected.contains(keys.get(i))) {
         full[count++] = rows[i];
       }
     }
     return Arrays.copyOf(full, count);
   }
 
-  /** A batch goes into the journal. */
+  /**
+   * Charges an admitted batch to the rate limit.
+   */
   void take(NamespaceDefinition namespace, long increments) {
     quotas.of(namespace).take(namespace.getLimits(), increments);
   }
 
-  /** A batch was applied, so that the engine knows its keys. */
-  @SuppressWarnings("ReferenceEquality") // A repeat can be equal, and brought no keys.
+  /**
+   * Stops tracking a batch's new keys, which the engine now has.
+   */
+  @SuppressWarnings("ReferenceEquality") // A duplicate can be equal, but added no keys.
   void applied(Submission submission) {
     Arrival first = arrivals.peek();
     if (first != null && first.with() == submission) {
@@ -114,7 +122,9 @@ final class RangeLimits {
     }
   }
 
-  /** Says how many keys a namespace has here, if that is limited. */
+  /**
+   * Reports the namespace's key count in this range to its quota, if it has a key limit.
+   */
   void look(NamespaceDefinition namespace) {
     if (namespace.getLimits().hasMaxKeys()) {
       long uid = namespace.getUid();

@@ -9,14 +9,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.tallyring.shardserver.loop.Loop;
 
 /**
- * The event loops: as many as asked for, each the only writer of the ranges pinned to it.
+ * The event loops of a shard. Each is the single writer of the ranges pinned to it.
  *
- * <p>A range's state has no locks because every touch of it, reads included, is a task of its loop,
- * and a loop runs one task at a time in the order of submission.
+ * <p>A range's state has no locks because every access, reads included, is a task on its loop, and
+ * a loop runs tasks one at a time in submission order.
  *
- * <p>Beside the loops, as many threads rebuild the state of ranges that are not served yet, for
- * which a loop would stand still for a second or more; and one thread writes down the snapshots of
- * all ranges, one after the other. Another one verifies ranges and writes named snapshots.
+ * <p>A pool of the same size rebuilds ranges that are not served yet, which would stall a loop for
+ * a second or more. One thread serializes the snapshots of all ranges. Another verifies ranges and
+ * writes named snapshots.
  */
 public final class RangeLoops implements AutoCloseable {
 
@@ -28,9 +28,8 @@ public final class RangeLoops implements AutoCloseable {
 
   /**
    * Starts the loops.
-   *
-   * @param name what thread names begin with
-   * @param count how many; 0 for one per core
+   * @param name the thread name prefix
+   * @param count the number of loops; 0 for one per core
    */
   public RangeLoops(String name, int count) {
     int threads = count == 0 ? Runtime.getRuntime().availableProcessors() : count;
@@ -47,12 +46,16 @@ public final class RangeLoops implements AutoCloseable {
     snapshotTurns = new SnapshotThrottle(snapshotWriter, System::nanoTime);
   }
 
-  /** The loop that a range is pinned to, for ever. */
+  /**
+   * The loop that a range is permanently pinned to.
+   */
   ExecutorService loopOf(int rangeId) {
     return loops.get(rangeId % loops.size());
   }
 
-  /** What restores snapshots and replays journals. */
+  /**
+   * Restores snapshots and replays journals.
+   */
   ExecutorService replayer() {
     return replayer;
   }
@@ -62,7 +65,6 @@ public final class RangeLoops implements AutoCloseable {
     return scanner;
   }
 
-  /** When snapshots are written. */
   SnapshotThrottle snapshotTurns() {
     return snapshotTurns;
   }

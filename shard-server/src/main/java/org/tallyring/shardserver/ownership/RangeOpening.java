@@ -18,8 +18,8 @@ import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.ownership.memory.StateReservation;
 
 /**
- * How a range gets its state and its journal: the engine is rebuilt beside the loop, on which other
- * ranges are served meanwhile. Nobody reaches it before {@link Opened} hands it over.
+ * Opens a range's journal and rebuilds its engine off the loop, which keeps serving other ranges.
+ * The engine is not shared until {@link Opened} publishes it.
  */
 final class RangeOpening {
 
@@ -34,69 +34,82 @@ final class RangeOpening {
   private final String shardId;
   private final InstantSource clock;
   private final Executor replayer;
-  private final StateReservation held;
+  private final StateReservation reservation;
   private final SnapshotSchedule snapshots;
   private @Nullable JournalFollower follower;
   private RangeEngine engine;
   private Position applied = Position.START;
 
   /**
-   * Nothing is read yet.
-   *
-   * @param replayer where the engine is rebuilt
-   * @param held is told what the state takes
-   * @param snapshots is told what a replay has to go through
+   * Creates an opening that has read nothing yet.
+   * @param replayer rebuilds the engine
+   * @param reservation tracks the state's memory
+   * @param snapshots tracks the length of the replay
    */
   RangeOpening(
       int rangeId,
       String shardId,
       InstantSource clock,
       Executor replayer,
-      StateReservation held,
+      StateReservation reservation,
       SnapshotSchedule snapshots) {
     this.rangeId = rangeId;
     this.shardId = shardId;
     this.clock = clock;
     this.replayer = replayer;
-    this.held = held;
+    this.reservation = reservation;
     this.snapshots = snapshots;
     this.engine = new RangeEngine(rangeId);
   }
 
-  /** Takes the journal, whoever has it. */
+  /**
+   * Opens the journal, fencing any current owner.
+   */
   CompletableFuture<Opened> open(RangeJournals journals, List<JournalEntry> discards) {
     return opened(
-        rankedBeforehand(
+        withInitialRanking(
             journals.open(rangeId, shardId, new Rebuild(journals.history(), discards), replayer)));
   }
 
-  /** Begins to read the journal while its owner still writes it; in place of {@link #open}. */
+  /**
+   * Starts reading the journal while its owner still writes. An alternative to {@link #open}.
+   */
   void follow(RangeJournals journals) {
     follower =
         journals.follow(rangeId, shardId, new Rebuild(journals.history(), List.of()), replayer);
   }
 
-  /** Replays what the owner has appended since; completes with how many entries that were. */
+  /**
+   * Replays the owner's new entries, and completes with their number.
+   */
   CompletableFuture<Long> advance() {
-    return rankedBeforehand(followed().advance());
+    return withInitialRanking(followed().advance());
   }
 
-  /** Makes beforehand what taking the journal would have to wait for. */
+  /**
+   * Does the slow part of the takeover in advance.
+   */
   CompletableFuture<Void> prepare() {
     return followed().prepare();
   }
 
-  /** Takes the journal that was followed, as {@link #open} does. */
+  /**
+   * Takes over the followed journal, as {@link #open} does.
+   */
   CompletableFuture<Opened> take() {
     return opened(followed().take());
   }
 
-  /** Takes the journal that was followed from an owner that has closed it. */
+  /**
+   * Takes over the followed journal after its owner has closed it.
+   */
   CompletableFuture<Opened> takeHandedOff() {
     return opened(followed().takeHandedOff());
   }
 
-  /** Follows no more, and gives up what was prepared. */
+  /**
+   * Stops following, and discards what was prepared.
+   */
   void stop() {
     followed().stop();
   }
@@ -109,8 +122,10 @@ final class RangeOpening {
     return journal.thenApply(open -> new Opened(engine, open, applied));
   }
 
-  /** The loop, on which others wait, is spared the first ranking. */
-  private <T> CompletableFuture<T> rankedBeforehand(CompletableFuture<T> rebuilt) {
+  /**
+   * Computes the first ranking off the loop, so that it does not delay other ranges.
+   */
+  private <T> CompletableFuture<T> withInitialRanking(CompletableFuture<T> rebuilt) {
     return rebuilt.thenApplyAsync(
         result -> {
           RangeQueries.prepare(engine, clock);
@@ -135,7 +150,7 @@ final class RangeOpening {
       engine = RangeEngine.restore(rangeId, chunks, files);
       discards.forEach(engine::apply);
       snapshots.restored(chunks);
-      held.look(engine, clock.millis());
+      reservation.look(engine, clock.millis());
     }
 
     @Override
@@ -145,7 +160,7 @@ final class RangeOpening {
         engine.apply(parsed);
         applied = position;
         snapshots.replayed(position, parsed);
-        held.replayed(engine, clock.millis());
+        reservation.replayed(engine, clock.millis());
       } catch (InvalidProtocolBufferException e) {
         throw new IllegalStateException(
             "journal of range " + rangeId + " at " + position + ": malformed entry", e);

@@ -13,17 +13,21 @@ import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.Elapsed;
 
 /**
- * What a range's applied state answers, until it is ended. Belongs to the range's loop.
+ * Serves queries from a range's applied state until {@link #end}. Confined to the range's loop.
  *
- * <p>It outlives the tenure that made it when the journal took no more appends though nobody else
- * has the range: see {@link OwnershipTerm#reopen}.
+ * <p>It outlives its ownership term if the journal rejects appends but no other shard has taken the
+ * range: see {@link OwnershipTerm#reopen}.
  */
 final class RangeQueries {
 
-  /** The longest rankings that are published. */
+  /**
+   * The maximum length of a published ranking.
+   */
   private static final int PUBLISHED_K = Limits.RANKED_KEYS;
 
-  /** Rankings are not computed anew more often than this, however many collectors ask. */
+  /**
+   * The minimum interval between recomputations, however many collectors poll.
+   */
   static final Duration PUBLISH_EVERY = Duration.ofMillis(200);
 
   private final RangeEngine engine;
@@ -38,9 +42,8 @@ final class RangeQueries {
   private boolean ended;
 
   /**
-   * The questions to the state of a tenure that begins to serve.
-   *
-   * @param publishedBytes how much the published rankings may take
+   * Creates the queries of a term that starts serving.
+   * @param publishedBytes the memory limit for published rankings
    */
   RangeQueries(
       RangeEngine engine,
@@ -57,21 +60,25 @@ final class RangeQueries {
   }
 
   /**
-   * Ranks the open windows of an engine that nobody asks yet. The first time that takes a scan of
-   * all counts, from then on a few thousand are looked at.
+   * Ranks the open windows of an engine that is not serving yet. The first ranking scans all
+   * counts; later ones read a few thousand.
    */
   static void prepare(RangeEngine engine, InstantSource clock) {
     engine.publish(clock.millis(), PUBLISHED_K);
   }
 
-  /** The epoch of the tenure that counted what is asked for. */
+  /**
+   * The epoch of the term that built this state.
+   */
   long epoch() {
     return epoch;
   }
 
-  /** Runs a query, which may be repeated; null if this ends first. */
-  <T> CompletableFuture<@Nullable T> ask(Function<RangeEngine, T> question) {
-    return queries.run(() -> question.apply(engine));
+  /**
+   * Runs a query, which may be retried; null if this ends first.
+   */
+  <T> CompletableFuture<@Nullable T> ask(Function<RangeEngine, T> query) {
+    return queries.run(() -> query.apply(engine));
   }
 
   /** See {@link OwnedRange#published}. */
@@ -90,12 +97,13 @@ final class RangeQueries {
     return fresh;
   }
 
-  /** Whether nothing may be asked any more. */
   boolean isEnded() {
     return ended;
   }
 
-  /** From now on nothing may be asked; what is being made answers null. */
+  /**
+   * Stops serving. Queries in progress complete with null.
+   */
   void end() {
     ended = true;
   }

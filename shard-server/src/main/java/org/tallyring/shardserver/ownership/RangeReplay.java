@@ -18,20 +18,19 @@ import org.tallyring.shardserver.journal.StoredJournal;
 import org.tallyring.shardserver.ownership.RangeVerification.Mismatch;
 
 /**
- * Replays a range's journal into a second engine, and compares that with what is stored and held on
- * the way: with each snapshot at its place, with the live state at the end. It also reads every
- * history file from the bookies.
+ * Replays a range's journal into a second engine, and compares it with each stored snapshot at its
+ * position and finally with the live state. Also reads every history file from the bookies.
  *
- * <p>It begins as far back as the journal allows, at its first entry or else after the oldest
- * snapshot. The newest snapshot is what the next owner would believe, so a replay that began there
- * would repeat a mistake in it.
+ * <p>The replay starts as early as possible: at the first entry, or else after the oldest snapshot.
+ * The next owner would trust the newest snapshot, so starting there would hide an error in it.
  *
- * <p>What is read is applied by one task after the other, a chunk each, so that others that use the
- * executor have their turn.
+ * <p>Each chunk is applied in a separate task, so that other users of the executor are not starved.
  */
 final class RangeReplay {
 
-  /** What is stored is no journal, or none that can be applied: reading again would not help. */
+  /**
+   * The stored journal is corrupt or cannot be applied. Not retryable.
+   */
   static final class ReplayException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
@@ -67,24 +66,22 @@ final class RangeReplay {
     this.engine = new RangeEngine(rangeId, history);
   }
 
-  /** Replays and compares. */
   CompletableFuture<RangeVerification> run() {
     Position upTo = RangeCut.reached(cut.applied(), stored);
     List<Position> oldestFirst = new ArrayList<>(stored.snapshots());
     Collections.reverse(oldestFirst);
     // A replay flushes nothing, so it would hold on the heap all that is in history files.
-    boolean whole =
+    boolean fromStart =
         stored.beginning().equals(Position.START)
             && (cut.historyFiles().isEmpty() || oldestFirst.isEmpty());
-    if (!whole && oldestFirst.isEmpty()) {
+    if (!fromStart && oldestFirst.isEmpty()) {
       return CompletableFuture.failedFuture(
           new IllegalStateException(
               "range %d: neither a snapshot nor the start of the journal is available"
                   .formatted(rangeId)));
     }
-    Position from = whole ? Position.START : oldestFirst.remove(0);
-    // Written down at once, so that the range need not copy what it changes while the replay goes
-    // on.
+    Position from = fromStart ? Position.START : oldestFirst.remove(0);
+    // Serialize the live state first, so that the range need not copy on write during the replay.
     return CompletableFuture.supplyAsync(() -> cut.state().write(), executor)
         .thenCompose(
             live ->
@@ -94,7 +91,7 @@ final class RangeReplay {
                     .thenApplyAsync(
                         arrived -> {
                           cut.historyFiles().forEach(history::check);
-                          note(Optional.empty(), live);
+                          compare(Optional.empty(), live);
                           return result(from, upTo);
                         },
                         executor));
@@ -129,7 +126,7 @@ final class RangeReplay {
                 .thenAcceptAsync(
                     chunks -> {
                       snapshots++;
-                      note(Optional.of(position), chunks);
+                      compare(Optional.of(position), chunks);
                     },
                     executor);
       }
@@ -167,8 +164,8 @@ final class RangeReplay {
     }
   }
 
-  private void note(Optional<Position> snapshot, List<byte[]> chunks) {
-    int room = RangeVerification.MOST_NAMED - mismatches.size();
+  private void compare(Optional<Position> snapshot, List<byte[]> chunks) {
+    int room = RangeVerification.MAX_LISTED_MISMATCHES - mismatches.size();
     StateDifferences differences;
     try {
       differences = engine.differencesOf(chunks, cut.maxChunkBytes(), room);

@@ -1,24 +1,27 @@
 package org.tallyring.shardserver.ownership;
 
 /**
- * How ranges behave on a shard.
- *
- * @param snapshotBytes after how many bytes of journal a snapshot is taken, if the last one has no
- *     more
- * @param snapshotEntries after how many entries one is taken before that, if they have as many
- *     bytes as the last snapshot
- * @param inFlightBytes the most bytes of batches that a shard holds unanswered, over all ranges
+ * The settings of a shard's ranges.
+ * @param snapshotBytes the journal size that triggers a snapshot, unless the last snapshot is
+ * larger
+ * @param snapshotEntries the number of entries that triggers one earlier, if they are at least as
+ * large as the last snapshot
+ * @param inFlightBytes the limit on unacknowledged batch bytes, over all ranges
  * @param headBytes the size at which the head of a range is flushed to history files; 0 for an
- *     equal share of an eighth of the heap
+ * equal share of 1/8 of the heap
  */
 public record RangeSettings(
     long snapshotBytes, long snapshotEntries, long inFlightBytes, long headBytes) {
 
-  /** With heads that follow the size of the heap. */
+  /**
+   * Derives the head size from the heap size.
+   */
   public RangeSettings(long snapshotBytes, long snapshotEntries, long inFlightBytes) {
     this(snapshotBytes, snapshotEntries, inFlightBytes, 0);
   }
 
-  /** A snapshot each 64 MiB or 1,024 entries, 64 MiB unanswered. */
+  /**
+   * A snapshot every 64 MiB or 1,024 entries, and 64 MiB in flight.
+   */
   public static final RangeSettings DEFAULT = new RangeSettings(64L << 20, 1024, 64L << 20);
 }

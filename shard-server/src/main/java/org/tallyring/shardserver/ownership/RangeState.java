@@ -3,27 +3,36 @@ package org.tallyring.shardserver.ownership;
 import java.util.EnumSet;
 import java.util.Set;
 
-/** What a shard may do with a range. A tenure begins as following or as recovering. */
+/**
+ * The lifecycle state of a range on a shard. A term starts as following or recovering.
+ */
 public enum RangeState {
   /** Another shard serves the range, and its journal is replayed here without disturbing it. */
   FOLLOWING,
-  /** The journal is being fenced and replayed; the range answers nothing yet. */
+  /**
+   * The journal is being fenced and replayed; the range is not serving yet.
+   */
   RECOVERING,
-  /** The range takes increments and answers reads. */
+  /**
+   * The range accepts increments and serves reads.
+   */
   SERVING,
-  /** The range takes nothing new and finishes what is in flight, because it goes elsewhere. */
+  /**
+   * The range rejects new writes and finishes those in flight before it moves.
+   */
   HANDING_OFF,
   /**
-   * The journal was ended by somebody else, as a rule a newer owner: whatever was in flight is in
-   * doubt, and what the range is now is for the next view to say.
+   * The journal was fenced, usually by a newer owner. Writes in flight are in doubt, and the next
+   * view determines the owner.
    */
   FENCED,
   /**
-   * The journal refused an append or an open, or the engine failed: whatever was in flight is in
-   * doubt.
+   * An append, the opening of the journal or the engine failed. Writes in flight are in doubt.
    */
   LOST,
-  /** The shard has nothing to do with the range any more; a new tenure begins anew. */
+  /**
+   * The term has ended. Owning the range again requires a new term.
+   */
   RELEASED;
 
   /** The states that may follow this one. */
@@ -39,9 +48,8 @@ public enum RangeState {
   }
 
   /**
-   * This state, left for another.
-   *
-   * @throws IllegalStateException if that is not a legal move
+   * Validates a transition and returns its target.
+   * @throws IllegalStateException if the transition is illegal
    */
   RangeState to(RangeState target) {
     if (!next().contains(target)) {

@@ -6,17 +6,16 @@ import org.tallyring.shardserver.engine.snapshot.StateDifference;
 import org.tallyring.shardserver.journal.Position;
 
 /**
- * What was found when a range's states were compared with a replay of its journal.
- *
+ * The result of comparing a range's live state and snapshots with a replay of its journal.
  * @param rangeId the range
- * @param epoch the epoch of the tenure whose live state was looked at
- * @param from the snapshot that the replay began after; {@link Position#START} for the whole
- *     journal
- * @param upTo the last entry that was in the live state
- * @param entries how many entries were replayed
- * @param keys how many keys the live state has
- * @param snapshots how many stored snapshots were compared
- * @param mismatchCount how many differences there are in all states together
+ * @param epoch the epoch of the term whose live state was compared
+ * @param from the snapshot that the replay started after; {@link Position#START} for the whole
+ * journal
+ * @param upTo the last entry in the live state
+ * @param entries the number of entries replayed
+ * @param keys the number of keys in the live state
+ * @param snapshots the number of stored snapshots compared
+ * @param mismatchCount the total number of differences
  * @param mismatches the first of them
  */
 public record RangeVerification(
@@ -30,14 +29,15 @@ public record RangeVerification(
     long mismatchCount,
     List<Mismatch> mismatches) {
 
-  /** How many mismatches are named. */
-  static final int MOST_NAMED = 20;
+  /**
+   * The maximum number of mismatches listed.
+   */
+  static final int MAX_LISTED_MISMATCHES = 20;
 
   /**
-   * Something that a state has and the replay has not, or otherwise.
-   *
-   * @param snapshot the place of the stored snapshot that it was found in; empty for the live state
-   * @param difference what it is
+   * A difference between a state and the replay.
+   * @param snapshot the position of the stored snapshot; empty for the live state
+   * @param difference the difference
    */
   public record Mismatch(Optional<Position> snapshot, StateDifference difference) {}
 }

@@ -9,8 +9,8 @@ import org.tallyring.shardserver.journal.Position;
 import org.tallyring.shardserver.journal.RangeJournal;
 
 /**
- * What a range has from the moment its journal is open: its engine, the way into it, and what is
- * said of both. Belongs to the range's loop, but for the journal, which anybody may look at.
+ * The engine, journal, intake and statistics of a range whose journal is open. Confined to the
+ * range's loop, except that any thread may access the journal.
  */
 final class ServedRange {
 
@@ -22,7 +22,6 @@ final class ServedRange {
   private final RangeUsage usage;
   private Position applied;
 
-  /** Begins to be served. */
   ServedRange(
       RangeOpening.Opened opened, RangeIntake intake, InstantSource clock, ShardMeters meters) {
     this.engine = opened.engine();
@@ -34,17 +33,14 @@ final class ServedRange {
     this.usage = new RangeUsage(engine.increments(), clock.millis());
   }
 
-  /** The state. */
   RangeEngine engine() {
     return engine;
   }
 
-  /** Where it is kept. */
   RangeJournal journal() {
     return journal;
   }
 
-  /** The way in. */
   RangeIntake intake() {
     return intake;
   }
@@ -54,24 +50,29 @@ final class ServedRange {
     return applied;
   }
 
-  /** The engine has applied an entry. */
   void applied(Position position) {
     applied = position;
   }
 
-  /** Counts what was applied since this was done last. */
+  /**
+   * Adds the growth since the last call to the shard's counters.
+   */
   void countAccounts() {
     accounts.raiseCounters();
   }
 
-  /** What the metrics hold; the meters are told what they counted. */
+  /**
+   * Updates the counters and measures the range.
+   */
   RangeAccounts.Balance balance() {
     RangeAccounts.Balance balance = accounts.balance();
     usage.measure(engine.increments(), balance.metrics(), clock.millis());
     return balance;
   }
 
-  /** How the range is, but for whose it is. */
+  /**
+   * The range's status, without its id, owner and state.
+   */
   RangeStatus.Builder status() {
     JournalHealth health = journal.health();
     RangeStatus.Builder status =
@@ -88,7 +89,9 @@ final class ServedRange {
     return status;
   }
 
-  /** The state as it is now. */
+  /**
+   * Captures the current state.
+   */
   RangeCut cut() {
     int maxChunkBytes = journal.maxEntryBytes();
     return new RangeCut(
@@ -100,7 +103,9 @@ final class ServedRange {
         engine.history().files());
   }
 
-  /** A namespace as it is now, to be written on another thread. */
+  /**
+   * Captures a namespace, to be serialized on another thread.
+   */
   NamespaceCut cut(long namespaceUid, int maxChunkBytes) {
     SnapshotCut cut = engine.cutNamespace(namespaceUid, maxChunkBytes);
     return new NamespaceCut(

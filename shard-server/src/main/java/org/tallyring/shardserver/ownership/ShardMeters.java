@@ -23,19 +23,20 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 
 /**
- * What operators see of a shard. Several shards may share a registry: each meter has the shard's id
- * as a tag. No meter has a key as a tag. Thread-safe.
+ * The meters of a shard. Each is tagged with the shard's id, so shards may share a registry. Keys
+ * are never used as tags. Thread-safe.
  *
- * <p>Counters say what this process did, gauges what it holds.
+ * <p>Counters report this process's activity, and gauges its current state.
  */
 public final class ShardMeters {
 
-  /** In these a range can be seen; of the others it is let go at once. */
+  /**
+   * The observable states. A range in any other state is dropped at once.
+   */
   private static final List<RangeState> STATES =
       List.of(
           RangeState.FOLLOWING, RangeState.RECOVERING, RangeState.SERVING, RangeState.HANDING_OFF);
 
-  /** What can become of a batch. */
   private static final Set<Outcome> OUTCOMES =
       EnumSet.of(
           Outcome.OUTCOME_APPLIED,
@@ -135,7 +136,9 @@ public final class ShardMeters {
         .register(registry);
   }
 
-  /** Shows how many ranges are in each state. */
+  /**
+   * Registers a gauge of the number of ranges per state.
+   */
   void ranges(ToIntFunction<RangeState> inState) {
     for (RangeState state : STATES) {
       Gauge.builder("tallyring.ranges", () -> inState.applyAsInt(state))
@@ -145,26 +148,28 @@ public final class ShardMeters {
     }
   }
 
-  /** A submission whose answer is counted before it is heard. */
+  /**
+   * Wraps a submission so that its response is recorded before it is sent.
+   */
   Submission counting(Submission submission) {
     Timer.Sample begun = begin();
     return new Submission(
         submission.sessionId(),
         submission.batch(),
         submission.namespace(),
-        answer -> {
-          answered(submission.batch(), answer);
-          begun.stop(Objects.requireNonNull(records.get(answer.getOutcome())));
-          submission.reply().accept(answer);
+        response -> {
+          countResponse(submission.batch(), response);
+          begun.stop(Objects.requireNonNull(records.get(response.getOutcome())));
+          submission.reply().accept(response);
         });
   }
 
-  private void answered(ReceivedBatch batch, RecordStreamResponse answer) {
+  private void countResponse(ReceivedBatch batch, RecordStreamResponse response) {
     long increments = batch.increments();
-    switch (answer.getOutcome()) {
+    switch (response.getOutcome()) {
       case OUTCOME_APPLIED -> {
-        applied.increment(increments - answer.getDuplicateRowsCount());
-        duplicate.increment(answer.getDuplicateRowsCount());
+        applied.increment(increments - response.getDuplicateRowsCount());
+        duplicate.increment(response.getDuplicateRowsCount());
       }
       case OUTCOME_DUPLICATE -> duplicate.increment(increments);
       case OUTCOME_IN_DOUBT -> inDoubt.increment(increments);
@@ -172,39 +177,38 @@ public final class ShardMeters {
         counter(
                 "tallyring.refused.increments",
                 "Increments in rejected batches",
-                Tags.of("reason", reason(answer)))
+                Tags.of("reason", reason(response)))
             .increment(increments);
-        limits.refused(batch.namespace(), increments, answer);
+        limits.refused(batch.namespace(), increments, response);
       }
     }
   }
 
   /**
-   * The reason in the answer, but for what each move of a range brings with it: a producer that is
-   * in order would otherwise look like one that is not.
+   * The reason tag. Rejections that every range move causes get their own, so that a correct
+   * producer does not look faulty.
    */
-  private static String reason(RecordStreamResponse answer) {
-    return BatchResponses.isAfterMove(answer)
+  private static String reason(RecordStreamResponse response) {
+    return BatchResponses.isAfterMove(response)
         ? "RANGE_MOVED"
-        : Errors.reasonOf(answer.getError()).name().substring("ERROR_REASON_".length());
+        : Errors.reasonOf(response.getError()).name().substring("ERROR_REASON_".length());
   }
 
-  /** Those of what metrics count and hold. */
   MetricMeters metrics() {
     return metrics;
   }
 
-  /** Those of the limits of namespaces. */
   LimitMeters limits() {
     return limits;
   }
 
-  /** Begins to time something. */
   Timer.Sample begin() {
     return Timer.start(registry);
   }
 
-  /** An entry is durable. */
+  /**
+   * Records the latency of a durable append.
+   */
   void appended(Timer.Sample since) {
     since.stop(appends);
   }
@@ -215,33 +219,37 @@ public final class ShardMeters {
   }
 
   /**
-   * A range that was handed off is served again; returns for how many milliseconds it was not.
-   *
-   * @param stoppedMillis for how long it was not when the owner before said so
-   * @param saidNanos when that was
+   * Records how long a handed-off range was unavailable, and returns that in milliseconds.
+   * @param stoppedMillis the unavailability that the previous owner reported
+   * @param reportedNanos when it reported that
    */
-  long handedOff(long stoppedMillis, long saidNanos) {
-    long millis = stoppedMillis + TimeUnit.NANOSECONDS.toMillis(nanos() - saidNanos);
+  long handedOff(long stoppedMillis, long reportedNanos) {
+    long millis = stoppedMillis + TimeUnit.NANOSECONDS.toMillis(nanos() - reportedNanos);
     handOffs.record(millis, TimeUnit.MILLISECONDS);
     return millis;
   }
 
-  /** A snapshot is stored, or is not. */
+  /**
+   * Records the duration of a stored or failed snapshot.
+   */
   void snapshotted(Timer.Sample since, boolean stored) {
     since.stop(stored ? storedSnapshots : failedSnapshots);
   }
 
-  /** A range was lost, or could not be opened. */
+  /**
+   * Counts a range that was lost or could not be opened.
+   */
   void lost() {
     lostRanges.increment();
   }
 
-  /** A verification found so many differences. */
   void mismatches(long count) {
     mismatches.increment(count);
   }
 
-  /** A watcher is handed a page. */
+  /**
+   * Counts the missed events of a page delivered to a watcher.
+   */
   void handedOver(EventPage page) {
     missedEvents.increment(page.missed() + page.missedHits());
   }

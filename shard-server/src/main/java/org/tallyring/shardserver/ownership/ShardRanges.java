@@ -28,30 +28,30 @@ import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * The ranges that this shard holds, kept equal to what the assignment gives it.
+ * Reconciles the ranges that this shard holds with its assignment.
  *
- * <p>It is a reconciliation, not a sequence of commands: each view of the cluster (and each loss,
- * and a timer after a failed open) compares what is assigned with what is held, opens what is
- * missing and releases what is too much. So a missed event, a burst of assignments or a restart
- * needs no special case. Two shards that both believe in an assignment do no harm, since the
- * journal admits only the one that opened it last.
+ * <p>Each cluster view, loss or retry timer compares the assigned ranges with those held, opens the
+ * missing ones and releases the rest. So missed events, bursts of assignments and restarts need no
+ * special handling. Two shards with conflicting assignments do no harm, because the journal accepts
+ * only the one that opened it last.
  *
- * <p>A range that is assigned here and served by another live shard is not simply opened: it comes
- * by a {@link HandOff}. So an owner goes on serving what was assigned to another live shard until
- * that one asks for it.
+ * <p>A range that another live shard serves arrives through a {@link HandOff}. So an owner keeps
+ * serving a range assigned to another live shard until that shard requests it.
  */
 public final class ShardRanges {
 
   private static final Logger log = LoggerFactory.getLogger(ShardRanges.class);
 
   /**
-   * While one is rebuilt the processor is busy, and what that delays is another one's last step,
-   * for which its producers wait.
+   * Rebuilding a range is CPU-intensive, and would delay the last step of another hand-off while
+   * its producers wait.
    */
-  private static final int HAND_OFFS_AT_ONCE = 1;
+  private static final int MAX_CONCURRENT_HAND_OFFS = 1;
 
-  /** How long after a range found no memory it is tried again. */
-  private static final long ROOM_DELAY_MILLIS = 5_000;
+  /**
+   * The retry delay for a range that did not fit in memory.
+   */
+  private static final long MEMORY_RETRY_MILLIS = 5_000;
 
   private final String shardId;
   private final RangeTable table;
@@ -66,19 +66,25 @@ public final class ShardRanges {
   private final StateMemory memory;
   private final Quotas quotas = new Quotas(System::nanoTime);
   private final ChangeNotifier news = new ChangeNotifier(System::nanoTime);
-  private final NamespaceCleaner namespaceEndings;
+  private final NamespaceCleaner namespaceCleaner;
   private final RangeAudit audit;
   private final HistoryRepair repair;
 
   private final Map<Integer, OwnedRange> held = new ConcurrentHashMap<>();
 
-  /** What other shards serve and are to hand off. */
+  /**
+   * Ranges that other shards still serve and will hand off.
+   */
   private final Map<Integer, HandOff> incoming = new ConcurrentHashMap<>();
 
-  /** What is in the last step of its hand-off: held, and not served yet. */
+  /**
+   * Ranges in the last step of a hand-off: held, but not serving yet.
+   */
   private final Set<OwnedRange> arriving = ConcurrentHashMap.newKeySet();
 
-  /** What is released and has not closed its journal yet. */
+  /**
+   * Released ranges whose journals are not closed yet.
+   */
   private final Map<OwnedRange, CompletableFuture<Optional<HandOffResult>>> leaving =
       new ConcurrentHashMap<>();
 
@@ -86,11 +92,10 @@ public final class ShardRanges {
 
   private @Nullable ClusterView latest;
   private boolean closed;
-  private boolean roomAwaited;
+  private boolean memoryRetryScheduled;
 
   /**
-   * No ranges yet; {@link #reconcile} fetches them.
-   *
+   * Starts without ranges; {@link #reconcile} opens them.
    * @param scheduler runs retries
    */
   public ShardRanges(
@@ -118,7 +123,9 @@ public final class ShardRanges {
         StateMemory.ofProcess());
   }
 
-  /** With a budget of its own for states. */
+  /**
+   * Uses the given memory budget instead of the process's.
+   */
   ShardRanges(
       String shardId,
       RangeTable table,
@@ -143,7 +150,7 @@ public final class ShardRanges {
     this.memory = memory;
     this.budget = new InFlightBudget(settings.inFlightBytes(), memory);
     this.lost = new LostRanges(scheduler, this::reconcileAgain);
-    this.namespaceEndings = new NamespaceCleaner(namespaces, this::all);
+    this.namespaceCleaner = new NamespaceCleaner(namespaces, this::all);
     this.audit = new RangeAudit(journals, loops.scanner(), scheduler, meters);
     this.repair = new HistoryRepair(journals, this::find);
     meters.ranges(this::countIn);
@@ -156,12 +163,12 @@ public final class ShardRanges {
       return;
     }
     for (int rangeId = 0; rangeId < table.rangeCount(); rangeId++) {
-      letGo(rangeId, view);
+      releaseIfUnwanted(rangeId, view);
     }
     fetchMissing(view);
-    namespaceEndings.compare(view);
+    namespaceCleaner.compare(view);
     quotas.keep(view.namespaces().values());
-    // A view that is behind does no harm here: an older revision changes nothing.
+    // A stale view is harmless here: older revisions are ignored.
     all().forEach(range -> range.redefineNamespaces(view.namespaces().values()));
   }
 
@@ -170,12 +177,12 @@ public final class ShardRanges {
     return rangeId < owners.size() ? owners.get(rangeId) : "";
   }
 
-  private void letGo(int rangeId, ClusterView view) {
+  private void releaseIfUnwanted(int rangeId, ClusterView view) {
     String assigned = assigned(view, rangeId);
-    HandOff coming = incoming.get(rangeId);
-    if (coming != null && !assigned.equals(shardId)) {
+    HandOff pendingHandOff = incoming.get(rangeId);
+    if (pendingHandOff != null && !assigned.equals(shardId)) {
       incoming.remove(rangeId);
-      leave(coming.range());
+      leave(pendingHandOff.range());
     }
     if (!assigned.equals(shardId)) {
       memory.notWanted(shardId, rangeId);
@@ -197,8 +204,8 @@ public final class ShardRanges {
   }
 
   /**
-   * By another tenure than its own, or, while what the tenure before had is still read from, by
-   * another shard: the next tenure here takes it from that one.
+   * Whether a newer epoch has taken the range. While reads use the previous term's state, only
+   * another shard counts, because the next local term also raises the epoch.
    */
   private boolean isTaken(OwnedRange range, RangeRecord record) {
     long epoch = range.epoch();
@@ -220,28 +227,30 @@ public final class ShardRanges {
     }
   }
 
-  /** Takes a range that nobody serves; of one that a live shard serves, begins the hand-off. */
+  /**
+   * Opens a range that no live shard serves, or starts its hand-off.
+   */
   private void fetch(int rangeId, ClusterView view) {
     RangeRecord record = view.ranges().get(rangeId);
     String owner = record.getOwner();
     boolean elsewhere =
         record.getServing() && !owner.equals(shardId) && view.members().containsKey(owner);
-    HandOff coming = incoming.get(rangeId);
-    if (coming != null) {
+    HandOff pendingHandOff = incoming.get(rangeId);
+    if (pendingHandOff != null) {
       if (elsewhere) {
-        coming.ownerIs(owner, record.getEpoch());
+        pendingHandOff.ownerIs(owner, record.getEpoch());
       } else {
-        coming.ownerIsGone();
+        pendingHandOff.ownerIsGone();
       }
     } else if (!elsewhere) {
       OwnedRange range = newRange(rangeId);
-      if (hasRoom(range, record)) {
+      if (reserveMemory(range, record)) {
         held.put(rangeId, range);
         range.tenure().open(journals, repair.pending(rangeId)).thenRun(() -> opened(range));
       }
-    } else if (incoming.size() + arriving.size() < HAND_OFFS_AT_ONCE) {
+    } else if (incoming.size() + arriving.size() < MAX_CONCURRENT_HAND_OFFS) {
       OwnedRange range = newRange(rangeId);
-      if (!hasRoom(range, record)) {
+      if (!reserveMemory(range, record)) {
         return;
       }
       range.tenure().follow(journals);
@@ -261,26 +270,26 @@ public final class ShardRanges {
   }
 
   /**
-   * Whether there is memory for a range's state. If not, nobody serves it, or its present owner
-   * goes on, and it is tried again later.
+   * Reserves memory for a range's state. On failure, schedules a retry; meanwhile the range stays
+   * unserved or with its current owner.
    */
-  private boolean hasRoom(OwnedRange range, RangeRecord record) {
-    // Snapshots of storage formats 1 and 2 do not say. Their states take 0.7 times their bytes
-    // when old, and more when young, which the check after the restore finds.
+  private boolean reserveMemory(OwnedRange range, RangeRecord record) {
+    // Snapshots of storage formats 1 and 2 do not record their heap size. Old states take 0.7 times
+    // their stored size. Young ones take more, which the check after the restore detects.
     SnapshotReference snapshot = record.getSnapshot();
     long needed = snapshot.getHeapBytes() > 0 ? snapshot.getHeapBytes() : snapshot.getByteSize();
     if (range.tenure().reserve(needed)) {
       return true;
     }
-    if (!roomAwaited) {
-      roomAwaited = true;
-      scheduler.schedule(this::fetchWhatFits, ROOM_DELAY_MILLIS, TimeUnit.MILLISECONDS);
+    if (!memoryRetryScheduled) {
+      memoryRetryScheduled = true;
+      scheduler.schedule(this::retryAfterMemoryShortage, MEMORY_RETRY_MILLIS, TimeUnit.MILLISECONDS);
     }
     return false;
   }
 
-  private synchronized void fetchWhatFits() {
-    roomAwaited = false;
+  private synchronized void retryAfterMemoryShortage() {
+    memoryRetryScheduled = false;
     fetchNext();
   }
 
@@ -307,7 +316,9 @@ public final class ShardRanges {
         this::afterLoss);
   }
 
-  /** Takes a range that was followed, unless it is not wanted any more. */
+  /**
+   * Takes over a followed range, unless it is no longer wanted.
+   */
   private CompletableFuture<Void> take(HandOff handOff, Optional<HandOffResult> handedOff) {
     OwnedRange range = handOff.range();
     synchronized (this) {
@@ -320,7 +331,9 @@ public final class ShardRanges {
     return range.tenure().take(handedOff).thenRun(() -> opened(range)).thenRun(this::fetchNext);
   }
 
-  /** There is room for another hand-off. */
+  /**
+   * Acquires more assigned ranges, now that a hand-off slot or memory may be free.
+   */
   private synchronized void fetchNext() {
     if (latest != null && !closed) {
       fetchMissing(latest);
@@ -331,8 +344,8 @@ public final class ShardRanges {
     arriving.remove(range);
     lost.opened();
     if (latest != null) {
-      // Views that came while it was being opened found nobody to tell.
-      namespaceEndings.compare(range, latest);
+      // The range missed the views that arrived while it was opening.
+      namespaceCleaner.compare(range, latest);
       range.redefineNamespaces(latest.namespaces().values());
     }
   }
@@ -351,13 +364,12 @@ public final class ShardRanges {
   }
 
   /**
-   * Gives a range up to the shard that it is assigned to.
-   *
-   * @param epoch this shard's, as the other one knows it
-   * @param to the other shard
-   * @return completes when the journal is closed, with what the other shard has to find; empty if
-   *     this one does not serve the range. Fails with {@link HandOffRefusedException} if it goes on
-   *     serving
+   * Hands off a range to the shard that it is assigned to.
+   * @param epoch this shard's epoch, as the requester knows it
+   * @param to the requesting shard
+   * @return completes when the journal is closed, with the state that the requester must match;
+   * empty if this shard does not serve the range. Fails with {@link HandOffRefusedException} if it
+   * keeps serving
    */
   public synchronized CompletableFuture<Optional<HandOffResult>> handOff(
       int rangeId, long epoch, String to) {
@@ -391,8 +403,7 @@ public final class ShardRanges {
   }
 
   /**
-   * A lost range that is still assigned here is opened again, after a while. One that can still be
-   * read from stays held until then.
+   * Schedules the reopening of a lost range. One that is still readable stays held until then.
    */
   private synchronized void afterLoss(OwnedRange range) {
     if (range.tenure().queriesLeft() == null || closed) {
@@ -413,7 +424,9 @@ public final class ShardRanges {
     }
   }
 
-  /** Tries again to take increments for a range that is only read from. */
+  /**
+   * Tries to make a read-only range writable again.
+   */
   private void reopen(OwnedRange range) {
     RangeQueries left = range.tenure().queriesLeft();
     if (left != null && !closed) {
@@ -428,19 +441,23 @@ public final class ShardRanges {
     all().forEach(range -> range.tenure().maintain());
   }
 
-  /** What happens in the ranges held here. */
+  /**
+   * Signals changes in this shard's ranges.
+   */
   public ChangeNotifier news() {
     return news;
   }
 
-  /** How many ranges there are in the cluster. */
+  /**
+   * The number of ranges in the cluster.
+   */
   public int rangeCount() {
     return table.rangeCount();
   }
 
   /**
-   * The range, if this shard holds it in whatever state. One that still finishes what is in flight
-   * is held; one that another shard has not handed off yet is not.
+   * The range, if this shard holds it in any state. Includes a range that is finishing its writes
+   * in flight, but not one that another shard has yet to hand off.
    */
   public Optional<OwnedRange> find(int rangeId) {
     OwnedRange range = held.get(rangeId);
@@ -452,12 +469,10 @@ public final class ShardRanges {
         .findFirst();
   }
 
-  /** All that are held. */
   public Collection<OwnedRange> all() {
     return List.copyOf(held.values());
   }
 
-  /** What reads the journals of the ranges held here beside them. */
   public RangeAudit audit() {
     return audit;
   }
@@ -467,7 +482,6 @@ public final class ShardRanges {
     return repair;
   }
 
-  /** What namespaces ask of the shard. */
   public Quotas quotas() {
     return quotas;
   }
@@ -488,7 +502,9 @@ public final class ShardRanges {
     return latest == null ? Map.of() : latest.namespaces();
   }
 
-  /** Releases everything and opens nothing any more; completes when all journals are closed. */
+  /**
+   * Releases all ranges and opens no more. Completes when all journals are closed.
+   */
   public CompletableFuture<Void> close() {
     synchronized (this) {
       closed = true;

@@ -19,15 +19,14 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.topology.window.Elapsed;
 
 /**
- * When a range's snapshots are taken, and taking them: cut on the range's loop, written down and
- * stored beside it, one at a time and when it is the range's turn. Belongs to the loop.
+ * Schedules and takes a range's snapshots. A snapshot is captured on the range's loop, then
+ * serialized and stored off it, one at a time and in the range's turn. Confined to the loop.
  *
- * <p>A snapshot is due when a replay would read many bytes, or many entries: at rest entries are
- * small, and it is their number that a start would wait for. Either only when they are worth the
- * bytes of a snapshot: so a large state is not written over and over, and no more is ever written
- * of snapshots than of the journal, while a start reads at most twice the state. And the second not
- * again and again where entries are many and producers and readers need the cores: then a start has
- * the entries of a quarter of a minute more to go through, or the bytes that are a reason alone.
+ * <p>A snapshot is due when a replay would read many bytes or many entries: an idle range has small
+ * entries, whose number dominates recovery time. Both triggers require the journal to be as large
+ * as the last snapshot. So snapshots never write more than the journal does, and recovery reads at
+ * most twice the state. The entry trigger fires at most every 15 s, to leave CPU to producers and
+ * readers; recovery then replays up to 15 s of additional entries, bounded by the byte trigger.
  *
  * <p>A snapshot is also due when the head has reached its limit, since a flush is part of one, and
  * after keys were deleted, since it rewrites the files that have their counts. {@link
@@ -37,11 +36,15 @@ final class SnapshotSchedule {
 
   private static final Logger log = LoggerFactory.getLogger(SnapshotSchedule.class);
 
-  /** How long after one that failed the next snapshot is tried. */
+  /**
+   * The retry delay after a failed snapshot.
+   */
   private static final long RETRY_MILLIS = 10_000;
 
-  /** How long after a snapshot the number of entries is no reason for the next. */
-  private static final long BY_NUMBER_EVERY_MILLIS = 15_000;
+  /**
+   * The minimum interval after a snapshot before entry count or a deletion triggers the next.
+   */
+  private static final long MIN_INTERVAL_MILLIS = 15_000;
 
   /**
    * A snapshot deletes the files that the one before it replaced, and queries may still read them.
@@ -52,7 +55,7 @@ final class SnapshotSchedule {
   private final RangeSettings settings;
   private final InstantSource clock;
   private final Executor loop;
-  private final SnapshotThrottle turns;
+  private final SnapshotThrottle throttle;
   private final ShardMeters meters;
   private final BooleanSupplier serving;
   private final HeadGauge head;
@@ -61,32 +64,35 @@ final class SnapshotSchedule {
   /** Whether a frozen head is still on the heap, because its flush has not ended or has failed. */
   private boolean unflushed;
 
-  /** What {@link RangeEngine#deletions} was at the last cut. */
+  /**
+   * The value of {@link RangeEngine#deletions} at the last capture.
+   */
   private long deletions;
 
-  private boolean underWay;
+  private boolean inProgress;
   private @Nullable Runnable queuedFlush;
   private long failedAtMillis = Elapsed.LONG_AGO;
   private long begunAtMillis = Elapsed.LONG_AGO;
   private long storedAtMillis = Elapsed.LONG_AGO;
 
-  /** Entries that a replay would have to go through, and the bytes of the snapshot before them. */
+  /**
+   * The number of entries since the last snapshot, and that snapshot's size.
+   */
   private long entries;
 
   private long snapshotBytes;
 
   /**
-   * Nothing is stored yet.
-   *
-   * @param turns when it may be written, and what by
-   * @param serving whether a snapshot that is not stored will be missed
+   * Creates the schedule of one term.
+   * @param throttle throttles and runs the serialization
+   * @param serving whether the range still serves, so that a failed snapshot matters
    */
   SnapshotSchedule(
       int rangeId,
       RangeSettings settings,
       InstantSource clock,
       Executor loop,
-      SnapshotThrottle turns,
+      SnapshotThrottle throttle,
       StateMemory memory,
       ShardMeters meters,
       BooleanSupplier serving) {
@@ -94,35 +100,42 @@ final class SnapshotSchedule {
     this.settings = settings;
     this.clock = clock;
     this.loop = loop;
-    this.turns = turns;
+    this.throttle = throttle;
     this.head = new HeadGauge(settings.headBytes(), memory);
     this.meters = meters;
     this.serving = serving;
   }
 
-  /** The range's state was restored from a snapshot. */
+  /**
+   * Resets the counts after a restore from a snapshot.
+   */
   void restored(List<byte[]> chunks) {
     entries = 0;
     snapshotBytes = bytes(chunks);
   }
 
-  /** An entry was replayed. */
   void replayed(Position position, JournalEntry entry) {
     count(position);
     erasure.replayed(entry);
   }
 
-  /** The range begins to serve. */
+  /**
+   * Called when the range starts serving.
+   */
   void serve(ServedRange range) {
     erasure.serve(range);
   }
 
-  /** What is joined in one entry costs a replay as much as one. */
+  /**
+   * Parts that share one stored entry count as one, because they cost one read.
+   */
   private void count(Position position) {
     entries += position.part() == 0 ? 1 : 0;
   }
 
-  /** An entry was applied; takes a snapshot if one is due. */
+  /**
+   * Counts an applied entry, and takes a snapshot if one is due.
+   */
   void applied(ServedRange range, JournalEntry entry) {
     count(range.applied());
     erasure.applied(range, entry, clock.millis());
@@ -154,28 +167,28 @@ final class SnapshotSchedule {
     if (head.isFull()) {
       takeIfDue(range);
       if (queuedFlush != null) {
-        turns.prioritize(queuedFlush);
+        throttle.prioritize(queuedFlush);
       }
     }
     return head.isFull();
   }
 
   private void takeIfDue(ServedRange range) {
-    if (underWay) {
+    if (inProgress) {
       // The queue may wait for memory that another shard of this process has freed since.
-      turns.advance();
+      throttle.advance();
       return;
     }
     if (!Elapsed.atLeast(RETRY_MILLIS, failedAtMillis, clock.millis())) {
       return;
     }
     if (mustQueue(range)) {
-      underWay = true;
+      inProgress = true;
       queuedFlush = () -> loop.execute(() -> flush(range));
-      turns.queue(queuedFlush);
+      throttle.queue(queuedFlush);
     } else if ((isDue(range.journal().bytesSinceSnapshot()) || followsDeletion(range))
-        && turns.take()) {
-      underWay = true;
+        && throttle.take()) {
+      inProgress = true;
       take(range);
     }
   }
@@ -193,8 +206,8 @@ final class SnapshotSchedule {
     if (serving.getAsBoolean()) {
       take(range);
     } else {
-      underWay = false;
-      turns.pass();
+      inProgress = false;
+      throttle.pass();
     }
   }
 
@@ -202,7 +215,7 @@ final class SnapshotSchedule {
   private void take(ServedRange range) {
     CompletableFuture<Checkpoint> cut = new CompletableFuture<>();
     CompletableFuture<List<byte[]>> written =
-        turns.write(
+        throttle.write(
             () -> {
               cut.complete(checkpoint(range));
               return cut.join().cut();
@@ -229,7 +242,7 @@ final class SnapshotSchedule {
 
   private boolean followsDeletion(ServedRange range) {
     return range.engine().deletions() != deletions
-        && Elapsed.atLeast(BY_NUMBER_EVERY_MILLIS, begunAtMillis, clock.millis());
+        && Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, clock.millis());
   }
 
   private boolean isDue(long journalBytes) {
@@ -237,11 +250,13 @@ final class SnapshotSchedule {
 
     return journalBytes >= snapshotBytes
         && (journalBytes >= settings.snapshotBytes()
-            || (Elapsed.atLeast(BY_NUMBER_EVERY_MILLIS, begunAtMillis, now)
+            || (Elapsed.atLeast(MIN_INTERVAL_MILLIS, begunAtMillis, now)
                 && entries >= settings.snapshotEntries()));
   }
 
-  /** Stores what is written beside the loop, which goes on with the next entries meanwhile. */
+  /**
+   * Stores the serialized snapshot while the loop keeps applying entries.
+   */
   private void store(
       ServedRange range, Checkpoint checkpoint, CompletableFuture<List<byte[]>> written) {
     Position position = range.applied();
@@ -267,14 +282,14 @@ final class SnapshotSchedule {
                       checkpoint.files(),
                       range.engine().size().bytes(),
                       erasurePending || incomplete);
-              return turns
+              return throttle
                   .store(chunks, all -> range.journal().snapshot(position, all, footprint))
                   .thenApply(stored -> bytes(chunks));
             },
             loop)
         .whenCompleteAsync(
             (bytes, failure) -> {
-              underWay = false;
+              inProgress = false;
               meters.snapshotted(begun, failure == null);
               if (failure == null) {
                 snapshotBytes = bytes;
@@ -286,7 +301,7 @@ final class SnapshotSchedule {
                   takeIfDue(range);
                 }
               }
-              // One that a release or a loss overtakes is not missed.
+              // A failure after a release or loss does not matter.
               if (failure != null && serving.getAsBoolean()) {
                 failedAtMillis = clock.millis();
                 range.journal().discardPending(range.engine().history().files());

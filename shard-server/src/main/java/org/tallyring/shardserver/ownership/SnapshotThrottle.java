@@ -13,28 +13,27 @@ import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
 /**
- * Whose turn it is to write a snapshot down, of all ranges of a shard: one at a time, with a rest
- * after each. Thread-safe.
+ * Lets a shard's ranges serialize snapshots one at a time, with a pause after each. Thread-safe.
  *
- * <p>Ranges that fill alike are due together. Written one after the other without much of a rest
- * they keep the cores busy for seconds, with the writing, with storing megabytes, and with copying
- * what is shared with the cut when it is next counted in, while everybody's increments and reads
- * wait. With the rest all of that is spread over some ten seconds, and a range is cut only when it
- * is written. The rest is bounded, so that ranges with large states do not fall behind: of twenty
- * that are due together the last has its turn after twenty seconds and what writing the others
- * takes. While much of what was written waits to be stored, there are no turns. A free turn goes to
- * the range that is due and applies an entry first.
+ * <p>Evenly loaded ranges become due together. Back-to-back snapshots would saturate the CPU for
+ * seconds with serialization, storage and copy-on-write, delaying all writes and reads. Pauses
+ * spread that over about 10 s, and a range is captured only in its turn. The pause is capped so
+ * that large ranges do not fall behind: the last of 20 waits 20 s plus the others' serialization
+ * time. No turn is granted while too many serialized bytes await storage. A free turn goes to the
+ * first due range that applies an entry.
  *
- * <p>Flushes queue instead, go first and skip the rest. They free heap, and a range whose head is
- * full applies no entries, so it would lose every race for a turn. The snapshots of an erasure
- * queue too, because the range may be idle.
+ * <p>Flushes queue instead, have priority and skip the pause. They free heap, and a range whose
+ * head is full applies no entries, so it would lose every race for a turn. The snapshots of an
+ * erasure queue too, because the range may be idle.
  */
 final class SnapshotThrottle {
 
-  /** How many times as long as the writing the rest after it takes. */
-  private static final int REST = 20;
+  /**
+   * The pause as a multiple of the serialization time.
+   */
+  private static final int PAUSE_FACTOR = 20;
 
-  private static final long LONGEST_REST_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final long MAX_PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Executor writer;
   private final LongSupplier nanoTime;
@@ -45,16 +44,14 @@ final class SnapshotThrottle {
   private long freeAtNanos;
 
   /**
-   * Nobody's turn, in this process.
-   *
-   * @param writer writes snapshots down
+   * Uses the process's memory budget.
+   * @param writer serializes snapshots
    * @param nanoTime a monotonic clock
    */
   SnapshotThrottle(Executor writer, LongSupplier nanoTime) {
     this(writer, nanoTime, StateMemory.ofProcess());
   }
 
-  /** As above, in a process with so much memory. */
   SnapshotThrottle(Executor writer, LongSupplier nanoTime, StateMemory memory) {
     this.memory = memory;
     this.writer = writer;
@@ -62,7 +59,9 @@ final class SnapshotThrottle {
     freeAtNanos = nanoTime.getAsLong();
   }
 
-  /** Takes the turn, which {@link #write} ends; false if it is taken, or during a rest. */
+  /**
+   * Takes the turn, which {@link #write} ends; false if it is unavailable or during a pause.
+   */
   synchronized boolean take() {
     if (!isFree() || hasFlushes() || nanoTime.getAsLong() - freeAtNanos < 0) {
       return false;
@@ -121,22 +120,23 @@ final class SnapshotThrottle {
   }
 
   /**
-   * Cuts at once and writes down beside the caller.
-   *
-   * @return what is to be stored by {@link #store}, which is not part of the turn
+   * Captures the state on the calling thread, and serializes it on the writer.
+   * @return the chunks for {@link #store}, which is not part of the turn
    */
-  CompletableFuture<List<byte[]>> write(Supplier<SnapshotCut> cutting) {
+  CompletableFuture<List<byte[]>> write(Supplier<SnapshotCut> capture) {
     SnapshotCut cut;
     try {
-      cut = cutting.get();
-    } catch (RuntimeException | Error defect) {
+      cut = capture.get();
+    } catch (RuntimeException | Error e) {
       pass();
-      throw defect;
+      throw e;
     }
     return CompletableFuture.supplyAsync(() -> written(cut), writer);
   }
 
-  /** Stores what was written. */
+  /**
+   * Stores the chunks, counting them against the memory budget until that completes.
+   */
   <T> CompletableFuture<T> store(
       List<byte[]> chunks, Function<List<byte[]>, CompletableFuture<T>> storing) {
     long bytes = chunks.stream().mapToLong(chunk -> chunk.length).sum();
@@ -163,7 +163,7 @@ final class SnapshotThrottle {
   private void end(long endedNanos, long writingNanos) {
     synchronized (this) {
       taken = false;
-      freeAtNanos = endedNanos + Math.min(LONGEST_REST_NANOS, REST * writingNanos);
+      freeAtNanos = endedNanos + Math.min(MAX_PAUSE_NANOS, PAUSE_FACTOR * writingNanos);
     }
     advance();
   }

@@ -9,13 +9,11 @@ import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.engine.deduplication.RequestIdentity;
 
 /**
- * A batch on its way into a range.
- *
- * @param sessionId the producer's session; empty for no protection against repeats
+ * A batch submitted to a range.
+ * @param sessionId the producer session; empty to disable deduplication
  * @param batch as received
  * @param namespace the definition of the batch's namespace
- * @param reply hears what became of it, once, on the range's loop; where there is no room for it,
- *     at once
+ * @param reply receives the response once: on the range's loop, or immediately under backpressure
  */
 public record Submission(
     ByteString sessionId,
@@ -43,7 +41,9 @@ public record Submission(
         answer -> reply.accept(answer.toBuilder().setSessionId(sessionId).build()));
   }
 
-  /** The same, with something to do when it is answered. */
+  /**
+   * The same submission, with a step that runs before the response is sent.
+   */
   Submission beforeAnswer(Runnable step) {
     return new Submission(
         sessionId,

@@ -9,40 +9,42 @@ import org.jspecify.annotations.Nullable;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
 /**
- * Looks at the accounts of all ranges held here, again and again, each on its range's loop like any
- * other question. Meters show what the last round found, so that reading them costs a range
- * nothing, however often it is done.
+ * Periodically samples the usage of this shard's ranges, each on its own loop. Meters report the
+ * last sample, so scraping them costs a range nothing.
  */
 public final class UsageSampler {
 
-  /** How long after a round the next one begins. */
+  /**
+   * The delay between rounds.
+   */
   private static final long PAUSE_SECONDS = 10;
 
   private final ShardRanges ranges;
   private final ShardMeters meters;
   private final ScheduledExecutorService scheduler;
 
-  /** Rounds that have not begun. */
   public UsageSampler(ShardRanges ranges, ShardMeters meters, ScheduledExecutorService scheduler) {
     this.ranges = ranges;
     this.meters = meters;
     this.scheduler = scheduler;
   }
 
-  /** Begins the first round after a pause. They end with the scheduler. */
+  /**
+   * Schedules the first round. Sampling stops with the scheduler.
+   */
   public void start() {
     scheduler.schedule(this::round, PAUSE_SECONDS, TimeUnit.SECONDS);
   }
 
   private void round() {
-    List<CompletableFuture<@Nullable Balance>> looks = new ArrayList<>();
-    ranges.all().forEach(range -> looks.add(range.account()));
-    CompletableFuture.allOf(looks.toArray(CompletableFuture[]::new))
+    List<CompletableFuture<@Nullable Balance>> samples = new ArrayList<>();
+    ranges.all().forEach(range -> samples.add(range.account()));
+    CompletableFuture.allOf(samples.toArray(CompletableFuture[]::new))
         .whenCompleteAsync(
             (all, failure) -> {
               List<Balance> balances = new ArrayList<>();
-              for (CompletableFuture<@Nullable Balance> look : looks) {
-                Balance balance = look.isCompletedExceptionally() ? null : look.join();
+              for (CompletableFuture<@Nullable Balance> sample : samples) {
+                Balance balance = sample.isCompletedExceptionally() ? null : sample.join();
                 if (balance != null) {
                   balances.add(balance);
                 }

@@ -48,11 +48,11 @@ import org.tallyring.shardserver.ownership.UsageSampler;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * A shard: joins the cluster, takes the ranges assigned to it and serves them over gRPC; the
- * elected one of all shards also decides assignments.
+ * A shard: joins the cluster and serves its assigned ranges over gRPC. The elected shard also runs
+ * the controller.
  *
- * <p>The coordination and the journals are given from outside and stay open, since a process with
- * several shards shares them.
+ * <p>The coordination and the journals are injected and never closed here, because the shards of a
+ * process share them.
  */
 public final class ShardServer implements AutoCloseable {
 
@@ -60,8 +60,10 @@ public final class ShardServer implements AutoCloseable {
 
   private static final long RELEASE_SECONDS = 10;
 
-  /** How long it may take to say that this shard is to be emptied. */
-  private static final long DRAIN_WISH_SECONDS = 5;
+  /**
+   * The timeout for registering a drain request.
+   */
+  private static final long DRAIN_REQUEST_SECONDS = 5;
 
   private final ShardServerSettings settings;
   private final Coordination coordination;
@@ -74,13 +76,13 @@ public final class ShardServer implements AutoCloseable {
   private final PeerChannels peers;
   private final Controller controller;
   private final ShardEndpoint endpoint;
-  private final UsageSampler accounts;
+  private final UsageSampler usageSampler;
   private final Alerts alerts;
   private final ClockSkewMonitor clocks;
   private final WriteOutages outages;
 
   /** Null before the start. */
-  private volatile @Nullable MemberLifecycle life;
+  private volatile @Nullable MemberLifecycle lifecycle;
 
   private ShardServer(
       ShardServerSettings settings,
@@ -118,7 +120,7 @@ public final class ShardServer implements AutoCloseable {
         new WriteOutages(
             settings.shardId(),
             rangeId -> ranges.find(rangeId).map(OwnedRange::isWritable).orElse(false));
-    this.accounts = new UsageSampler(ranges, meters, scheduler);
+    this.usageSampler = new UsageSampler(ranges, meters, scheduler);
     RangeListing listing =
         new RangeListing(settings.shardId(), coordination.watch(), ranges, peers);
     this.controller =
@@ -150,7 +152,7 @@ public final class ShardServer implements AutoCloseable {
             settings.limits());
     this.clocks =
         new ClockSkewMonitor(
-            settings.shardId(), coordination.watch(), peers, clock, this::giveUpRanges);
+            settings.shardId(), coordination.watch(), peers, clock, this::requestDrain);
     this.alerts =
         new Alerts(
             settings.cluster(),
@@ -195,10 +197,9 @@ public final class ShardServer implements AutoCloseable {
   }
 
   /**
-   * Tells the shards of a process of each other. Each then takes increments for the ranges of all
-   * without a call, and clients send one message where they would send one to each.
-   *
-   * @param neighbours of one cluster, with one clock, and letting in the same callers
+   * Connects the shards of one process. Each then accepts increments for all their ranges without
+   * an RPC, so clients send one message instead of one per shard.
+   * @param neighbours shards with the same cluster, clock and access rules
    */
   public static void introduce(List<ShardServer> neighbours) {
     List<ShardEndpoint> endpoints = neighbours.stream().map(each -> each.endpoint).toList();
@@ -210,29 +211,29 @@ public final class ShardServer implements AutoCloseable {
   }
 
   /**
-   * A member of our id is as a rule what a former process left behind. But two that live would take
-   * the ranges from each other for ever.
+   * Rejects a duplicate id, since two live shards would take the ranges from each other forever. A
+   * member with this id is usually just a stale registration.
    */
-  private void requireOwnId(String address) {
-    Member namesake = coordination.watch().view().members().get(settings.shardId());
-    // Where we listen ourselves nobody else can.
-    if (namesake != null
-        && !namesake.getAddress().equals(address)
-        && peers.isRunning(settings.shardId(), namesake.getAddress())) {
+  private void requireUniqueId(String address) {
+    Member sameId = coordination.watch().view().members().get(settings.shardId());
+    // No other live process can have this shard's address.
+    if (sameId != null
+        && !sameId.getAddress().equals(address)
+        && peers.isRunning(settings.shardId(), sameId.getAddress())) {
       throw new IllegalStateException(
           "shard.id "
               + settings.shardId()
               + " is already used by the live shard at "
-              + namesake.getAddress()
+              + sameId.getAddress()
               + ". Give every shard a unique id");
     }
   }
 
   private void start() throws IOException {
     int port = endpoint.start();
-    requireOwnId(settings.host() + ":" + port);
+    requireUniqueId(settings.host() + ":" + port);
     clocks.requireRight();
-    MemberLifecycle beginning =
+    MemberLifecycle starting =
         new MemberLifecycle(
             coordination.membership(),
             coordination
@@ -254,18 +255,18 @@ public final class ShardServer implements AutoCloseable {
                 withCertificate(member).toBuilder()
                     .addAllUnwritableRanges(outages.unwritable())
                     .build());
-    life = beginning;
+    lifecycle = starting;
     coordination.watch().listen(this::changed);
-    coordination.listenToSession(beginning::onSession);
-    beginning.join();
+    coordination.listenToSession(starting::onSession);
+    starting.join();
     controller.start();
-    accounts.start();
+    usageSampler.start();
     clocks.start(scheduler);
     var unused =
-        scheduler.scheduleWithFixedDelay(() -> checkWrites(beginning), 1, 1, TimeUnit.SECONDS);
+        scheduler.scheduleWithFixedDelay(() -> checkWrites(starting), 1, 1, TimeUnit.SECONDS);
     var unusedMaintenance =
         scheduler.scheduleWithFixedDelay(ranges::maintain, 10, 10, TimeUnit.SECONDS);
-    followFiles();
+    watchSecurityFiles();
     log.info("{} is listening on {}:{}", settings.shardId(), settings.host(), port);
   }
 
@@ -302,30 +303,32 @@ public final class ShardServer implements AutoCloseable {
     }
   }
 
-  private void readFilesAgain() {
+  private void reloadSecurityFiles() {
     settings.security().readAgain();
-    MemberLifecycle begun = life;
-    if (begun != null) {
-      begun.follow(coordination.watch().view());
+    MemberLifecycle started = lifecycle;
+    if (started != null) {
+      started.follow(coordination.watch().view());
     }
   }
 
-  private void followFiles() {
+  private void watchSecurityFiles() {
     ServerSecurity security = settings.security();
     security
         .warning(settings.host())
         .ifPresent(warning -> log.warn("{}: {}", settings.shardId(), warning));
     if (security.isFromFiles()) {
       scheduler.scheduleWithFixedDelay(
-          this::readFilesAgain,
+          this::reloadSecurityFiles,
           Credentials.READ_EVERY.toSeconds(),
           Credentials.READ_EVERY.toSeconds(),
           TimeUnit.SECONDS);
     }
   }
 
-  /** The wish holds until this process ends, as for a drain that somebody asked for. */
-  private void giveUpRanges() {
+  /**
+   * Requests a drain. Like an operator's request, it lasts until this process exits.
+   */
+  private void requestDrain() {
     new Drains(coordination)
         .add(settings.shardId())
         .exceptionally(
@@ -344,9 +347,9 @@ public final class ShardServer implements AutoCloseable {
     ranges.reconcile(view);
     endpoint.healthy(servesItsShare(view));
     alerts.follow(view);
-    MemberLifecycle begun = life;
-    if (begun != null) {
-      begun.follow(view);
+    MemberLifecycle started = lifecycle;
+    if (started != null) {
+      started.follow(view);
     }
   }
 
@@ -361,7 +364,9 @@ public final class ShardServer implements AutoCloseable {
     return !owners.isEmpty();
   }
 
-  /** Whether the shard serves its share of the ranges, and reaches what it needs for that. */
+  /**
+   * Whether the shard serves its assigned ranges and can reach its dependencies.
+   */
   public ShardHealth health() {
     if (!servesItsShare(coordination.watch().view())) {
       return ShardHealth.NOT_SERVING;
@@ -379,53 +384,58 @@ public final class ShardServer implements AutoCloseable {
   }
 
   /**
-   * Whether it has got its share of the ranges and serves it, so that the next shard may be
-   * stopped. One that joins is healthy before that, and one that was drained stays healthy without
+   * Whether the shard has received and serves its share of the ranges, so that the next shard may
+   * be stopped. A joining shard is healthy before that, and a drained one stays healthy without
    * ranges.
    */
   public boolean isReady() {
-    MemberLifecycle begun = life;
-    return begun != null && begun.hasItsPart() && health().isServing();
+    MemberLifecycle started = lifecycle;
+    return started != null && started.hasItsPart() && health().isServing();
   }
 
   boolean isInTouch() {
     return coordination.sessionState() == SessionState.CONNECTED;
   }
 
-  /** How many of its ranges get fewer copies of new entries than they should. */
+  /**
+   * The number of its ranges whose new entries get fewer replicas than configured.
+   */
   long degradedRanges() {
     return ranges.all().stream().filter(OwnedRange::isDegraded).count();
   }
 
-  /** How many ranges of the cluster take no writes, as far as this shard knows. */
+  /**
+   * The number of unwritable ranges in the cluster, as far as this shard knows.
+   */
   long unservedRanges() {
     return outages.inCluster(coordination.watch().view());
   }
 
-  /** Answers an aggregator of this process as the call of that name does. */
+  /**
+   * Serves the CollectTopK RPC directly to an aggregator in this process.
+   */
   public CompletableFuture<CollectTopKResponse> collectTopK(CollectTopKRequest request) {
     return endpoint.collectTopK(request);
   }
 
-  /** The port that is listened on. */
   public int port() {
     return endpoint.port();
   }
 
   /**
-   * Hands all ranges on, as somebody asked or because the process is to stop. Returns when nothing
-   * names this shard any more, when nobody is there to take its ranges, or when the time is up;
-   * what it still has then goes to others when it is closed.
+   * Hands off all ranges, on request or before shutdown. Returns when the shard neither owns nor is
+   * assigned a range, when no other shard can take them, or on timeout. Remaining ranges move after
+   * it is closed.
    */
-  public void drain(Duration atMost) {
-    CountDownLatch over = new CountDownLatch(1);
+  public void drain(Duration timeout) {
+    CountDownLatch done = new CountDownLatch(1);
     try {
-      new Drains(coordination).add(settings.shardId()).get(DRAIN_WISH_SECONDS, TimeUnit.SECONDS);
+      new Drains(coordination).add(settings.shardId()).get(DRAIN_REQUEST_SECONDS, TimeUnit.SECONDS);
       log.info("{}: handing off its ranges before stopping", settings.shardId());
       coordination.listenToSession(
           state -> {
             if (state == SessionState.LOST) {
-              over.countDown();
+              done.countDown();
             }
           });
       coordination
@@ -434,19 +444,19 @@ public final class ShardServer implements AutoCloseable {
               view -> {
                 if (view.rangesNaming(settings.shardId()) == 0
                     || view.takersBeside(settings.shardId()).isEmpty()) {
-                  over.countDown();
+                  done.countDown();
                 }
               });
-      if (!over.await(atMost.toMillis(), TimeUnit.MILLISECONDS)) {
+      if (!done.await(timeout.toMillis(), TimeUnit.MILLISECONDS)) {
         log.warn(
             "{}: stopping with {} ranges not handed off after"
                 + " {} s; other shards will recover them",
             settings.shardId(),
             coordination.watch().view().rangesNaming(settings.shardId()),
-            atMost.toSeconds());
+            timeout.toSeconds());
       }
     } catch (ExecutionException e) {
-      // The last shard of a cluster is stopped like this, and one without a session.
+      // Expected for the last shard of a cluster, and for one without a ZooKeeper session.
       log.info(
           "{}: stopping without a drain: {}", settings.shardId(), String.valueOf(e.getCause()));
     } catch (TimeoutException e) {
@@ -456,14 +466,16 @@ public final class ShardServer implements AutoCloseable {
     }
   }
 
-  /** Stops deciding assignments; for a process that stops several shards at once. */
+  /**
+   * Stops the controller; for a process that stops several shards at once.
+   */
   public void resign() {
     controller.close();
   }
 
   /**
-   * Stops: decides nothing any more, finishes what is in flight, closes the journals, leaves the
-   * cluster and ends the calls.
+   * Stops the controller, finishes writes in flight, closes the journals, leaves the cluster and
+   * ends open calls.
    */
   @Override
   public void close() {
@@ -480,9 +492,9 @@ public final class ShardServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    MemberLifecycle begun = life;
-    if (begun != null) {
-      begun.leave();
+    MemberLifecycle started = lifecycle;
+    if (started != null) {
+      started.leave();
     }
     endpoint.close();
     peers.close();

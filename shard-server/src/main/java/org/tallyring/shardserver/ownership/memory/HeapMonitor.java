@@ -17,29 +17,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Whether the heap is so full that nothing more may be taken in: the last line before an
- * OutOfMemoryError. Thread-safe.
+ * Detects that the heap is too full to accept writes: the last defense against an OutOfMemoryError.
+ * Thread-safe.
  *
- * <p>Only a collection of the whole heap can show that. If a young collection leaves the heap that
- * full, a whole one is requested. While the heap stays exhausted, that is repeated from time to
- * time, because rejected writes cause no collection.
+ * <p>Only a full GC can show that, so one is requested if a young GC leaves the heap that full.
+ * While the heap stays exhausted, the request is repeated periodically, because rejected writes
+ * cause no GC.
  */
 public final class HeapMonitor {
 
   private static final Logger log = LoggerFactory.getLogger(HeapMonitor.class);
 
-  /** In hundredths of the heap, or of its old generation where that is a fixed part. */
-  private static final int EXHAUSTED = 85;
+  /**
+   * Percent of the heap, and of the old generation where that has a fixed size.
+   */
+  private static final int EXHAUSTED_PERCENT = 85;
 
-  private static final int EXHAUSTED_OLD = 92;
+  private static final int EXHAUSTED_OLD_PERCENT = 92;
 
-  /** How long after a whole collection the next one is asked for, while the heap is exhausted. */
+  /**
+   * The minimum interval between requests for a full GC.
+   */
   private static final long COLLECT_EVERY_NANOS = 10_000_000_000L;
 
   private static final long WARN_EVERY_NANOS = 60_000_000_000L;
 
-  /** How the JVM names the end of a collection of the whole heap. */
-  private static final Set<String> WHOLE_COLLECTIONS = Set.of("end of major GC", "end of GC cycle");
+  /**
+   * The JVM's action names for the end of a full GC.
+   */
+  private static final Set<String> FULL_GC_ACTIONS = Set.of("end of major GC", "end of GC cycle");
 
   private final long bytes;
   private final long heapBytes;
@@ -50,11 +56,10 @@ public final class HeapMonitor {
   private long warnedNanos;
 
   /**
-   * A heap of which no collection is known.
-   *
-   * @param bytes how much can live long
-   * @param heapBytes how much there is
-   * @param collector does a whole collection
+   * Creates a monitor that has seen no GC yet.
+   * @param bytes the capacity for long-lived objects
+   * @param heapBytes the size of the heap
+   * @param collector runs a full GC
    */
   public HeapMonitor(long bytes, long heapBytes, Runnable collector, LongSupplier nanoTime) {
     this.bytes = bytes;
@@ -65,14 +70,16 @@ public final class HeapMonitor {
     this.warnedNanos = nanoTime.getAsLong() - WARN_EVERY_NANOS;
   }
 
-  /** That of this process, told of each collection. */
+  /**
+   * Creates a monitor that listens to this JVM's collections.
+   */
   static HeapMonitor ofProcess() {
     List<MemoryPoolMXBean> pools =
         ManagementFactory.getMemoryPoolMXBeans().stream()
             .filter(pool -> pool.getType() == MemoryType.HEAP)
             .toList();
-    // Only pools of what lives long have a threshold. With Serial and Parallel it is two thirds of
-    // the heap, with G1 all of it.
+    // Only old-generation pools support a threshold. They are 2/3 of the heap with Serial and
+    // Parallel, and all of it with G1.
     List<MemoryPoolMXBean> old =
         pools.stream().filter(MemoryPoolMXBean::isUsageThresholdSupported).toList();
     long heap = Runtime.getRuntime().maxMemory();
@@ -104,7 +111,7 @@ public final class HeapMonitor {
                 GarbageCollectionNotificationInfo info =
                     GarbageCollectionNotificationInfo.from(data);
                 Map<String, MemoryUsage> after = info.getGcInfo().getMemoryUsageAfterGc();
-                if (WHOLE_COLLECTIONS.contains(info.getGcAction())) {
+                if (FULL_GC_ACTIONS.contains(info.getGcAction())) {
                   collected(used(after, old), used(after, pools));
                 } else {
                   collectedPartly(used(after, old), used(after, pools));
@@ -129,16 +136,15 @@ public final class HeapMonitor {
   }
 
   /**
-   * A collection of the whole heap has ended.
-   *
-   * @param oldBytes what is left of what lives long
-   * @param allBytes what is left altogether
+   * Records the result of a full GC.
+   * @param oldBytes the old generation's usage afterwards
+   * @param allBytes the total usage afterwards
    */
   public void collected(long oldBytes, long allBytes) {
     boolean now = isTooFull(oldBytes, allBytes);
     exhausted = now;
     long nanos = nanoTime.getAsLong();
-    // It may come and go with each collection.
+    // Rate limited, because the state can flap with each GC.
     if (now && nanos - warnedNanos >= WARN_EVERY_NANOS) {
       warnedNanos = nanos;
       log.warn(
@@ -149,7 +155,9 @@ public final class HeapMonitor {
     }
   }
 
-  /** A collection has ended that may have left garbage behind, so it never rejects a write. */
+  /**
+   * Records a partial GC. It may leave garbage behind, so it never causes writes to be rejected.
+   */
   public void collectedPartly(long oldBytes, long allBytes) {
     if (isTooFull(oldBytes, allBytes)) {
       collect();
@@ -159,15 +167,19 @@ public final class HeapMonitor {
   }
 
   private boolean isTooFull(long oldBytes, long allBytes) {
-    return allBytes > heapBytes / 100 * EXHAUSTED || oldBytes > bytes / 100 * EXHAUSTED_OLD;
+    return allBytes > heapBytes / 100 * EXHAUSTED_PERCENT || oldBytes > bytes / 100 * EXHAUSTED_OLD_PERCENT;
   }
 
-  /** How much can live long. */
+  /**
+   * The capacity for long-lived objects.
+   */
   long bytes() {
     return bytes;
   }
 
-  /** Whether nothing more may be taken in. */
+  /**
+   * Whether writes must be rejected. If so, periodically requests a full GC.
+   */
   boolean isExhausted() {
     if (exhausted) {
       collect();

@@ -3,42 +3,41 @@ package org.tallyring.shardserver.ownership.memory;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bounds the bytes of batches that a shard holds unanswered, so that a slow disk slows producers
- * down instead of filling the heap. The process has a limit too, which follows from what else is in
- * its heap. Thread-safe.
+ * Bounds a shard's unacknowledged batch bytes, so that a slow disk causes backpressure instead of
+ * filling the heap. The process has a limit too, which depends on its other heap usage.
+ * Thread-safe.
  *
- * <p>A namespace alone may take {@value #TIMES_LEFT} times what it leaves, so that there is always
- * room for others, and ever less the more of them want some.
+ * <p>One namespace may use at most {@value #MAX_USED_TO_FREE_RATIO} times the budget that remains free. So
+ * others always find room, and each share shrinks as more namespaces compete.
  */
 public final class InFlightBudget {
 
-  private static final int TIMES_LEFT = 4;
+  private static final int MAX_USED_TO_FREE_RATIO = 4;
 
   private final long limit;
   private final StateMemory memory;
   private final AtomicLong used = new AtomicLong();
 
-  /** Of a shard in this process. */
+  /**
+   * Uses the process's memory budget.
+   */
   public InFlightBudget(long limit) {
     this(limit, StateMemory.ofProcess());
   }
 
-  /** Of a shard, in a process. */
   public InFlightBudget(long limit, StateMemory memory) {
     this.limit = limit;
     this.memory = memory;
   }
 
   /**
-   * Takes bytes unless that would exceed the limit. A single batch over the limit passes when
-   * alone.
-   *
-   * @param ofNamespace how many its namespace has here, with these
+   * Acquires bytes unless that would exceed the limit. An oversized batch passes if it is alone.
+   * @param namespaceBytes the namespace's bytes in flight on this shard, including these
    */
-  public boolean tryTake(int bytes, long ofNamespace) {
+  public boolean tryTake(int bytes, long namespaceBytes) {
     long before = used.getAndAdd(bytes);
     long left = Math.min(limit, memory.inFlightLimit()) - before - bytes;
-    if ((before > 0 && ofNamespace > TIMES_LEFT * Math.max(0, left))
+    if ((before > 0 && namespaceBytes > MAX_USED_TO_FREE_RATIO * Math.max(0, left))
         || !memory.takeInFlight(bytes)) {
       used.addAndGet(-bytes);
       return false;

@@ -10,25 +10,21 @@ import org.slf4j.LoggerFactory;
 import org.tallyring.shardserver.engine.counts.StateSize;
 
 /**
- * How much of the heap the states of ranges may take: one budget for the process, however many
- * shards are in it. Thread-safe.
+ * The heap budget for range state, shared by all shards of a process. Thread-safe.
  *
- * <p>What is held follows from the states themselves ({@link StateSize}), not from what the garbage
- * collector says at some moment, so that the same keys are refused or taken whatever else goes on.
- * To that comes what must be free for the next minutes:
- *
+ * <p>Usage is computed from the states ({@link StateSize}), not from GC statistics, so that
+ * admission of keys does not depend on other activity. It includes headroom for the next minutes:
  * <ul>
- *   <li>the largest state once more, for a range that is handed off or opened again while its
- *       former tenure is still read from, and for its snapshot, which is in memory as a whole until
- *       it is stored;
- *   <li>the counts of the newest minute, hour, day and month once more, since known keys go on
- *       counting in the next ones.
+ * <li>a second copy of the largest state, for a range that is handed off or reopened while its
+ * previous term is still read, and for its snapshot, which stays in memory until it is stored;
+ * <li>a second copy of the counts of the newest minute, hour, day and month, because existing keys
+ * continue in the next ones.
  * </ul>
  *
- * <p>At the limit new keys are refused. Beyond it lies a fourth of the heap, for what known keys
- * take without bound (sketches of users, hits, heads that wait for a flush), for batches on their
- * way, answers, and the collector's own room. {@link HeapMonitor} guards its end. What nobody needs
- * for counts yet, batches on their way may take.
+ * <p>At the limit, new keys are rejected. The remaining 25% of the heap is for the unbounded growth
+ * of existing keys (user sketches, hits, heads that await a flush), batches in flight, responses
+ * and the GC. {@link HeapMonitor} guards against its exhaustion. Batches in flight may use the
+ * budget that counts do not need yet.
  */
 public final class StateMemory {
 
@@ -37,73 +33,97 @@ public final class StateMemory {
   private static final long MEBIBYTE = 1L << 20;
 
   /**
-   * What a standalone process holds without any counts, its classes, ZooKeeper and bookie: 30 MiB
-   * after a collection, and what they need under load.
+   * The baseline of an empty standalone process, with ZooKeeper and a bookie: 30 MiB after a GC,
+   * plus their needs under load.
    */
-  private static final long WITHOUT_STATES = 40 * MEBIBYTE;
-
-  /** Of the heap, in hundredths: up to where new keys are taken, and states are opened. */
-  private static final int NEW_KEYS = 75;
-
-  private static final int OPENING = 88;
-
-  /** Of the limit, in hundredths: where it is warned, and where a warning or refusal ends. */
-  private static final int WARNING = 80;
-
-  private static final int WARNING_ENDS = 75;
-  private static final int REFUSAL_ENDS = 97;
+  private static final long BASELINE_BYTES = 40 * MEBIBYTE;
 
   /**
-   * The part of the heap, as a divisor, for published rankings. Of the default heap it is room for
-   * a thousand keys of 100 bytes of each of 64 ranges and four windows.
+   * Percent of the heap up to which new keys are accepted, and ranges are opened.
    */
-  private static final int PUBLISHED = 32;
+  private static final int NEW_KEYS_PERCENT = 75;
 
-  /** The part of the heap, as a divisor, for snapshots that wait to be stored. */
-  private static final int SNAPSHOTS = 32;
+  private static final int OPENING_PERCENT = 88;
 
-  /** The part of the heap, as a divisor, for the heads of all ranges. */
-  private static final int HEADS = 8;
+  /**
+   * Percent of the limit at which the warning starts, the warning ends, and rejections end.
+   */
+  private static final int WARNING_PERCENT = 80;
 
-  /** A head is held twice while it is flushed, so no single one gets all of that part. */
-  private static final int FEWEST_HEADS = 4;
+  private static final int WARNING_END_PERCENT = 75;
+  private static final int REJECTION_END_PERCENT = 97;
 
-  /** Published rankings are in memory so often: as they are held, and as they come in. */
+  /**
+   * The heap divisor for published rankings. The default heap fits 1,000 keys of 100 bytes for each
+   * of 64 ranges and 4 windows.
+   */
+  private static final int PUBLISHED_DIVISOR = 32;
+
+  /**
+   * The heap divisor for snapshots that await storage.
+   */
+  private static final int SNAPSHOTS_DIVISOR = 32;
+
+  /**
+   * The heap divisor for the heads of all ranges.
+   */
+  private static final int HEADS_DIVISOR = 8;
+
+  /**
+   * A head is held twice while it is flushed, so no single one gets the whole share.
+   */
+  private static final int MIN_HEADS = 4;
+
+  /**
+   * Published rankings are in memory twice: cached and incoming.
+   */
   private static final int PUBLISHED_COPIES = 2;
 
   /**
-   * A batch on its way is in memory so often: as it was received, in the journal's entry, and in
-   * the bookie of a standalone.
+   * A batch in flight has three copies: the received message, the journal entry, and the bookie's
+   * in a standalone process.
    */
   private static final int IN_FLIGHT_COPIES = 3;
 
-  /** The part of the heap, as a divisor, that batches on their way may take in any case. */
-  private static final int IN_FLIGHT = 32;
+  /**
+   * The heap divisor for the guaranteed budget of batches in flight.
+   */
+  private static final int IN_FLIGHT_DIVISOR = 32;
 
-  /** What makes room, in words. */
+  /**
+   * Advice for error messages on how to free memory.
+   */
   public static final String REMEDY =
       "Raise -Xmx, add shards, delete a namespace, or use the heavy_hitters strategy";
 
   private static final StateMemory OF_PROCESS = new StateMemory(HeapMonitor.ofProcess());
 
   /** A range that a shard is to serve. */
-  private record Wanted(String shardId, int rangeId) {}
+  private record AssignedRange(String shardId, int rangeId) {}
 
   private final HeapMonitor heap;
   private final long limitBytes;
   private final long openingBytes;
 
-  /** Bytes of batches that are not answered. */
+  /**
+   * Bytes of unacknowledged batches.
+   */
   private final AtomicLong inFlight = new AtomicLong();
 
-  /** Bytes of snapshots that are written and not stored. */
+  /**
+   * Bytes of snapshots that are serialized but not yet stored.
+   */
   private final AtomicLong snapshots = new AtomicLong();
 
-  /** By tenure. */
+  /**
+   * By ownership term.
+   */
   private final Map<Object, StateSize> held = new HashMap<>();
 
-  /** What found no room, and how much it needs. */
-  private final Map<Wanted, Long> without = new HashMap<>();
+  /**
+   * The ranges that did not fit, and the bytes that each needs.
+   */
+  private final Map<AssignedRange, Long> unopened = new HashMap<>();
 
   private StateSize sum = StateSize.NONE;
   private long largest;
@@ -111,38 +131,47 @@ public final class StateMemory {
   private volatile boolean full;
   private volatile boolean nearlyFull;
 
-  /** Nothing held, in a heap. */
   public StateMemory(HeapMonitor heap) {
     this.heap = heap;
-    this.limitBytes = share(heap.bytes(), NEW_KEYS);
-    this.openingBytes = share(heap.bytes(), OPENING);
+    this.limitBytes = share(heap.bytes(), NEW_KEYS_PERCENT);
+    this.openingBytes = share(heap.bytes(), OPENING_PERCENT);
   }
 
-  private static long share(long heapBytes, int hundredths) {
-    return Math.max(heapBytes / 10, heapBytes / 100 * hundredths - beside(heapBytes));
+  private static long share(long heapBytes, int percent) {
+    return Math.max(heapBytes / 10, heapBytes / 100 * percent - overhead(heapBytes));
   }
 
-  /** What is neither state nor work under way. */
-  private static long beside(long heapBytes) {
-    return WITHOUT_STATES + PUBLISHED_COPIES * heapBytes / PUBLISHED;
+  /**
+   * The heap used by neither state nor work in progress.
+   */
+  private static long overhead(long heapBytes) {
+    return BASELINE_BYTES + PUBLISHED_COPIES * heapBytes / PUBLISHED_DIVISOR;
   }
 
-  /** That of this process. */
+  /**
+   * The budget of this process.
+   */
   public static StateMemory ofProcess() {
     return OF_PROCESS;
   }
 
-  /** Whether another snapshot may be written, to wait until it is stored. */
+  /**
+   * Whether there is memory for another serialized snapshot.
+   */
   public boolean takesSnapshots() {
-    return snapshots.get() < heap.bytes() / SNAPSHOTS;
+    return snapshots.get() < heap.bytes() / SNAPSHOTS_DIVISOR;
   }
 
-  /** So many bytes of a snapshot wait to be stored; negative when they do no more. */
+  /**
+   * Adds to the bytes of snapshots that await storage; negative to release them.
+   */
   public void holdSnapshot(long bytes) {
     snapshots.addAndGet(bytes);
   }
 
-  /** Takes room for a batch on its way; false if there is none. A single one always finds it. */
+  /**
+   * Acquires memory for a batch; false if there is none. A lone batch always succeeds.
+   */
   boolean takeInFlight(int bytes) {
     long before = inFlight.getAndAdd(bytes);
     if (before > 0 && before + bytes > inFlightLimit()) {
@@ -152,106 +181,120 @@ public final class StateMemory {
     return true;
   }
 
-  /** A batch is answered. */
   void giveBackInFlight(int bytes) {
     inFlight.addAndGet(-bytes);
   }
 
-  /** How much batches on their way may take. */
+  /**
+   * The current limit on bytes in flight.
+   */
   long inFlightLimit() {
-    return Math.max(heap.bytes() / IN_FLIGHT, (limitBytes - usedBytes) / IN_FLIGHT_COPIES);
+    return Math.max(heap.bytes() / IN_FLIGHT_DIVISOR, (limitBytes - usedBytes) / IN_FLIGHT_COPIES);
   }
 
   /**
-   * How much the rankings of open windows may take that all ranges of a cluster publish. Each is
-   * held by an aggregator, which is in this process when there is but one, and a second time while
-   * it is on its way.
+   * The limit on the published rankings of all ranges of a cluster. An aggregator, which shares a
+   * standalone process, holds each once, and a second time while it is in flight.
    */
   public long publishedBytes() {
-    return heap.bytes() / PUBLISHED;
+    return heap.bytes() / PUBLISHED_DIVISOR;
   }
 
   /** The size at which the head of each range that is held should be flushed. */
   public synchronized long headBytes() {
-    return heap.bytes() / HEADS / Math.max(FEWEST_HEADS, held.size());
+    return heap.bytes() / HEADS_DIVISOR / Math.max(MIN_HEADS, held.size());
   }
 
-  /** What the states take, with what they will need. */
+  /**
+   * The size of the states, including headroom.
+   */
   public long usedBytes() {
     return usedBytes;
   }
 
-  /** From where on new keys are refused. */
+  /**
+   * The usage at which new keys are rejected.
+   */
   public long limitBytes() {
     return limitBytes;
   }
 
-  /** Whether there is room for new keys. */
   public boolean takesNewKeys() {
     return !full;
   }
 
-  /** Whether there is room for anything at all. */
+  /**
+   * False while the heap is exhausted.
+   */
   public boolean takesIncrements() {
     return !heap.isExhausted();
   }
 
-  /** Notes what a tenure's state takes now. */
-  public synchronized void hold(Object tenure, StateSize size) {
-    replace(held.put(tenure, size), size);
+  /**
+   * Records the current size of a term's state.
+   */
+  public synchronized void hold(Object term, StateSize size) {
+    replace(held.put(term, size), size);
   }
 
-  /** A tenure's state is let go. */
-  public synchronized void letGo(Object tenure) {
-    StateSize before = held.remove(tenure);
+  /**
+   * Releases a term's memory.
+   */
+  public synchronized void letGo(Object term) {
+    StateSize before = held.remove(term);
     if (before != null) {
       replace(before, StateSize.NONE);
     }
   }
 
   /**
-   * Takes room for the state of a range that is about to be opened or followed.
-   *
-   * @param bytes what it needs, at least
-   * @return false if there is none, which is logged once
+   * Reserves memory for a range that is about to be opened or followed.
+   * @param bytes the minimum needed
+   * @return false if there is not enough, which is logged once
    */
-  synchronized boolean reserve(Object tenure, String shardId, int rangeId, long bytes) {
-    Wanted range = new Wanted(shardId, rangeId);
-    long needed = Math.max(bytes, without.getOrDefault(range, 0L));
+  synchronized boolean reserve(Object term, String shardId, int rangeId, long bytes) {
+    AssignedRange range = new AssignedRange(shardId, rangeId);
+    long needed = Math.max(bytes, unopened.getOrDefault(range, 0L));
     if (sum.bytes() + needed <= openingBytes) {
-      without.remove(range);
-      hold(tenure, new StateSize(needed, 0));
+      unopened.remove(range);
+      hold(term, new StateSize(needed, 0));
       return true;
     }
-    if (without.put(range, needed) == null) {
-      log.error("Range {} cannot be opened by {}: {}", rangeId, shardId, closed());
+    if (unopened.put(range, needed) == null) {
+      log.error("Range {} cannot be opened by {}: {}", rangeId, shardId, shortageMessage());
     }
     return false;
   }
 
   /**
-   * Whether what is held is more than there is room for: a state that is being rebuilt must end.
+   * Whether the states exceed the limit for opening ranges, so that a rebuild must abort.
    */
   synchronized boolean isOver() {
     return sum.bytes() > openingBytes;
   }
 
-  /** A state that was being rebuilt did not fit; the next {@link #reserve} asks for as much. */
+  /**
+   * Records that a rebuild did not fit. The next {@link #reserve} requests at least that size.
+   */
   synchronized void outgrown(String shardId, int rangeId, StateSize size) {
-    without.merge(new Wanted(shardId, rangeId), size.bytes(), Math::max);
+    unopened.merge(new AssignedRange(shardId, rangeId), size.bytes(), Math::max);
   }
 
-  /** A shard is not to serve a range any more. */
+  /**
+   * Clears the failed reservation of a range that is no longer assigned to a shard.
+   */
   public synchronized void notWanted(String shardId, int rangeId) {
-    if (!without.isEmpty()) {
-      without.remove(new Wanted(shardId, rangeId));
+    if (!unopened.isEmpty()) {
+      unopened.remove(new AssignedRange(shardId, rangeId));
     }
   }
 
-  /** What is wrong or soon will be, for whoever watches over the process; empty if nothing is. */
+  /**
+   * A warning for operators about a current or imminent memory shortage; empty if there is none.
+   */
   public synchronized Optional<String> warning() {
-    if (!without.isEmpty()) {
-      return Optional.of(without.size() + " ranges are closed: " + closed());
+    if (!unopened.isEmpty()) {
+      return Optional.of(unopened.size() + " ranges are closed: " + shortageMessage());
     }
     if (heap.isExhausted()) {
       return Optional.of("increments are rejected until memory is free: " + fill());
@@ -262,17 +305,19 @@ public final class StateMemory {
     return nearlyFull ? Optional.of("new keys will soon be rejected: " + fill()) : Optional.empty();
   }
 
-  private String closed() {
-    long needed = sum.bytes() + without.values().stream().mapToLong(Long::longValue).sum();
+  private String shortageMessage() {
+    long needed = sum.bytes() + unopened.values().stream().mapToLong(Long::longValue).sum();
     return ("the shard's ranges need about %d MiB, which does not fit in a"
             + " heap of %d MiB. Use -Xmx%dm or more, or add shards")
         .formatted(needed / MEBIBYTE, heap.bytes() / MEBIBYTE, heapFor(needed) / MEBIBYTE + 1);
   }
 
-  /** The heap whose limit is so much. */
+  /**
+   * The heap size whose limit equals the given state size.
+   */
   private static long heapFor(long stateBytes) {
-    double share = NEW_KEYS / 100.0 - (double) PUBLISHED_COPIES / PUBLISHED;
-    return (long) ((stateBytes + WITHOUT_STATES) / share);
+    double share = NEW_KEYS_PERCENT / 100.0 - (double) PUBLISHED_COPIES / PUBLISHED_DIVISOR;
+    return (long) ((stateBytes + BASELINE_BYTES) / share);
   }
 
   private void replace(@Nullable StateSize before, StateSize after) {
@@ -287,34 +332,38 @@ public final class StateMemory {
       largest = held.values().stream().mapToLong(StateSize::bytes).max().orElse(0);
     }
     usedBytes = sum.bytes() + sum.renewedBytes() + largest;
-    judge();
+    checkThresholds();
   }
 
-  private void judge() {
+  private void checkThresholds() {
     long used = usedBytes;
     if (!full && used >= limitBytes) {
       full = true;
       log.warn("New keys are rejected; existing keys are still counted: {}", fill());
-    } else if (full && used < limitBytes / 100 * REFUSAL_ENDS) {
+    } else if (full && used < limitBytes / 100 * REJECTION_END_PERCENT) {
       full = false;
       log.info("New keys are accepted again: {}", use());
     }
-    if (!nearlyFull && used >= limitBytes / 100 * WARNING) {
+    if (!nearlyFull && used >= limitBytes / 100 * WARNING_PERCENT) {
       nearlyFull = true;
       if (!full) {
         log.warn("New keys will soon be rejected: {}", fill());
       }
-    } else if (nearlyFull && used < limitBytes / 100 * WARNING_ENDS) {
+    } else if (nearlyFull && used < limitBytes / 100 * WARNING_END_PERCENT) {
       nearlyFull = false;
     }
   }
 
-  /** How full it is and what helps, in words. */
+  /**
+   * Describes the usage and the remedy.
+   */
   public String fill() {
     return use() + ". " + REMEDY;
   }
 
-  /** How full it is, in words. */
+  /**
+   * Describes the usage.
+   */
   public String use() {
     return "%d of %d MiB for counts are in use, in a heap of %d MiB"
         .formatted(usedBytes / MEBIBYTE, limitBytes / MEBIBYTE, heap.bytes() / MEBIBYTE);

@@ -4,26 +4,27 @@ import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.counts.StateSize;
 
 /**
- * What the state of one tenure takes, told to the process's budget. Thread-safe.
+ * Reports the size of one term's state to the process's memory budget. Thread-safe.
  *
- * <p>To look at a state takes time in proportion to its pages. So it is done when its keys have
- * become a thirty-second more, and otherwise once a second while entries are applied.
+ * <p>Measuring takes time proportional to the state's pages. So it happens when the keys have grown
+ * by 1/32, and otherwise once a second while entries are applied.
  */
 public final class StateReservation {
 
-  private static final long LOOK_EVERY_MILLIS = 1_000;
+  private static final long MEASURE_EVERY_MILLIS = 1_000;
 
-  /** So many new keys are no reason to look. */
+  /**
+   * Up to this many new keys do not trigger a measurement.
+   */
   private static final int FEW_KEYS = 1_024;
 
   private final StateMemory memory;
   private final String shardId;
   private final int rangeId;
   private long keys;
-  private long lookedAtMillis = Long.MIN_VALUE;
-  private boolean over;
+  private long measuredAtMillis = Long.MIN_VALUE;
+  private boolean ended;
 
-  /** Nothing held yet. */
   public StateReservation(StateMemory memory, String shardId, int rangeId) {
     this.memory = memory;
     this.shardId = shardId;
@@ -31,16 +32,17 @@ public final class StateReservation {
   }
 
   /**
-   * Takes room beforehand.
-   *
-   * @param bytes what the state needs, at least
-   * @return whether there is so much
+   * Reserves memory in advance.
+   * @param bytes the minimum that the state needs
+   * @return false if there is not enough
    */
   public boolean reserve(long bytes) {
     return memory.reserve(this, shardId, rangeId, bytes);
   }
 
-  /** An entry was applied. */
+  /**
+   * Measures after an applied entry, if that is due.
+   */
   public void applied(RangeEngine engine, long nowMillis) {
     if (isDue(engine, nowMillis)) {
       look(engine, nowMillis);
@@ -48,9 +50,8 @@ public final class StateReservation {
   }
 
   /**
-   * An entry was replayed.
-   *
-   * @throws IllegalStateException if the state has outgrown the room that there is
+   * Measures after a replayed entry, if that is due.
+   * @throws IllegalStateException if the state no longer fits
    */
   public void replayed(RangeEngine engine, long nowMillis) {
     if (isDue(engine, nowMillis)) {
@@ -65,22 +66,26 @@ public final class StateReservation {
 
   private boolean isDue(RangeEngine engine, long nowMillis) {
     return engine.keys() - keys > Math.max(FEW_KEYS, keys / 32)
-        || nowMillis - lookedAtMillis >= LOOK_EVERY_MILLIS
-        || nowMillis < lookedAtMillis;
+        || nowMillis - measuredAtMillis >= MEASURE_EVERY_MILLIS
+        || nowMillis < measuredAtMillis;
   }
 
-  /** Looks at the state now. */
+  /**
+   * Measures the state now.
+   */
   public synchronized void look(RangeEngine engine, long nowMillis) {
     keys = engine.keys();
-    lookedAtMillis = nowMillis;
-    if (!over) {
+    measuredAtMillis = nowMillis;
+    if (!ended) {
       memory.hold(this, engine.size());
     }
   }
 
-  /** The state is let go. */
+  /**
+   * Releases the reservation permanently.
+   */
   public synchronized void end() {
-    over = true;
+    ended = true;
     memory.letGo(this);
   }
 }

@@ -13,20 +13,21 @@ import org.tallyring.proto.v1.NamespaceDefinition;
 import org.tallyring.proto.v1.NamespaceLimits;
 
 /**
- * What one namespace asks of this shard and holds here, and how much of its limits it may use here.
- * The limits themselves are those of the definition at hand. Thread-safe.
+ * Tracks one namespace's usage on this shard, and enforces the shard's share of its limits. Callers
+ * pass the limits from the current definition. Thread-safe.
  *
- * <p>A namespace is spread over the shards by the hashes of its keys, and popular keys are not
- * spread at all. So a shard takes the part of the increments a second that it has of those that
- * come; the shards tell each other once a second what that is ({@link #hear}). Of what is held, a
- * shard knows how much the others have, and takes what is left.
+ * <p>Keys are spread over shards by hash, and hot keys skew the load. So a shard's share of the
+ * rate limit is proportional to its demand, which shards exchange once a second ({@link #hear}).
+ * For the other limits, a shard may use what the other shards leave.
  */
 public final class Quota {
 
   private final LongSupplier nanoTime;
-  private final RateMeter asked;
+  private final RateMeter demand;
 
-  /** By the range that holds them. */
+  /**
+   * Key counts by range.
+   */
   private final Map<Object, Long> keys = new HashMap<>();
 
   private @Nullable TokenBucket bucket;
@@ -36,21 +37,22 @@ public final class Quota {
 
   Quota(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.asked = new RateMeter(nanoTime.getAsLong());
+    this.demand = new RateMeter(nanoTime.getAsLong());
   }
 
   /**
-   * Increments ask to be let in.
-   *
-   * @return how many nanoseconds they have to wait; 0 if they may come in now
+   * Records demand and checks the rate limit.
+   * @return the nanoseconds to wait; 0 if the increments may be admitted now
    */
   public synchronized long waitNanos(NamespaceLimits limits, long increments) {
     long now = nanoTime.getAsLong();
-    asked.add(increments, now);
+    demand.add(increments, now);
     return limits.hasMaxRate() ? bucket(limits.getMaxRate(), now).waitNanos(increments, now) : 0;
   }
 
-  /** Increments were let in. */
+  /**
+   * Charges admitted increments to the rate limit.
+   */
   public synchronized void take(NamespaceLimits limits, long increments) {
     if (limits.hasMaxRate()) {
       long now = nanoTime.getAsLong();
@@ -73,48 +75,50 @@ public final class Quota {
     of.refill(
         QuotaShares.of(
             of.limit(),
-            asked.perSecond(now) + of.debt(now),
+            demand.perSecond(now) + of.debt(now),
             others.stream().mapToLong(use -> use.getRate() + use.getDebt()).toArray()),
         now);
   }
 
   /**
-   * Takes room for new keys of a range, or none if there is not enough.
-   *
-   * @param held how many the range holds, with those on their way into it
-   * @param fresh how many are to come
-   * @return for how many there is room
+   * Reserves quota for all new keys of a range, or for none if it is insufficient.
+   * @param held the range's key count, including keys in flight
+   * @param newKeys the number of new keys
+   * @return the number of keys that fit
    */
-  public synchronized long takeKeys(NamespaceLimits limits, Object range, long held, long fresh) {
+  public synchronized long takeKeys(NamespaceLimits limits, Object range, long held, long newKeys) {
     keys.put(range, held);
     long room = Math.max(0, limits.getMaxKeys() - elsewhere(NamespaceUse::getKeys) - keysHere());
-    if (room >= fresh) {
-      keys.put(range, held + fresh);
+    if (room >= newKeys) {
+      keys.put(range, held + newKeys);
     }
     return room;
   }
 
-  /** A range holds so many keys. */
+  /**
+   * Sets a range's key count.
+   */
   public synchronized void holdKeys(Object range, long held) {
     keys.put(range, held);
   }
 
-  /** A range is not here any more. */
+  /**
+   * Removes a range that has left this shard.
+   */
   synchronized void letGo(Object range) {
     keys.remove(range);
   }
 
   /**
-   * Takes bytes of a batch, unless there are too many. A single batch is always taken, and so is
-   * what a shard would have if all had alike: what the others had a moment ago says little.
-   *
-   * @return how many there are with these; 0 if they are not taken
+   * Acquires bytes in flight for a batch. A lone batch always passes, and so does usage within an
+   * equal share per shard, because the other shards' reports are quickly stale.
+   * @return the bytes in flight including these; 0 if they are rejected
    */
   public synchronized long takeBytes(NamespaceLimits limits, int more) {
     if (bytes > 0 && limits.hasMaxBytesInFlight()) {
       long limit = limits.getMaxBytesInFlight();
-      long alike = limit / (others.size() + 1);
-      if (bytes + more > Math.max(alike, limit - elsewhere(NamespaceUse::getBytesInFlight))) {
+      long equalShare = limit / (others.size() + 1);
+      if (bytes + more > Math.max(equalShare, limit - elsewhere(NamespaceUse::getBytesInFlight))) {
         return 0;
       }
     }
@@ -122,12 +126,13 @@ public final class Quota {
     return bytes;
   }
 
-  /** A batch is answered. */
-  public synchronized void giveBackBytes(int answered) {
-    bytes -= answered;
+  public synchronized void giveBackBytes(int released) {
+    bytes -= released;
   }
 
-  /** Takes in somebody who follows events; false if there are too many already. */
+  /**
+   * Admits a watcher; false if the limit is reached.
+   */
   public synchronized boolean takeWatcher(NamespaceLimits limits) {
     if (limits.hasMaxWatchers()
         && watchers + elsewhere(NamespaceUse::getWatchers) >= limits.getMaxWatchers()) {
@@ -137,7 +142,6 @@ public final class Quota {
     return true;
   }
 
-  /** Somebody follows events no more. */
   public synchronized void giveBackWatcher() {
     watchers--;
   }
@@ -146,18 +150,22 @@ public final class Quota {
     return others.stream().mapToLong(figure).sum();
   }
 
-  /** Takes into account what the other shards have told last. */
-  public synchronized void hear(Collection<NamespaceUse> told) {
-    others = List.copyOf(told);
+  /**
+   * Updates the usage that the other shards last reported.
+   */
+  public synchronized void hear(Collection<NamespaceUse> reported) {
+    others = List.copyOf(reported);
     if (bucket != null) {
       share(bucket, nanoTime.getAsLong());
     }
   }
 
-  /** What is used of a namespace's limits here. */
+  /**
+   * The namespace's usage on this shard.
+   */
   public synchronized GetNamespaceUseResponse used(NamespaceDefinition namespace) {
     return GetNamespaceUseResponse.newBuilder()
-        .setRate(asked.perSecond(nanoTime.getAsLong()))
+        .setRate(demand.perSecond(nanoTime.getAsLong()))
         .setKeys(keysHere())
         .setMetrics(namespace.getMetricsCount())
         .setWatchers(watchers)
@@ -169,11 +177,13 @@ public final class Quota {
     return keys.values().stream().mapToLong(Long::longValue).sum();
   }
 
-  /** What the others are told, but for the keys. */
+  /**
+   * The usage to report to other shards, without the keys.
+   */
   public synchronized NamespaceUse.Builder use() {
     return NamespaceUse.newBuilder()
         .setDebt(bucket == null ? 0 : bucket.debt(nanoTime.getAsLong()))
-        .setRate(asked.perSecond(nanoTime.getAsLong()))
+        .setRate(demand.perSecond(nanoTime.getAsLong()))
         .setWatchers(watchers)
         .setBytesInFlight(bytes);
   }

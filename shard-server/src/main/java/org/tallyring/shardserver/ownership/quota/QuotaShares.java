@@ -2,27 +2,28 @@ package org.tallyring.shardserver.ownership.quota;
 
 import java.util.Arrays;
 
-/** How a limit is divided among shards that know what each of them is asked for. */
+/**
+ * Divides a limit among shards by their demand.
+ */
 final class QuotaShares {
 
   /**
-   * The part of a limit, as a divisor, that is divided alike in any case: where nothing came in the
-   * last second something may come in the next.
+   * The divisor for the part of a limit that is always divided equally, because a shard that was
+   * idle in the last second may get traffic in the next.
    */
-  private static final double ALIKE = 100;
+  private static final double EQUAL_SHARE_DIVISOR = 100;
 
   private QuotaShares() {}
 
   /**
-   * The share of one shard: what it is asked for and a part of what nobody is, or, if all are asked
-   * for more than the limit, as much of it as it has of that. The shares of all are the limit.
-   *
-   * @param own how much it is asked for
-   * @param others how much each of the others is
+   * Returns one shard's share: its demand plus an equal part of the spare capacity or, if total
+   * demand exceeds the limit, a proportional part. The shares sum to the limit.
+   * @param own this shard's demand
+   * @param others the demand of each other shard
    */
   static double of(double limit, long own, long... others) {
     double all = own + (double) Arrays.stream(others).sum();
-    double alike = Math.max(limit / ALIKE, limit - all);
-    return alike / (others.length + 1) + (all == 0 ? 0 : (limit - alike) * own / all);
+    double equalPart = Math.max(limit / EQUAL_SHARE_DIVISOR, limit - all);
+    return equalPart / (others.length + 1) + (all == 0 ? 0 : (limit - equalPart) * own / all);
   }
 }

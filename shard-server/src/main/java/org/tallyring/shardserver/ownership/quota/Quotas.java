@@ -7,23 +7,22 @@ import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import org.tallyring.proto.v1.NamespaceDefinition;
 
-/** What the namespaces ask of this shard and hold here. Thread-safe. */
+/**
+ * The quota of each namespace on this shard. Thread-safe.
+ */
 public final class Quotas {
 
   private final LongSupplier nanoTime;
   private final Map<Long, Quota> quotas = new ConcurrentHashMap<>();
 
-  /** Nobody has asked for anything yet. */
   public Quotas(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
   }
 
-  /** That of a namespace. */
   public Quota of(NamespaceDefinition namespace) {
     return of(namespace.getUid());
   }
 
-  /** That of the namespace of a uid. */
   public Quota of(long namespaceUid) {
     Quota known = quotas.get(namespaceUid);
     return known == null
@@ -31,12 +30,16 @@ public final class Quotas {
         : known;
   }
 
-  /** A range is not here any more. */
+  /**
+   * Removes a range that has left this shard from all quotas.
+   */
   public void letGo(Object range) {
     quotas.values().forEach(quota -> quota.letGo(range));
   }
 
-  /** Forgets all namespaces but these. */
+  /**
+   * Retains only the quotas of these namespaces.
+   */
   public void keep(Collection<NamespaceDefinition> namespaces) {
     quotas
         .keySet()

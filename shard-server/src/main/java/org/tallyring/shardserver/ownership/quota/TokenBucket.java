@@ -1,42 +1,47 @@
 package org.tallyring.shardserver.ownership.quota;
 
 /**
- * Holds increments to so many a second, and says how long those have to wait that are too many. A
- * pure function of the times that it is given, in nanoseconds. Not thread-safe.
+ * Rate limits increments, and computes retry delays. Callers supply the time, in nanoseconds. Not
+ * thread-safe.
  *
- * <p>Increments come in batches of any size, so a batch is taken whole while anything is left, and
- * what it takes too much is paid off before the next one. What was not used is kept for a second.
+ * <p>Batches have any size, so a whole batch is admitted while any token is left, and the debt is
+ * repaid before the next. Unused tokens accumulate for up to one second.
  *
- * <p>Those that have to wait are told one time after the other: each would otherwise come back with
- * all others as soon as there is room for one of them, and be refused again.
+ * <p>Retry delays are staggered. Otherwise all rejected callers would return as soon as one fits,
+ * and be rejected again.
  */
 final class TokenBucket {
 
   private static final double SECOND = 1e9;
 
-  /** How many seconds are paid off at most after a batch, however large it was. */
-  private static final double LONGEST_DEBT = 60;
+  /**
+   * The maximum debt after a batch of any size, in seconds.
+   */
+  private static final double MAX_DEBT_SECONDS = 60;
 
-  /** How many seconds anybody is told to wait at most for others that wait, too. */
-  private static final double LONGEST_QUEUE = 5;
+  /**
+   * The maximum delay caused by other waiting callers, in seconds.
+   */
+  private static final double MAX_QUEUE_SECONDS = 5;
 
   private final long limit;
   private double rate;
-  private double left;
+  private double tokens;
   private long atNanos;
 
-  /** In how many seconds from {@link #atNanos} the next one that has to wait may come. */
+  /**
+   * The next free retry slot, in seconds after {@link #atNanos}.
+   */
   private double queue;
 
   /**
-   * Full.
-   *
-   * @param limit the most increments a second
+   * Creates a full bucket.
+   * @param limit the maximum increments per second
    */
   TokenBucket(long limit, long nowNanos) {
     this.limit = limit;
     this.rate = limit;
-    this.left = limit;
+    this.tokens = limit;
     this.atNanos = nowNanos;
   }
 
@@ -44,42 +49,48 @@ final class TokenBucket {
     return limit;
   }
 
-  /** How many increments were taken beyond what was left, and are yet to be paid off. */
+  /**
+   * The number of tokens overdrawn and not yet repaid.
+   */
   long debt(long nowNanos) {
-    pass(nowNanos);
-    return (long) Math.ceil(Math.max(0, -left));
+    advance(nowNanos);
+    return (long) Math.ceil(Math.max(0, -tokens));
   }
 
-  /** From now on so many are added each second. What is left stays. */
+  /**
+   * Sets the refill rate, keeping the current tokens.
+   */
   void refill(double perSecond, long nowNanos) {
-    pass(nowNanos);
+    advance(nowNanos);
     rate = perSecond;
   }
 
   /** How long increments have to wait, in nanoseconds; 0 if they may be taken now. */
   long waitNanos(long increments, long nowNanos) {
-    pass(nowNanos);
-    if (left > 0) {
+    advance(nowNanos);
+    if (tokens > 0) {
       return 0;
     }
     // The rate is a share that changes every second, so a wait computed from it soon is wrong.
-    double repayment = Math.min(-left / rate, Math.max(1, -left / limit));
+    double repayment = Math.min(-tokens / rate, Math.max(1, -tokens / limit));
     double wait = Math.max(queue, repayment);
-    queue = Math.min(wait + increments / rate, Math.max(wait, LONGEST_QUEUE));
-    // By then there must be something left, and not nothing.
+    queue = Math.min(wait + increments / rate, Math.max(wait, MAX_QUEUE_SECONDS));
+    // Round up, so that the balance is positive by then.
     return (long) (wait * SECOND) + 1;
   }
 
-  /** Takes increments, whether there is room for them or not. */
+  /**
+   * Takes tokens, going into debt if necessary.
+   */
   void take(long increments, long nowNanos) {
-    pass(nowNanos);
-    left = Math.max(left - increments, -LONGEST_DEBT * limit);
+    advance(nowNanos);
+    tokens = Math.max(tokens - increments, -MAX_DEBT_SECONDS * limit);
   }
 
-  private void pass(long nowNanos) {
+  private void advance(long nowNanos) {
     double seconds = (nowNanos - atNanos) / SECOND;
     atNanos = nowNanos;
-    left = Math.min(limit, left + seconds * rate);
+    tokens = Math.min(limit, tokens + seconds * rate);
     queue = Math.max(0, queue - seconds);
   }
 }
