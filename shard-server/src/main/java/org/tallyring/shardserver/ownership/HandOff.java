@@ -92,7 +92,7 @@ final class HandOff {
     loop.execute(
         () -> {
           requests.expect(owner);
-          prepared = range.tenure().prepare();
+          prepared = range.term().prepare();
           advance();
         });
   }
@@ -132,7 +132,7 @@ final class HandOff {
     }
     replaying = true;
     range
-        .tenure()
+        .term()
         .advance()
         .whenCompleteAsync(
             (entries, failure) -> {
@@ -141,7 +141,7 @@ final class HandOff {
                 return;
               }
               if (failure != null) {
-                range.tenure().lost(failure);
+                range.term().lost(failure);
               } else if (ownerGone) {
                 take(Optional.empty());
               } else if (entries > NEARLY_CAUGHT_UP_ENTRIES) {
@@ -160,7 +160,7 @@ final class HandOff {
             return;
           }
           if (failure != null) {
-            range.tenure().lost(failure);
+            range.term().lost(failure);
           } else {
             next.run();
           }

@@ -45,7 +45,7 @@ public final class OwnedRange implements EventSource {
   private final StateMemory memory;
   private final Quotas quotas;
   private final ShardMeters meters;
-  private final OwnershipTerm tenure;
+  private final OwnershipTerm term;
   private final QueryDispatcher questions;
   private final EventListeners eventListeners;
 
@@ -71,7 +71,7 @@ public final class OwnedRange implements EventSource {
     this.memory = memory;
     this.quotas = quotas;
     this.meters = meters;
-    this.tenure =
+    this.term =
         new OwnershipTerm(
             rangeId,
             shardId,
@@ -86,12 +86,12 @@ public final class OwnedRange implements EventSource {
             meters,
             notifier,
             () -> onLost.accept(this));
-    this.questions = tenure.questions();
-    this.eventListeners = tenure.eventListeners();
+    this.questions = term.questions();
+    this.eventListeners = term.eventListeners();
   }
 
-  OwnershipTerm tenure() {
-    return tenure;
+  OwnershipTerm term() {
+    return term;
   }
 
   public int rangeId() {
@@ -102,14 +102,14 @@ public final class OwnedRange implements EventSource {
    * The current state, which can change concurrently.
    */
   public RangeState state() {
-    return tenure.state();
+    return term.state();
   }
 
   /**
    * The epoch of this term; 0 until it is known.
    */
   public long epoch() {
-    return tenure.epoch();
+    return term.epoch();
   }
 
   /**
@@ -125,11 +125,11 @@ public final class OwnedRange implements EventSource {
    * Whether new entries get fewer replicas than configured.
    */
   public boolean isDegraded() {
-    return tenure.isDegraded();
+    return term.isDegraded();
   }
 
   public boolean isWritable() {
-    return tenure.isWritable() && memory.takesIncrements();
+    return term.isWritable() && memory.takesIncrements();
   }
 
   /**
@@ -165,10 +165,10 @@ public final class OwnedRange implements EventSource {
                 });
     loop.execute(
         () -> {
-          ServedRange open = tenure.serving();
+          ServedRange open = term.serving();
           if (open == null) {
             counted.answer(BatchResponses.recovering(rangeId));
-          } else if (tenure.holdsWritesBack(open)) {
+          } else if (term.holdsWritesBack(open)) {
             counted.answer(BatchResponses.flushing(rangeId));
           } else {
             open.intake().submit(counted);
@@ -193,12 +193,12 @@ public final class OwnedRange implements EventSource {
     CompletableFuture<@Nullable T> answer = new CompletableFuture<>();
     loop.execute(
         () -> {
-          ServedRange open = tenure.serving();
+          ServedRange open = term.serving();
           if (open == null) {
             answer.complete(null);
             return;
           }
-          if (control.hasNamespaceRestored() && tenure.holdsRestoreBack(open)) {
+          if (control.hasNamespaceRestored() && term.holdsRestoreBack(open)) {
             // Earlier releases retry a piece only after UNAVAILABLE.
             answer.completeExceptionally(
                 Errors.retryable(
@@ -240,7 +240,7 @@ public final class OwnedRange implements EventSource {
   private void withIntake(Consumer<RangeIntake> message) {
     loop.execute(
         () -> {
-          ServedRange open = tenure.serving();
+          ServedRange open = term.serving();
           if (open != null) {
             message.accept(open.intake());
           }
@@ -249,7 +249,7 @@ public final class OwnedRange implements EventSource {
 
   /** See {@link RangeJournal#pin}; null when the range does not serve. */
   public RangeJournal.@Nullable Pin pin() {
-    ServedRange open = tenure.serving();
+    ServedRange open = term.serving();
     return open == null ? null : open.journal().pin();
   }
 
@@ -323,7 +323,7 @@ public final class OwnedRange implements EventSource {
             open.status()
                 .setRangeId(rangeId)
                 .setOwner(shardId)
-                .setState(tenure.state().name())
+                .setState(term.state().name())
                 .build());
   }
 
@@ -365,7 +365,7 @@ public final class OwnedRange implements EventSource {
   private <T> CompletableFuture<@Nullable T> queryServed(Function<ServedRange, T> reader) {
     return questions.onLoop(
         () -> {
-          ServedRange open = tenure.serving();
+          ServedRange open = term.serving();
           return CompletableFuture.completedFuture(open == null ? null : reader.apply(open));
         });
   }
@@ -376,7 +376,7 @@ public final class OwnedRange implements EventSource {
   private <T> CompletableFuture<@Nullable T> querySettled(Function<ServedRange, T> reader) {
     return questions.onLoop(
         () -> {
-          ServedRange open = tenure.serving();
+          ServedRange open = term.serving();
           if (open == null) {
             return CompletableFuture.completedFuture(null);
           }

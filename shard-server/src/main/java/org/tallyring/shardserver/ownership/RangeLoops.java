@@ -24,7 +24,7 @@ public final class RangeLoops implements AutoCloseable {
   private final ExecutorService replayer;
   private final ExecutorService snapshotWriter;
   private final ExecutorService scanner;
-  private final SnapshotThrottle snapshotTurns;
+  private final SnapshotThrottle snapshotThrottle;
 
   /**
    * Starts the loops.
@@ -43,7 +43,7 @@ public final class RangeLoops implements AutoCloseable {
     snapshotWriter =
         Executors.newSingleThreadExecutor(task -> new Thread(task, name + "-snapshots"));
     scanner = Executors.newSingleThreadExecutor(task -> new Thread(task, name + "-scans"));
-    snapshotTurns = new SnapshotThrottle(snapshotWriter, System::nanoTime);
+    snapshotThrottle = new SnapshotThrottle(snapshotWriter, System::nanoTime);
   }
 
   /**
@@ -65,8 +65,8 @@ public final class RangeLoops implements AutoCloseable {
     return scanner;
   }
 
-  SnapshotThrottle snapshotTurns() {
-    return snapshotTurns;
+  SnapshotThrottle snapshotThrottle() {
+    return snapshotThrottle;
   }
 
   /** Lets the loops finish what was submitted, for a few seconds at most. */

@@ -199,7 +199,7 @@ public final class ShardRanges {
     if (taken || !(assigned.equals(shardId) || awaited)) {
       release(range);
     } else {
-      range.tenure().expectHandOff(!assigned.equals(shardId));
+      range.term().expectHandOff(!assigned.equals(shardId));
     }
   }
 
@@ -246,14 +246,14 @@ public final class ShardRanges {
       OwnedRange range = newRange(rangeId);
       if (reserveMemory(range, record)) {
         held.put(rangeId, range);
-        range.tenure().open(journals, repair.pending(rangeId)).thenRun(() -> opened(range));
+        range.term().open(journals, repair.pending(rangeId)).thenRun(() -> opened(range));
       }
     } else if (incoming.size() + arriving.size() < MAX_CONCURRENT_HAND_OFFS) {
       OwnedRange range = newRange(rangeId);
       if (!reserveMemory(range, record)) {
         return;
       }
-      range.tenure().follow(journals);
+      range.term().follow(journals);
       HandOff handOff =
           new HandOff(
               range,
@@ -278,7 +278,7 @@ public final class ShardRanges {
     // their stored size. Young ones take more, which the check after the restore detects.
     SnapshotReference snapshot = record.getSnapshot();
     long needed = snapshot.getHeapBytes() > 0 ? snapshot.getHeapBytes() : snapshot.getByteSize();
-    if (range.tenure().reserve(needed)) {
+    if (range.term().reserve(needed)) {
       return true;
     }
     if (!memoryRetryScheduled) {
@@ -307,7 +307,7 @@ public final class ShardRanges {
         clock,
         loops.loopOf(rangeId),
         loops.replayer(),
-        loops.snapshotTurns(),
+        loops.snapshotThrottle(),
         budget,
         memory,
         quotas,
@@ -328,7 +328,7 @@ public final class ShardRanges {
       held.put(range.rangeId(), range);
       arriving.add(range);
     }
-    return range.tenure().take(handedOff).thenRun(() -> opened(range)).thenRun(this::fetchNext);
+    return range.term().take(handedOff).thenRun(() -> opened(range)).thenRun(this::fetchNext);
   }
 
   /**
@@ -357,7 +357,7 @@ public final class ShardRanges {
   }
 
   private CompletableFuture<Optional<HandOffResult>> leave(OwnedRange range) {
-    CompletableFuture<Optional<HandOffResult>> released = range.tenure().release();
+    CompletableFuture<Optional<HandOffResult>> released = range.term().release();
     leaving.put(range, released);
     released.thenRun(() -> leaving.remove(range));
     return released;
@@ -406,7 +406,7 @@ public final class ShardRanges {
    * Schedules the reopening of a lost range. One that is still readable stays held until then.
    */
   private synchronized void afterLoss(OwnedRange range) {
-    if (range.tenure().queriesLeft() == null || closed) {
+    if (range.term().queriesLeft() == null || closed) {
       held.remove(range.rangeId(), range);
     }
     incoming.values().removeIf(handOff -> handOff.range() == range);
@@ -428,17 +428,17 @@ public final class ShardRanges {
    * Tries to make a read-only range writable again.
    */
   private void reopen(OwnedRange range) {
-    RangeQueries left = range.tenure().queriesLeft();
+    RangeQueries left = range.term().queriesLeft();
     if (left != null && !closed) {
       OwnedRange next = newRange(range.rangeId());
       held.put(range.rangeId(), next);
-      next.tenure().reopen(journals, left).thenRun(() -> opened(next));
+      next.term().reopen(journals, left).thenRun(() -> opened(next));
     }
   }
 
   /** Continues the background work of all ranges. To be called every few seconds. */
   public void maintain() {
-    all().forEach(range -> range.tenure().maintain());
+    all().forEach(range -> range.term().maintain());
   }
 
   /**

@@ -16,7 +16,7 @@ final class ChangeNotifierTest {
   private final ChangeNotifier news = new ChangeNotifier(() -> nanos);
 
   @Test
-  void whoWaitsIsToldOfWhatHappensNext() {
+  void notifiesAWaiterOfTheNextChange() {
     nanos += LONG.toNanos();
     CompletableFuture<Boolean> next = news.next(LONG);
     assertThat(next).isNotDone();
@@ -28,14 +28,14 @@ final class ChangeNotifierTest {
   }
 
   @Test
-  void patienceEnds() {
+  void timesOutWithoutAChange() {
     nanos += LONG.toNanos();
     assertThat(news.next(SHORT)).succeedsWithin(Duration.ofSeconds(10)).isEqualTo(false);
     Awaitility.await().untilAsserted(() -> assertThat(news.waiting()).isZero());
   }
 
   @Test
-  void whatHappenedAMomentAgoIsSoonToBeRead() {
+  void reportsARecentChangeOnceItIsPublished() {
     nanos += LONG.toNanos();
     news.tell();
 
@@ -43,7 +43,7 @@ final class ChangeNotifierTest {
   }
 
   @Test
-  void whoWaitsNoMoreIsForgotten() {
+  void removesACompletedWaiter() {
     nanos += LONG.toNanos();
     news.next(LONG).complete(false);
     assertThat(news.waiting()).isZero();

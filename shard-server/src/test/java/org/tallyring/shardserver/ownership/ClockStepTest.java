@@ -48,7 +48,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void setBackIncrementsGoOnCountingInTheHourThatHadBegun() {
+  void incrementsStayInTheCurrentHourAfterTheClockStepsBack() {
     record(range, RangeHarness.batch(1, "x"));
     harness.now += HOUR;
     record(range, RangeHarness.batch(2, "x"));
@@ -72,7 +72,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void anOwnerWhoseClockIsBehindGoesOnFromTheJournalsTime() {
+  void anOwnerWithASlowClockContinuesFromJournalTime() {
     harness.now += HOUR;
     record(range, withEventId(1, "x", "order-1"));
     harness.now -= 3 * HOUR;
@@ -85,7 +85,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void rankingsGoOnAfterTheClockWasSetBack() {
+  void rankingsContinueAfterTheClockStepsBack() {
     record(range, RangeHarness.batch(1, "x"));
     long before = publishedVersion();
     harness.now -= 5 * HOUR;
@@ -95,7 +95,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void snapshotsGoOnAfterTheClockWasSetBack() {
+  void snapshotsContinueAfterTheClockStepsBack() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, 1, Long.MAX_VALUE);
     OwnedRange owner = harness.open();
     record(owner, RangeHarness.batch(1, "x"));

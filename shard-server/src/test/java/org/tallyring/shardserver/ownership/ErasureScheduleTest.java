@@ -58,7 +58,7 @@ final class ErasureScheduleTest {
   private void pass(Duration time) {
     for (long tick = 0; tick < time.dividedBy(TICK); tick++) {
       harness.now += TICK.toMillis();
-      range.tenure().maintain();
+      range.term().maintain();
       harness.settle();
     }
   }
@@ -166,13 +166,13 @@ final class ErasureScheduleTest {
   void theTargetOfAHandOffErases() {
     write(KEY);
     OwnedRange target = harness.newRange();
-    target.tenure().follow(harness.journals);
-    var unusedAdvance = target.tenure().advance();
+    target.term().follow(harness.journals);
+    var unusedAdvance = target.term().advance();
     harness.settle();
     delete(KEY);
-    var unusedRelease = range.tenure().release();
+    var unusedRelease = range.term().release();
     harness.settle();
-    var unusedTake = target.tenure().take(Optional.empty());
+    var unusedTake = target.term().take(Optional.empty());
     harness.settle();
     range = target;
 

@@ -155,7 +155,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aRepeatOfAnotherSessionIsADuplicateRowWhetherInFlightOrApplied() {
+  void deduplicatesInFlightAndAppliedIdsAcrossSessions() {
     CompletableFuture<RecordStreamResponse> first = submit(1, row("a", 5, "x"));
     CompletableFuture<RecordStreamResponse> inFlight = submit(2, row(row("b", 1, ""), "a", 5, "x"));
     assertThat(first).isNotDone();
@@ -172,7 +172,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aContradictionOfWhatIsInFlightIsRefusedAtOnceAndChangesNothing() {
+  void rejectsAConflictWithAnInFlightIdImmediately() {
     CompletableFuture<RecordStreamResponse> first = submit(1, row("a", 5, "x"));
     CompletableFuture<RecordStreamResponse> contradiction =
         submit(2, row(row("b", 1, ""), "a", 6, "x"));
@@ -187,7 +187,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aContradictionOfWhatIsAppliedIsRefused() {
+  void rejectsAConflictWithAnAppliedId() {
     submit(1, row("a", 5, "x"));
     acknowledge();
 
@@ -196,7 +196,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void rowsOfOneBatchMayRepeatButNotContradictEachOther() {
+  void aBatchMayContainDuplicatesButNotConflicts() {
     assertConflict(submit(1, row(row(row("a", 5, "x"), "a", 5, "x"), "a", 6, "x")), 2);
     // Nothing of the refused batch stays behind.
     CompletableFuture<RecordStreamResponse> other = submit(1, row(row("a", 6, "x"), "a", 6, "x"));
@@ -215,7 +215,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void anotherOwnerKnowsWhatTheFirstAppliedAndWhatItOnlyAppended() {
+  void theNextOwnerKnowsAppliedAndAppendedIds() {
     submit(1, row("a", 5, "x"));
     acknowledge();
     submit(1, row("a", 7, "y"));
@@ -259,7 +259,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aRepeatOfAHugeDeltaIsADuplicateAndNoOverflow() {
+  void aRetriedHugeDeltaIsADuplicateNotAnOverflow() {
     submit(1, row("a", Long.MAX_VALUE, "x"));
     CompletableFuture<RecordStreamResponse> repeat = submit(2, row("a", Long.MAX_VALUE, "x"));
     acknowledge();
@@ -273,7 +273,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void inANewRangeToADeltaOfTheLargestNumberNothingCanBeAdded() {
+  void rejectsAnIncrementAfterTheMaximumDeltaInANewRange() {
     CompletableFuture<RecordStreamResponse> first = submit(1, row("a", Long.MAX_VALUE, "x"));
     CompletableFuture<RecordStreamResponse> second = submit(2, row("a", 5, "y"));
     acknowledge();

@@ -80,7 +80,7 @@ final class EventsAfterFailoverTest {
             new ShardMeters(new SimpleMeterRegistry(), owner),
             new ChangeNotifier(System::nanoTime),
             lost -> {});
-    assertThat(range.tenure().open(journals, List.of())).succeedsWithin(LIMIT);
+    assertThat(range.term().open(journals, List.of())).succeedsWithin(LIMIT);
     return range;
   }
 
@@ -116,7 +116,7 @@ final class EventsAfterFailoverTest {
   /** With a snapshot after each entry, and without any. */
   @ParameterizedTest
   @ValueSource(longs = {1, 1 << 30})
-  void theNextOwnerTellsTheSameEventsAndNoneTwice(long snapshotBytes) {
+  void theNextOwnerEmitsTheSameEventsWithoutDuplicates(long snapshotBytes) {
     OwnedRange first = open("shard-1", snapshotBytes);
     record(first, "a", 12);
     record(first, "b", 9);
@@ -146,7 +146,7 @@ final class EventsAfterFailoverTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void anEventWhoseEntryWasInDoubtIsToldOnceIfItIsInTheJournal(boolean isInJournal) {
+  void emitsAnInDoubtEventOnceIfItWasJournaled(boolean isInJournal) {
     OwnedRange first = open("shard-1", 1 << 30);
     record(first, "a", 9);
     long seen = page(first, 0).number();

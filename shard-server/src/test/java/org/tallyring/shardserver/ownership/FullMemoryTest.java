@@ -45,7 +45,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void knownKeysGoOnCountingAndNewOnesAreRefusedRowByRow() {
+  void countsExistingKeysAndRejectsNewOnesPerRow() {
     harness.submit(range, A, batch(1, "known"));
     harness.settle();
     fill();
@@ -71,7 +71,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void aKeyThatWasLetInBeforeMemoryWasShortIsKnownToThoseBehindIt() {
+  void aKeyAdmittedBeforeTheShortageExistsForLaterBatches() {
     harness.submit(range, A, batch(1, "first"));
     fill();
     harness.submit(range, B, batch(1, "first"));
@@ -83,7 +83,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void newKeysAreTakenAgainWhenThereIsRoom() {
+  void acceptsNewKeysAgainWhenMemoryIsFree() {
     fill();
     harness.submit(range, A, batch(1, "new"));
     memory.letGo(other);
@@ -93,7 +93,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void anExhaustedHeapTakesNothingForAWhileAndIsCollectedOnce() {
+  void anExhaustedHeapRejectsWritesAndRequestsOneGc() {
     harness.submit(range, A, batch(1, "known"));
     harness.settle();
     harness.answers.clear();
@@ -112,7 +112,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void eventIdsAreForgottenWhileNothingIsTaken() {
+  void eventIdsExpireWhileWritesAreRejected() {
     RecordBatch.Builder identified = batch(1, "known").toBuilder();
     identified.setEventIds(ByteString.copyFromUtf8("id")).addEventIdLengths(2);
     harness.submit(range, A, identified.build());
@@ -139,7 +139,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void aSnapshotIsNotRestoredWhileNewKeysAreRefused() {
+  void rejectsARestoreWhileNewKeysAreRejected() {
     fill();
     CompletableFuture<Long> restored =
         range.append(
@@ -160,7 +160,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void batchesOnTheirWayHaveTheRoomThatCountsLeave() {
+  void batchesInFlightUseTheMemoryThatCountsLeave() {
     InFlightBudget ofOne = new InFlightBudget(HEAP, memory);
     InFlightBudget ofAnother = new InFlightBudget(HEAP, memory);
     int bytes = (int) HEAP / 32;
@@ -175,7 +175,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void nobodyWritesASnapshotWhileMuchWaitsToBeStored() {
+  void snapshotsWaitWhileTooManyBytesAwaitStorage() {
     SnapshotThrottle turns = new SnapshotThrottle(Runnable::run, () -> 0, memory);
     CompletableFuture<Void> stored = new CompletableFuture<>();
     turns.store(List.of(new byte[(int) HEAP / 32]), chunks -> stored);
@@ -185,15 +185,15 @@ final class FullMemoryTest {
   }
 
   @Test
-  void aStateWithoutRoomIsNotOpenedAndSaysWhichHeapItNeeds() {
+  void aRangeThatDoesNotFitStaysClosedAndReportsTheRequiredHeap() {
     assertThat(memory.warning()).isEmpty();
-    assertThat(harness.newRange().tenure().reserve(HEAP)).isFalse();
+    assertThat(harness.newRange().term().reserve(HEAP)).isFalse();
     assertThat(memory.warning().orElseThrow())
         .startsWith("1 ranges are closed")
         .contains("-Xmx204m or more");
 
     memory.notWanted("shard-1", RangeHarness.RANGE);
     assertThat(memory.warning()).isEmpty();
-    assertThat(harness.newRange().tenure().reserve(HEAP / 4)).isTrue();
+    assertThat(harness.newRange().term().reserve(HEAP / 4)).isTrue();
   }
 }

@@ -36,7 +36,7 @@ final class GroupAppendTest {
           cause -> happened.add("lost"));
 
   @Test
-  void entriesAreAppliedInTheJournalsOrderWhicheverIsToldFirst() {
+  void appliesEntriesInJournalOrderDespiteReorderedCompletions() {
     journal.hold();
     submit(RangeHarness.batch(1, "desk"));
     submit(RangeHarness.large(2, 20_000));

@@ -28,10 +28,10 @@ final class HandOffTest {
           harness.loop,
           scheduler.asService(),
           harness.meters,
-          (coming, handedOff) -> target.tenure().take(handedOff));
+          (coming, handedOff) -> target.term().take(handedOff));
 
   private void begin() {
-    target.tenure().follow(harness.journals);
+    target.term().follow(harness.journals);
     handOff.begin();
     harness.loop.runAll();
   }
@@ -51,7 +51,7 @@ final class HandOffTest {
   }
 
   @Test
-  void theOwnerServesUntilItIsAskedAndNothingIsLostOrCountedTwice() throws Exception {
+  void theOwnerServesUntilTheRequestAndWritesCountExactlyOnce() throws Exception {
     record(owner, 1, "x");
     begin();
     FakeHandOffRequests.Asked asked = requests.take();
@@ -63,7 +63,7 @@ final class HandOffTest {
     // What is in flight when the owner hands off is finished by it.
     record(owner, 2, "x", "y");
     harness.submit(owner, A, batch(3, "x"));
-    CompletableFuture<Optional<HandOffResult>> released = owner.tenure().release();
+    CompletableFuture<Optional<HandOffResult>> released = owner.term().release();
     harness.settle();
     assertThat(owner.state()).isEqualTo(RangeState.RELEASED);
     assertThat(released.join()).contains(new HandOffResult(1, 4, 0));
@@ -81,11 +81,11 @@ final class HandOffTest {
   }
 
   @Test
-  void theOwnerIsAskedOnlyWhenLittleIsLeftToReplay() {
+  void requestsTheRangeOnlyWhenNearlyCaughtUp() {
     for (int sequence = 1; sequence <= 100; sequence++) {
       record(owner, sequence, "x");
     }
-    target.tenure().follow(harness.journals);
+    target.term().follow(harness.journals);
     handOff.begin();
     for (int turn = 0; turn < 2; turn++) {
       harness.loop.runOne();
@@ -119,7 +119,7 @@ final class HandOffTest {
     begin();
     FakeHandOffRequests.Asked asked = requests.take();
     harness.submit(owner, A, batch(2, "x"));
-    owner.tenure().release();
+    owner.term().release();
     handOff.ownerIsGone();
     harness.settle();
     asked.answer().completeExceptionally(new IllegalStateException("connection refused"));
@@ -131,7 +131,7 @@ final class HandOffTest {
   }
 
   @Test
-  void anOwnerThatServesOnIsAskedAgainAndNothingIsTakenFromIt() throws Exception {
+  void retriesARejectedRequestWithoutFencingTheOwner() throws Exception {
     begin();
     for (int i = 0; i < 5; i++) {
       requests.take().answer().completeExceptionally(new HandOffRefusedException("not yet"));
@@ -147,7 +147,7 @@ final class HandOffTest {
   }
 
   @Test
-  void anOwnerThatNeverAnswersHoldsUpNothing() throws Exception {
+  void takesOverFromAnUnresponsiveOwner() throws Exception {
     record(owner, 1, "x");
     begin();
     for (int i = 0; i < 3; i++) {
@@ -168,7 +168,7 @@ final class HandOffTest {
     record(owner, 1, "x");
     begin();
     FakeHandOffRequests.Asked asked = requests.take();
-    target.tenure().release();
+    target.term().release();
     harness.loop.runAll();
     answer(asked, Optional.empty());
 
@@ -180,11 +180,11 @@ final class HandOffTest {
   }
 
   @Test
-  void aReplayThatFindsOtherThanWhatWasHandedOffDoesNotServe() throws Exception {
+  void aReplayThatDiffersFromTheHandOffDoesNotServe() throws Exception {
     record(owner, 1, "x");
     begin();
     FakeHandOffRequests.Asked asked = requests.take();
-    owner.tenure().release();
+    owner.term().release();
     harness.settle();
     answer(asked, Optional.of(new HandOffResult(1, 2, 0)));
 

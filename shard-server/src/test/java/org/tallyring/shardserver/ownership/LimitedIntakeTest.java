@@ -30,7 +30,7 @@ final class LimitedIntakeTest {
   }
 
   @Test
-  void tooManyASecondAreRefusedAndComeAgainWithTheirSequence() {
+  void aRateLimitedBatchIsRetriedWithTheSameSequence() {
     limits.setMaxRate(2);
     submit(A, batch(1, "a", "b", "c"));
     submit(A, batch(2, "a"));
@@ -61,7 +61,7 @@ final class LimitedIntakeTest {
   }
 
   @Test
-  void anotherNamespaceIsNotRefusedMeanwhile() {
+  void aRateLimitDoesNotAffectOtherNamespaces() {
     limits.setMaxRate(1);
     submit(A, batch(1, "a", "b"));
     submit(A, batch(2, "a"));
@@ -71,7 +71,7 @@ final class LimitedIntakeTest {
   }
 
   @Test
-  void newKeysBeyondTheLimitAreRefusedRowByRowAndKnownOnesCount() {
+  void rejectsNewKeysOverTheLimitPerRowAndCountsExistingOnes() {
     limits.setMaxKeys(2);
     submit(A, batch(1, "a"));
     // The key on its way is known, and each new one is counted once.

@@ -106,7 +106,7 @@ class MinimumIntakeTest {
   }
 
   @Test
-  void judgesRowsInOrderWithoutTheRejectedOnes() {
+  void checksRowsInOrderWithoutTheRejectedOnes() {
     submit(rows(-4, -2, -2, 1, -2, -1));
 
     assertThat(outcomes).containsExactly("BELOW_MINIMUM [0, 2, 5]");

@@ -76,7 +76,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aRangeAnswersNothingBeforeItServes() {
+  void aRangeIsUnavailableBeforeItServes() {
     OwnedRange range = harness.newRange();
     harness.submit(range, A, batch(1, "x"));
 
@@ -87,12 +87,12 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aRangeIsRebuiltAndFirstRankedBesideTheLoop() {
+  void aRangeIsRebuiltAndFirstRankedOffTheLoop() {
     record(harness.open(), 1, "x", "y", "x");
     ManualExecutor replayer = new ManualExecutor();
     harness.replayer = replayer;
     OwnedRange next = harness.newRange();
-    next.tenure().open(harness.journals, List.of());
+    next.term().open(harness.journals, List.of());
 
     // Whatever the loop does, it is neither rebuilt there nor, when it is, ranked there.
     harness.loop.runAll();
@@ -133,7 +133,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aSnapshotIsTakenWhenTheJournalHasSoManyBytes() {
+  void journalSizeTriggersASnapshot() {
     harness.settings = new RangeSettings(1000, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.open();
     record(range, 1, "x".repeat(400));
@@ -170,17 +170,17 @@ final class OwnedRangeTest {
   void aSnapshotThatIsDueIsTakenWhenItIsTheRangesTurn() {
     harness.settings = new RangeSettings(1, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.open();
-    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    assertThat(harness.snapshotThrottle.take()).as("another range's").isTrue();
     record(range, 1, "a");
     assertThat(harness.store.record(RANGE).hasSnapshot()).isFalse();
 
-    harness.snapshotTurns.write(() -> new RangeEngine(RANGE).cut(1 << 20));
+    harness.snapshotThrottle.write(() -> new RangeEngine(RANGE).cut(1 << 20));
     record(range, 2, "a");
     assertThat(snapshot().getEntry()).isEqualTo(2);
   }
 
   @Test
-  void aSnapshotIsTakenAfterSoManyEntriesThatHaveTheBytesOfTheLastOne() {
+  void entryCountTriggersASnapshotOnceTheJournalIsAsLargeAsTheLastOne() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, 4, Long.MAX_VALUE);
     OwnedRange range = harness.open();
     long sequence = 0;
@@ -206,7 +206,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void theNumberOfEntriesIsNoReasonSoonAfterASnapshot() {
+  void entryCountDoesNotTriggerSoonAfterASnapshot() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, 4, Long.MAX_VALUE);
     OwnedRange range = harness.open();
     long sequence = 0;
@@ -284,10 +284,10 @@ final class OwnedRangeTest {
 
   /** Answers of several ranges are put together when the last of them is there. */
   @Test
-  void anAnswerThatIsOnItsWayAtTheReleaseStillHasItsEpoch() {
+  void aResponseInFlightDuringAReleaseKeepsItsEpoch() {
     OwnedRange range = harness.open();
     long epoch = range.readEpoch();
-    range.tenure().release();
+    range.term().release();
     harness.settle();
 
     assertThat(epoch).isPositive();
@@ -298,8 +298,8 @@ final class OwnedRangeTest {
   void aRangeReleasedWhileBeingOpenedClosesItsJournal() {
     ShownJournals journals = new ShownJournals();
     OwnedRange range = harness.newRange();
-    CompletableFuture<?> released = range.tenure().release();
-    CompletableFuture<Void> open = range.tenure().open(journals, List.of());
+    CompletableFuture<?> released = range.term().release();
+    CompletableFuture<Void> open = range.term().open(journals, List.of());
     harness.settle();
 
     assertThat(released).isCompleted();
@@ -315,7 +315,7 @@ final class OwnedRangeTest {
   @Test
   void aRangeWhoseJournalDoesNotOpenIsLost() {
     OwnedRange range = harness.newRange();
-    CompletableFuture<Void> open = range.tenure().open(new ClosedJournals(), List.of());
+    CompletableFuture<Void> open = range.term().open(new ClosedJournals(), List.of());
     harness.settle();
 
     assertThat(open).isCompletedExceptionally();
@@ -325,7 +325,7 @@ final class OwnedRangeTest {
 
   /** An engine that counted a batch behind the journal's back cannot apply the same one again. */
   @Test
-  void anEntryThatTheEngineDoesNotApplyLosesTheRangeWithWhatIsInFlight() {
+  void aFailedApplyLosesTheRangeAndItsWritesInFlight() {
     OwnedRange range = harness.open();
     RecordBatch first = batch(1, "x");
     harness.submit(range, A, first);
@@ -365,10 +365,10 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aSnapshotThatCannotBeWrittenIsTriedAgainLaterAndTheRangeServesOn() {
+  void retriesAFailedSnapshotAndKeepsServing() {
     harness.settings = new RangeSettings(1, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.newRange();
-    range.tenure().open(new NoRoomForSnapshots(), List.of());
+    range.term().open(new NoRoomForSnapshots(), List.of());
     harness.settle();
     harness.submit(range, A, batch(1, "x"));
     harness.settle();
@@ -436,7 +436,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void rankingsArePublishedAnewEachTwoHundredMillisecondsAtMost() {
+  void recomputesRankingsAtMostEvery200Millis() {
     OwnedRange range = harness.open();
     record(range, 1, "x");
     PublishedRankings first = published(range);
@@ -454,7 +454,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aQuestionThatThrowsAfterAnAppendFailsItsAnswer() {
+  void aQueryThatThrowsAfterAnAppendFailsItsFuture() {
     OwnedRange range = harness.open();
     CompletableFuture<Object> answer =
         range.append(

@@ -24,7 +24,7 @@ class PendingQueueTest {
   }
 
   @Test
-  void anEntryHasNoMoreThanTheJournalTakes() {
+  void anEntryRespectsTheJournalsSizeLimit() {
     PendingQueue small = new PendingQueue(10 * KIB);
     small.add(batch(1, 6 * KIB));
     small.add(batch(2, 6 * KIB));
@@ -34,14 +34,14 @@ class PendingQueueTest {
   }
 
   @Test
-  void aBatchThatIsLargerThanAnEntryShouldBeGoesAlone() {
+  void anOversizedBatchGetsItsOwnEntry() {
     add(batch(1, 100 * KIB), batch(2, KIB));
 
     assertThat(groups()).containsExactly(List.of(1L), List.of(2L));
   }
 
   @Test
-  void aControlEntryStandsAloneInItsPlace() {
+  void aControlEntryIsAppendedAloneAndInOrder() {
     PendingWrite control = control();
     add(batch(1, KIB), control, batch(2, KIB), batch(3, KIB));
 
@@ -53,7 +53,7 @@ class PendingQueueTest {
   }
 
   @Test
-  void itIsWorthwhileFrom16KiBOnAndNotOnceTheyAreTaken() {
+  void isWorthAppendingOnlyWhile16KiBAreQueued() {
     add(batch(1, 16 * KIB - 1));
     assertThat(queue.isWorthwhile()).isFalse();
 
@@ -66,7 +66,7 @@ class PendingQueueTest {
   }
 
   @Test
-  void repeatsNeedNoEntry() {
+  void duplicatesNeedNoEntry() {
     assertThat(PendingQueue.entryOf(List.of(new PendingWrite(null, null, null, null, 0, 0))))
         .isNull();
   }

@@ -83,8 +83,8 @@ final class RangeAuditTest {
   }
 
   @Test
-  void snapshotsAreComparedAtTheirPlacesAndReplayBeginsAfterTheOldest() {
-    for (int tenure = 0; tenure < 4; tenure++) {
+  void replaysFromTheOldestSnapshotAndComparesLaterOnes() {
+    for (int term = 0; term < 4; term++) {
       record(open(), 30);
     }
     OwnedRange range = open();
@@ -100,7 +100,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aRangeThatNothingWasAppliedToSinceItsSnapshotIsVerified() {
+  void verifiesARangeWithNoEntriesSinceItsSnapshot() {
     OwnedRange before = open();
     while (!harness.store.record(RANGE).hasSnapshot()) {
       record(before, 1);
@@ -153,7 +153,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aSnapshotThatWasTamperedWithIsFoundBeforeAndAfterAnOwnerBelievesIt() {
+  void detectsACorruptSnapshotBeforeAndAfterAnOwnerRestoresIt() {
     record(open(), 30);
     OwnedRange before = open();
     record(before, 9);
@@ -210,7 +210,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aVerificationWhoseJournalMovedBeginsAnewSomeTimes() throws InterruptedException {
+  void retriesAVerificationALimitedNumberOfTimes() throws InterruptedException {
     OwnedRange range = open();
     record(range, 3);
     RangeAudit audit = audit(new MovingJournals(4));
@@ -246,7 +246,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aJournalIsReadUpToWhatWasApplied() {
+  void readsAJournalUpToTheLastAppliedEntry() {
     OwnedRange range = open();
     record(range, 2);
     harness.journals.holdAcks(RANGE);

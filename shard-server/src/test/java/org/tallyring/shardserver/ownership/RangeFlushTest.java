@@ -153,7 +153,7 @@ final class RangeFlushTest {
 
     files.setUnavailable(false);
     harness.now += 10_000;
-    range.tenure().maintain();
+    range.term().maintain();
     harness.settle();
 
     assertThat(files.files()).hasSize(1);
@@ -162,12 +162,12 @@ final class RangeFlushTest {
   @Test
   void aRestoreWaitsForTheFlush() {
     OwnedRange range = harness.open();
-    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    assertThat(harness.snapshotThrottle.take()).as("another range's").isTrue();
     sendEvents(range, 1, 1);
 
     assertThat(stage(range)).isCompletedExceptionally();
 
-    harness.snapshotTurns.pass();
+    harness.snapshotThrottle.pass();
     harness.settle();
     assertThat(stage(range)).isCompletedWithValue(1L);
   }
@@ -198,7 +198,7 @@ final class RangeFlushTest {
 
     assertThat(verified)
         .isCompletedWithValueMatching(result -> result != null && result.mismatchCount() == 0);
-    range.tenure().maintain();
+    range.term().maintain();
     harness.settle();
     assertThat(files.files())
         .isEqualTo(JournalLayout.historyFiles(harness.store.record(RangeHarness.RANGE)));
@@ -207,13 +207,13 @@ final class RangeFlushTest {
   @Test
   void aFullRangeGetsTheNextTurnWithoutAnotherWrite() {
     OwnedRange range = harness.open();
-    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    assertThat(harness.snapshotThrottle.take()).as("another range's").isTrue();
     sendEvents(range, 1, 1);
     assertThat(send(range, event(2))).containsExactly("0:OVERLOADED");
 
     var unused =
-        harness.snapshotTurns.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
-    assertThat(harness.snapshotTurns.take()).as("a range that came later").isFalse();
+        harness.snapshotThrottle.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
+    assertThat(harness.snapshotThrottle.take()).as("a range that came later").isFalse();
     harness.settle();
 
     assertThat(files.files()).hasSize(1);
@@ -223,14 +223,14 @@ final class RangeFlushTest {
   @Test
   void aRangeThatWasReleasedWhileItWaitedPassesItsTurnOn() {
     OwnedRange range = harness.open();
-    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    assertThat(harness.snapshotThrottle.take()).as("another range's").isTrue();
     sendEvents(range, 1, 1);
-    var unusedRelease = range.tenure().release();
+    var unusedRelease = range.term().release();
     harness.settle();
     OwnedRange next = harness.open();
 
     var unused =
-        harness.snapshotTurns.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
+        harness.snapshotThrottle.write(() -> new RangeEngine(RangeHarness.RANGE).cut(1 << 20));
     harness.settle();
 
     sendEvents(next, 2, 4);
@@ -242,12 +242,12 @@ final class RangeFlushTest {
     OwnedRange owner = harness.open();
     sendEvents(owner, 1, 2);
     OwnedRange follower = harness.newRange();
-    follower.tenure().follow(harness.journals);
-    var unusedAdvance = follower.tenure().advance();
+    follower.term().follow(harness.journals);
+    var unusedAdvance = follower.term().advance();
     harness.settle();
     sendEvents(owner, 3, 12);
 
-    var unusedTake = follower.tenure().take(Optional.empty());
+    var unusedTake = follower.term().take(Optional.empty());
     harness.settle();
 
     assertThat(follower.state()).isEqualTo(RangeState.LOST);

@@ -67,7 +67,7 @@ final class RangeHarness {
   final ShardMeters meters = new ShardMeters(registry, "shard-1");
   final List<OwnedRange> lost = new ArrayList<>();
   RangeSettings settings = RangeSettings.DEFAULT;
-  SnapshotThrottle snapshotTurns = new SnapshotThrottle(Runnable::run, () -> 0);
+  SnapshotThrottle snapshotThrottle = new SnapshotThrottle(Runnable::run, () -> 0);
   InFlightBudget budget = new InFlightBudget(Long.MAX_VALUE);
   StateMemory memory = StateMemory.ofProcess();
   long nanos;
@@ -84,7 +84,7 @@ final class RangeHarness {
         () -> Instant.ofEpochMilli(now),
         loop,
         replayer,
-        snapshotTurns,
+        snapshotThrottle,
         budget,
         memory,
         quotas,
@@ -96,7 +96,7 @@ final class RangeHarness {
   /** The range, serving. */
   OwnedRange open() {
     OwnedRange range = newRange();
-    range.tenure().open(journals, List.of());
+    range.term().open(journals, List.of());
     loop.runAll();
     return range;
   }

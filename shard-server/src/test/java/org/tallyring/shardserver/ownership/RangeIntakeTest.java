@@ -47,7 +47,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void anAnswerNamesSessionRangeAndSequence() {
+  void aResponseNamesSessionRangeAndSequence() {
     submit(A, batch(1, "x"));
     harness.settle();
 
@@ -58,7 +58,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void behindAnEntryInFlightBatchesGatherIntoOneEntry() {
+  void groupsBatchesWhileAnEntryIsInFlight() {
     submit(A, batch(1, "x"));
     submit(A, batch(2, "y"));
     submit(B, batch(1, "z"));
@@ -75,7 +75,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aQueueOfSixteenKibibytesGoesOutBehindAnEntryInFlight() {
+  void appendsAQueueOf16KiBWhileAnEntryIsInFlight() {
     submit(A, batch(1, "x"));
     for (int sequence = 2; sequence <= 4; sequence++) {
       submit(A, large(sequence, 4 << 10));
@@ -91,7 +91,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void eightEntriesAreInFlightAtMostAndTheRestGathersIntoSixtyFourKibibytes() {
+  void limitsEntriesInFlightToEightAndGroupsTheRestBy64KiB() {
     List<String> expected = new ArrayList<>();
     for (int sequence = 1; sequence <= 20; sequence++) {
       submit(A, large(sequence, 17 << 10));
@@ -109,7 +109,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aRepeatOfABatchInFlightIsAnsweredAfterIt() {
+  void acknowledgesADuplicateAfterItsInFlightOriginal() {
     submit(A, batch(1, "x"));
     submit(A, batch(1, "x"));
     submit(A, batch(2, "x"));
@@ -125,7 +125,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aRepeatOfAnAppliedBatchIsAnsweredAtOnce() {
+  void acknowledgesADuplicateOfAnAppliedBatchImmediately() {
     submit(A, batch(1, "x"));
     submit(A, batch(2, "x"));
     harness.settle();
@@ -139,7 +139,7 @@ final class RangeIntakeTest {
 
   /** A group of repeats only, in front of a batch that does not fit into the same entry. */
   @Test
-  void aRepeatInFrontOfAnEntryOfItsOwnDoesNotAnswerForTheEntryInFlight() {
+  void aQueuedDuplicateIsNotAcknowledgedBeforeTheEntryInFlight() {
     submit(A, batch(1, "x"));
     submit(A, batch(1, "x"));
     submit(B, large(1, 100 << 10));
@@ -153,7 +153,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aGapIsRefusedWithTheLastSequence() {
+  void rejectsAGapAndReportsTheLastSequence() {
     submit(A, batch(1, "x"));
     harness.settle();
     harness.takeAnswers();
@@ -171,7 +171,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void sequencesAreCheckedAgainstWhatIsInFlight() {
+  void checksSequencesAgainstBatchesInFlight() {
     submit(A, batch(1, "x"));
     submit(A, batch(2, "x"));
     submit(A, batch(4, "x"));
@@ -183,7 +183,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aSessionThatIsNotKnownMustBegin() {
+  void anUnknownSessionMustStartAtSequenceOne() {
     submit(A, batch(2, "x"));
     assertThat(harness.takeAnswers()).containsExactly("2:SESSION_EXPIRED");
     submit(A, batch(1, "x"));
@@ -193,7 +193,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aSessionIdleForMoreThanAnHourOfJournalTimeIsForgotten() {
+  void anIdleSessionExpiresAfterAnHourOfJournalTime() {
     submit(A, batch(1, "x"));
     harness.settle();
     harness.now += Duration.ofMinutes(61).toMillis();
@@ -239,7 +239,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aBatchTooLargeForAnEntryIsRefusedAndTheLargestIsTaken() {
+  void acceptsBatchesUpToTheEntrySizeLimit() {
     submit(A, large(1, (1 << 20) + 1000));
     assertThat(harness.takeAnswers()).containsExactly("1:BAD_SIZE");
 
@@ -249,7 +249,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aBatchThatCouldOverflowWaitsForQuietAndExactlyItsRowsAreRefused() {
+  void aPossibleOverflowWaitsUntilIdleAndRejectsOnlyOverflowingRows() {
     submit(A, deltas(1, "x", Long.MAX_VALUE - 10));
     submit(B, deltas(1, "x", 5, 6, 5, 1, -20));
     submit(A, batch(2, "y"));
@@ -273,7 +273,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void repeatsLeftInTheQueueDoNotKeepABatchWaitingForQuiet() {
+  void queuedDuplicatesDoNotBlockAWaitingBatch() {
     submit(A, deltas(1, "x", Long.MAX_VALUE - 10));
     harness.settle();
     harness.takeAnswers();
@@ -287,7 +287,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void afterAFailedAppendWhatWasAppendedIsInDoubtAndWhatWasQueuedIsRefused() {
+  void aFailedAppendLeavesAppendedBatchesInDoubtAndRejectsQueuedOnes() {
     submit(A, large(1, 17 << 10));
     harness.journals.failNextAppend(RANGE, true);
     submit(A, large(2, 17 << 10));
@@ -306,7 +306,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void whatWasInDoubtIsADuplicateForTheNextOwnerIfItWasDurable() {
+  void aDurableInDoubtBatchIsADuplicateForTheNextOwner() {
     for (boolean durable : List.of(true, false)) {
       RangeHarness other = new RangeHarness();
       OwnedRange first = other.open();
@@ -324,7 +324,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void whatWaitedForQuietWhenTheJournalWasLostIsRefused() {
+  void rejectsWaitingBatchesWhenTheJournalIsLost() {
     submit(A, deltas(1, "x", Long.MAX_VALUE));
     submit(B, deltas(1, "x", 1));
     OwnedRange next = harness.open();
@@ -335,10 +335,10 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aReleaseFinishesWhatIsUnderWayAndTakesNothingNew() {
+  void aReleaseFinishesWritesInFlightAndRejectsNewOnes() {
     submit(A, batch(1, "x"));
     submit(A, batch(2, "x"));
-    CompletableFuture<?> released = range.tenure().release();
+    CompletableFuture<?> released = range.term().release();
     harness.loop.runAll();
     submit(A, batch(3, "x"));
     assertThat(harness.takeAnswers()).containsExactly("3:RANGE_IN_HANDOFF");
@@ -357,7 +357,7 @@ final class RangeIntakeTest {
   @Test
   void aReleaseEndsWhenTheJournalIsLostMeanwhile() {
     submit(A, batch(1, "x"));
-    CompletableFuture<?> released = range.tenure().release();
+    CompletableFuture<?> released = range.term().release();
     harness.open();
     harness.settle();
 
@@ -367,7 +367,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void theShardsBytesInFlightAreBoundedAndGivenBack() {
+  void bytesInFlightAreBoundedAndReleased() {
     RangeHarness small = new RangeHarness();
     small.budget = new InFlightBudget(20 << 10);
     OwnedRange owner = small.open();
@@ -390,7 +390,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void aNamespaceEndsInOrderWithTheBatchesAroundItAndForGood() {
+  void aNamespaceDeletionIsOrderedWithBatchesAndPermanent() {
     submit(A, batch(1, "x"));
     submit(A, batch(2, "y"));
     range.deleteNamespace(UID);
@@ -408,7 +408,7 @@ final class RangeIntakeTest {
   }
 
   @Test
-  void everyRefusalHasAStatusAndAReason() {
+  void everyRejectionHasAStatusAndAReason() {
     submit(A, batch(2, "x"));
     submit(A, batch(1, ""));
     submit(A, batch(0, "x"));

@@ -27,7 +27,7 @@ final class RangeStateTest {
           Set.of());
 
   @Test
-  void everyPairOfStatesIsLegalOrRefusedAsTheTableSays() {
+  void allowsExactlyTheListedTransitions() {
     for (RangeState from : RangeState.values()) {
       for (RangeState to : RangeState.values()) {
         if (LEGAL.getOrDefault(from, Set.of()).contains(to)) {
@@ -42,7 +42,7 @@ final class RangeStateTest {
   }
 
   @Test
-  void everyStateButTheLastCanBeLeftAndTheLastCanBeReachedFromAll() {
+  void releasedIsTheOnlyTerminalStateAndAlwaysReachable() {
     for (RangeState state : RangeState.values()) {
       assertThat(state.next().isEmpty()).isEqualTo(state == RangeState.RELEASED);
       assertThat(reaches(state, RangeState.RELEASED)).as("%s", state).isTrue();

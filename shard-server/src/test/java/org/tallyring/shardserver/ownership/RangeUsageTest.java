@@ -19,7 +19,7 @@ final class RangeUsageTest {
   }
 
   @Test
-  void whatWasCountedUnderEarlierOwnersIsNoRate() {
+  void theRateExcludesIncrementsOfEarlierOwners() {
     assertThat(told(5_000, BEGIN).getIncrementsPerSecond()).isZero();
     assertThat(told(5_000, BEGIN).getMeasuredMillis()).isZero();
     assertThat(told(7_000, BEGIN + 4_000).getIncrementsPerSecond()).isEqualTo(500);
@@ -38,7 +38,7 @@ final class RangeUsageTest {
   }
 
   @Test
-  void aClockThatIsSetBackBeginsAnew() {
+  void aBackwardClockStepResetsTheMeasurement() {
     usage.measure(6_000, List.of(), BEGIN + 10_000);
     usage.measure(7_000, List.of(), BEGIN - 3_600_000);
     assertThat(told(8_000, BEGIN - 3_599_000).getIncrementsPerSecond()).isEqualTo(1_000);

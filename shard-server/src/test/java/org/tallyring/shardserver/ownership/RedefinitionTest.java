@@ -85,7 +85,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void aDefinitionStandsBeforeTheFirstBatchUnderIt() {
+  void journalsADefinitionBeforeItsFirstBatch() {
     submit(intake, 1);
     submit(intake, 1);
     submit(intake, 3);
@@ -99,7 +99,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void aDefinitionUnderWayIsQueuedOnceAndStandsAlone() {
+  void aPendingDefinitionIsQueuedOnceInItsOwnEntry() {
     journal.hold();
     submit(intake, 1);
     submit(intake, 1);
@@ -136,7 +136,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void aBatchIsJudgedByTheStrategyThatWillCountIt() {
+  void validatesABatchAgainstTheStrategyThatWillCountIt() {
     submit(intake, 1);
     journal.hold();
     NamespaceDefinition swapped =
@@ -159,7 +159,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void theNextOwnerDoesNotWriteWhatTheJournalHolds() {
+  void theNextOwnerDoesNotJournalADefinitionAgain() {
     submit(intake, 5);
     RangeEngine replayed = new RangeEngine(0);
     List.copyOf(journal.entries).forEach(replayed::apply);

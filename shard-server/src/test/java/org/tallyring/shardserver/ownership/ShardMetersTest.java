@@ -91,7 +91,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void aGapLongAfterAMoveIsTheProducers() {
+  void aGapLongAfterAMoveCountsAsAProducerError() {
     OwnedRange range = harness.open();
     harness.now += Duration.ofMinutes(1).toMillis();
     harness.submit(range, A, batch(3, "x", "y"));
@@ -108,7 +108,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void aMetricHasWhatWasRecordedInIt() {
+  void perMetricMetersReflectRecordedIncrements() {
     OwnedRange range = harness.open();
     harness.submit(range, A, batch(1, "x", "y", "x"));
     harness.settle();
@@ -133,7 +133,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void aRowIsAsManyIncrementsAsItSaysUnlessThatIsNonsense() {
+  void countsARowsDeclaredIncrementsUnlessInvalid() {
     OwnedRange range = harness.open();
     harness.submit(range, A, batch(1, "x", "y").toBuilder().addRepeats(5).addRepeats(1).build());
     harness.submit(range, A, batch(2, "x", "y").toBuilder().addRepeats(-1).addRepeats(0).build());
@@ -170,14 +170,14 @@ final class ShardMetersTest {
 
   /** What an earlier tenure counted is in its counters, and what it did not look at is too. */
   @Test
-  void aRangeThatComesBackCountsNothingTwiceAndNothingIsLeftOut() {
+  void aReopenedRangeCountsEachIncrementOnce() {
     OwnedRange first = harness.open();
     harness.submit(first, A, batch(1, "x", "y"));
     harness.settle();
     look(first);
     harness.submit(first, A, batch(2, "x"));
     harness.settle();
-    first.tenure().release();
+    first.term().release();
     harness.settle();
     assertThat(counter("tallyring.metric.hits", CLICKS)).isEqualTo(3);
 
@@ -191,7 +191,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void ofANamespaceThatIsGoneNothingIsShown() {
+  void removesTheMetersOfADeletedNamespace() {
     OwnedRange range = harness.open();
     harness.submit(range, A, batch(1, "x"));
     harness.settle();

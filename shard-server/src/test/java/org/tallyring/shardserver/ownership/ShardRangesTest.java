@@ -126,7 +126,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedIsOpenedAndTheRestReleased() {
+  void opensAssignedRangesAndReleasesTheRest() {
     ShardRanges ranges = ranges(4, journals);
     ranges.reconcile(view(List.of(ME, OTHER, ME, "")));
     OwnedRange first = serving(ranges, 0);
@@ -179,7 +179,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aLostRangeIsOpenedAgainEverLaterUntilOneOpens() throws InterruptedException {
+  void reopensALostRangeWithBackoff() throws InterruptedException {
     StubbornJournals stubborn = new StubbornJournals();
     ShardRanges ranges = ranges(1, stubborn);
     ranges.reconcile(view(List.of(ME)));
@@ -333,7 +333,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void eachRoundShowsWhatAllRangesHoldAndIsFollowedByAnother() throws InterruptedException {
+  void samplesTheUsageOfAllRangesPeriodically() throws InterruptedException {
     ShardRanges ranges = ranges(2, journals);
     new UsageSampler(ranges, meters, scheduler.asService()).start();
     ranges.reconcile(view(List.of(ME, ME), RangeHarness.NAMESPACE));
@@ -399,7 +399,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aNamespaceDeletedWhileNobodyServedARangeLosesItsCounts() throws Exception {
+  void aNamespaceDeletedWhileARangeWasUnservedLosesItsCounts() throws Exception {
     ShardRanges before = ranges(1, journals);
     withOneClick(before);
     before.close().get(10, TimeUnit.SECONDS);
@@ -447,7 +447,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whileTheStoreDoesNotAnswerCountsStayAndItIsAskedAgain() {
+  void retainsCountsAndRetriesWhileTheStoreIsUnavailable() {
     ShardRanges ranges = ranges(1, journals);
     OwnedRange range = withOneClick(ranges);
     namespaces.unreachable = true;
@@ -473,7 +473,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatALiveShardServesIsAskedOfItAndNotTaken() throws InterruptedException {
+  void requestsAHandOffFromALiveOwner() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
@@ -492,7 +492,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedBackIsFollowedNoMore() throws InterruptedException {
+  void stopsFollowingARangeThatIsAssignedBack() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
@@ -508,7 +508,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsFollowedIsTakenWhenItsOwnerIsGone() throws InterruptedException {
+  void takesOverAFollowedRangeWhenItsOwnerLeaves() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
@@ -521,7 +521,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void rangesComeOneAfterTheOther() throws InterruptedException {
+  void runsOneHandOffAtATime() throws InterruptedException {
     servedByOther(4);
     ShardRanges ranges = ranges(4, journals);
     ranges.reconcile(view(List.of(ME, ME, ME, ME), BOTH));
@@ -534,7 +534,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aFollowerThatCannotGoOnBeginsAnewAndTheOwnerServesMeanwhile() throws InterruptedException {
+  void aFailedFollowerRestartsWhileTheOwnerKeepsServing() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     RangeRecord whole = store.record(0);
     ShardRanges ranges = ranges(1, journals);
@@ -576,7 +576,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedToALiveShardIsServedUntilThatOneAsksForIt() {
+  void servesAReassignedRangeUntilTheTargetRequestsIt() {
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
     OwnedRange range = serving(ranges, 0);
@@ -611,7 +611,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedToAShardThatIsGoneIsReleased() {
+  void releasesARangeAssignedToADeadShard() {
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
     OwnedRange range = serving(ranges, 0);
@@ -665,7 +665,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aRangeThatTakesNoIncrementsForWantOfBookiesAnswersReadsUntilItDoes()
+  void aRangeWithoutBookiesServesReadsUntilItIsWritableAgain()
       throws InterruptedException {
     ShardRanges ranges = ranges(1, journals);
     withoutBookies(ranges, true);
@@ -693,7 +693,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aRangeThatIsOnlyReadFromIsLetGoWhenItIsAssignedToAnother() throws InterruptedException {
+  void releasesAReadOnlyRangeWhenItIsReassigned() throws InterruptedException {
     ShardRanges ranges = ranges(1, journals);
     OwnedRange range = withoutBookies(ranges, false);
     ranges.reconcile(view(List.of(OTHER), BOTH, RangeHarness.NAMESPACE));
@@ -707,7 +707,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aRangeThatIsOnlyReadFromAnswersNothingOnceAnotherHasTakenIt() throws InterruptedException {
+  void aReadOnlyRangeStopsServingAfterATakeover() throws InterruptedException {
     ShardRanges ranges = ranges(1, journals);
     withoutBookies(ranges, false);
     scheduler.take().task().run();

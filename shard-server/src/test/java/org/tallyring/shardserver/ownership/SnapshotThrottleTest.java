@@ -44,7 +44,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void oneWritesAtATime() {
+  void writesOneSnapshotAtATime() {
     assertThat(turns.take()).isTrue();
     assertThat(turns.take()).isFalse();
     turns.write(SnapshotThrottleTest::cut);
@@ -70,7 +70,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void theRestIsTwentyTimesAsLongAsTheWriting() {
+  void pausesForTwentyTimesTheSerializationTime() {
     writeFor(40);
     pass(799);
     assertThat(turns.take()).isFalse();
@@ -79,7 +79,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void theRestIsASecondAtMost() {
+  void pausesForAtMostOneSecond() {
     writeFor(5_000);
     pass(999);
     assertThat(turns.take()).isFalse();
@@ -88,7 +88,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void whatCannotBeCutEndsItsTurn() {
+  void aFailedCaptureEndsTheTurn() {
     assertThat(turns.take()).isTrue();
     assertThatThrownBy(
             () ->

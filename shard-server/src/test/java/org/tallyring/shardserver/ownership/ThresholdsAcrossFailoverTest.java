@@ -105,7 +105,7 @@ final class ThresholdsAcrossFailoverTest {
     OwnedRange fail(long snapshotBytes) {
       OwnedRange before = owner;
       owner = newOwner(snapshotBytes);
-      CompletableFuture<Void> open = owner.tenure().open(journals, List.of());
+      CompletableFuture<Void> open = owner.term().open(journals, List.of());
       settle();
       assertThat(open).isCompleted();
       return before;
@@ -175,7 +175,7 @@ final class ThresholdsAcrossFailoverTest {
   }
 
   @Property(tries = 200)
-  void aWatcherGetsEachCrossingOnceWhoeverOwnsTheRange(@ForAll long seed) {
+  void aWatcherGetsEachCrossingOnceAcrossFailovers(@ForAll long seed) {
     Random random = new Random(seed);
     Range still = new Range();
     still.fail(Long.MAX_VALUE);

@@ -11,7 +11,7 @@ final class HeapMonitorTest {
   private final HeapMonitor heap = new HeapMonitor(100, 150, () -> requested++, () -> 0);
 
   @Test
-  void aYoungCollectionThatLeavesTheHeapFullOnlyRequestsAWholeOne() {
+  void aYoungGcThatLeavesTheHeapFullOnlyRequestsAFullGc() {
     heap.collectedPartly(99, 133);
 
     assertThat(heap.isExhausted()).isFalse();

@@ -37,7 +37,7 @@ final class QuotaTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
-  void theSharesAreTheLimitAndNobodyWithinItGoesShort(long seed) {
+  void sharesSumToTheLimitAndCoverDemandWithinIt(long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
       double limit = 1 + random.nextInt(100_000);
@@ -103,7 +103,7 @@ final class QuotaTest {
   }
 
   @Test
-  void whoKeepsToTheLimitIsNeverRefusedThoughTheLoadMoves() {
+  void neverRejectsTrafficWithinTheLimitWhenLoadShifts() {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxRate(10_000).build();
 
     assertThat(offer(3, limits, 9_500, 60)).isEqualTo(60 * 9_500L);

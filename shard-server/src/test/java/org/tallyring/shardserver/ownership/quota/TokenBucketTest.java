@@ -23,7 +23,7 @@ final class TokenBucketTest {
   }
 
   @Test
-  void aBatchIsTakenWholeAndPaidOffBeforeTheNext() {
+  void admitsAWholeBatchAndRepaysItsDebtBeforeTheNext() {
     TokenBucket bucket = new TokenBucket(100, 0);
     assertThat(offer(bucket, 350, 0)).isTrue();
 
@@ -33,7 +33,7 @@ final class TokenBucketTest {
   }
 
   @Test
-  void nobodyIsKeptOutForLongerThanAMinuteByOneBatch() {
+  void capsTheDebtOfOneBatchAtAMinute() {
     TokenBucket bucket = new TokenBucket(1, 0);
     assertThat(offer(bucket, 1_000_000_000_000L, 0)).isTrue();
 
@@ -70,7 +70,7 @@ final class TokenBucketTest {
    * A hundred that want in come back when they are told to, and are hardly ever sent away again.
    */
   @Test
-  void thoseWhoWaitComeOneAfterTheOther() {
+  void staggersRetryDelays() {
     TokenBucket bucket = new TokenBucket(1_000, 0);
     PriorityQueue<Long> comings = new PriorityQueue<>();
     for (long i = 0; i < 100; i++) {
