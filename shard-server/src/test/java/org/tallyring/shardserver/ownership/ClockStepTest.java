@@ -13,7 +13,9 @@ import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What becomes of counts when a shard's clock is set, or the next owner's is another. */
+/**
+ * Tests counting when a shard's clock steps, or the next owner's clock is skewed.
+ */
 final class ClockStepTest {
 
   private static final long HOUR = 3_600_000;

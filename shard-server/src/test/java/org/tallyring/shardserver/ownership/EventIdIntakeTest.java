@@ -34,8 +34,8 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Event ids on their way through the intake, over a journal that acknowledges when the test says
- * so, and through the takeover by another owner.
+ * Tests event id deduplication in the intake and across takeovers, with manually acknowledged
+ * appends.
  */
 class EventIdIntakeTest {
 
@@ -74,7 +74,9 @@ class EventIdIntakeTest {
         cause -> {});
   }
 
-  /** What another owner would hold that takes over now: a replay of the journal. */
+  /**
+   * Replays the journal, as a new owner would.
+   */
   private RangeEngine replayed() {
     RangeEngine replayed = new RangeEngine(0);
     journal.entries.forEach(replayed::apply);
@@ -136,7 +138,7 @@ class EventIdIntakeTest {
   }
 
   private static void assertConflict(CompletableFuture<RecordStreamResponse> answer, int... rows) {
-    // Not waited for: without an acknowledgement an admitted batch would never be answered.
+    // Do not wait: an admitted batch gets no response until its append is acknowledged.
     assertThat(answer).isDone();
     RecordStreamResponse response = answer.join();
     assertThat(response.getOutcome()).isEqualTo(Outcome.OUTCOME_REFUSED);
@@ -198,7 +200,7 @@ class EventIdIntakeTest {
   @Test
   void aBatchMayContainDuplicatesButNotConflicts() {
     assertConflict(submit(1, row(row(row("a", 5, "x"), "a", 5, "x"), "a", 6, "x")), 2);
-    // Nothing of the refused batch stays behind.
+    // The rejected batch leaves no state behind.
     CompletableFuture<RecordStreamResponse> other = submit(1, row(row("a", 6, "x"), "a", 6, "x"));
     acknowledge();
     assertApplied(other, 1);

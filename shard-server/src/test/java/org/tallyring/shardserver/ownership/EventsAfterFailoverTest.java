@@ -35,7 +35,9 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/** A range whose owner is fenced by the next one, with a watcher that goes on there. */
+/**
+ * Tests a watcher that resumes on the next owner after the previous one is fenced.
+ */
 final class EventsAfterFailoverTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);

@@ -6,10 +6,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Keeps what was asked until it is taken and answered by a test. Thread-safe. */
+/**
+ * Queues hand-off requests for a test to complete. Thread-safe.
+ */
 final class FakeHandOffRequests implements HandOffRequests {
 
-  /** One question, and the way to answer it. */
+  /**
+   * A request and its response future.
+   */
   record Asked(
       String owner, int rangeId, long epoch, CompletableFuture<Optional<HandOffResult>> answer) {}
 
@@ -25,7 +29,9 @@ final class FakeHandOffRequests implements HandOffRequests {
     return answer;
   }
 
-  /** The next question, waited for. */
+  /**
+   * Waits for the next request.
+   */
   Asked take() throws InterruptedException {
     Asked next = asked.poll(10, TimeUnit.SECONDS);
     if (next == null) {

@@ -10,7 +10,9 @@ import org.tallyring.shardserver.coordination.CoordinationException;
 import org.tallyring.shardserver.coordination.NamespaceStore;
 import org.tallyring.shardserver.coordination.Versioned;
 
-/** Namespaces to read, or a store that does not answer. */
+/**
+ * A namespace store for reads that can simulate an outage.
+ */
 final class FakeNamespaceStore implements NamespaceStore {
 
   final Map<String, NamespaceDefinition> stored = new ConcurrentHashMap<>();

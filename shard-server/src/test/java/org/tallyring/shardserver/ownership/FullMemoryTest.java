@@ -21,7 +21,9 @@ import org.tallyring.shardserver.ownership.memory.HeapMonitor;
 import org.tallyring.shardserver.ownership.memory.InFlightBudget;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
-/** What a range takes in when the process has no memory for more keys, or for anything. */
+/**
+ * Tests admission when there is no memory for new keys, or the heap is exhausted.
+ */
 final class FullMemoryTest {
 
   private static final int A = 1;
@@ -62,7 +64,7 @@ final class FullMemoryTest {
         .contains("-Xmx");
     assertThat(harness.count(range, "known")).isEqualTo(1);
 
-    // The refused batch has not used its sequence.
+    // The rejected batch has not consumed its sequence.
     harness.submit(range, A, batch(2, "known", "known"));
     harness.settle();
     assertThat(harness.takeAnswers()).containsExactly("2:APPLIED");

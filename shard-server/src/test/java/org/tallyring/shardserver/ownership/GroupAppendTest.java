@@ -15,7 +15,9 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/** A small entry and a large one lie in two ledgers, and two threads tell that they are durable. */
+/**
+ * A small entry and a large one are in different ledgers, so different threads acknowledge them.
+ */
 final class GroupAppendTest {
 
   private final ListJournal journal = new ListJournal();

@@ -8,7 +8,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A range on its way from a shard that serves it to another one. */
+/**
+ * Tests the hand-off of a range between two shards.
+ */
 final class HandOffTest {
 
   private static final int A = 1;
@@ -60,7 +62,7 @@ final class HandOffTest {
     assertThat(target.state()).isEqualTo(RangeState.FOLLOWING);
     assertThat(harness.store.record(RANGE).getEpoch()).isEqualTo(1);
 
-    // What is in flight when the owner hands off is finished by it.
+    // The owner finishes its writes in flight during the hand-off.
     record(owner, 2, "x", "y");
     harness.submit(owner, A, batch(3, "x"));
     CompletableFuture<Optional<HandOffResult>> released = owner.term().release();
@@ -105,7 +107,7 @@ final class HandOffTest {
 
     assertThat(target.state()).isEqualTo(RangeState.SERVING);
     assertThat(harness.count(target, "x")).isEqualTo(1);
-    // A pause that nobody asked for is no hand-off's.
+    // An unrequested pause does not count as a hand-off pause.
     assertThat(pauses()).isZero();
     record(owner, 2, "x");
     assertThat(owner.state()).isEqualTo(RangeState.FENCED);

@@ -14,7 +14,9 @@ import org.tallyring.proto.v1.NamespaceLimits;
 import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.proto.v1.RecordStreamResponse;
 
-/** What a range takes in of a namespace that has limits. */
+/**
+ * Tests admission under namespace limits.
+ */
 final class LimitedIntakeTest {
 
   private static final int A = 1;
@@ -35,7 +37,7 @@ final class LimitedIntakeTest {
     submit(A, batch(1, "a", "b", "c"));
     submit(A, batch(2, "a"));
     RecordStreamResponse refused = harness.answers.get(0);
-    // What was sent after it is no mistake of the producer.
+    // The gap before the next batch is not a producer error.
     submit(A, batch(3, "a"));
     submit(B, batch(2, "a"));
     assertThat(harness.takeAnswers())
@@ -49,7 +51,7 @@ final class LimitedIntakeTest {
 
     harness.settle();
     harness.nanos += delay.toNanos();
-    // What counts already is known at any time, and costs nothing.
+    // A duplicate is always acknowledged, and uses no quota.
     submit(A, batch(1, "a", "b", "c"));
     submit(A, batch(2, "a"));
     harness.settle();
@@ -74,7 +76,7 @@ final class LimitedIntakeTest {
   void rejectsNewKeysOverTheLimitPerRowAndCountsExistingOnes() {
     limits.setMaxKeys(2);
     submit(A, batch(1, "a"));
-    // The key on its way is known, and each new one is counted once.
+    // The key in flight counts as existing, and each new key is counted once.
     submit(A, batch(2, "a", "b", "b", "c", "a", "d"));
     RecordStreamResponse refused = harness.answers.get(0);
     assertThat(harness.takeAnswers()).containsExactly("2:NAMESPACE_FULL");
@@ -89,7 +91,7 @@ final class LimitedIntakeTest {
     assertThat(harness.takeAnswers()).containsExactly("1:APPLIED", "2:APPLIED");
     assertThat(harness.count(range, "b")).isEqualTo(2);
 
-    // A limit below what is there is one for new keys.
+    // A limit below the current key count affects only new keys.
     limits.setMaxKeys(1);
     submit(A, batch(3, "a", "b"));
     submit(A, batch(4, "e"));

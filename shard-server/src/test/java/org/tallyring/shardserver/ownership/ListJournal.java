@@ -13,7 +13,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.SnapshotFootprint;
 import org.tallyring.shardserver.journal.inmemory.StoredBytes;
 
-/** A journal that is a list, and acknowledges at once unless told to hold back. */
+/**
+ * A list-backed journal that acknowledges immediately unless it is paused.
+ */
 final class ListJournal implements RangeJournal {
 
   final List<JournalEntry> entries = new ArrayList<>();
@@ -24,12 +26,16 @@ final class ListJournal implements RangeJournal {
     holding = true;
   }
 
-  /** Lets the news of the last append overtake that of the others. */
+  /**
+   * Acknowledges the last append before the others.
+   */
   void releaseLast() {
     held.removeLast().run();
   }
 
-  /** Acknowledges everything, and at once from now on. */
+  /**
+   * Acknowledges all pending appends, and later ones immediately.
+   */
   void release() {
     holding = false;
     while (!held.isEmpty()) {

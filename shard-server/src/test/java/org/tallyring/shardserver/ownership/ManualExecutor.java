@@ -4,7 +4,9 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.Executor;
 
-/** Runs tasks in order when it is told to, on the thread that says so. Not thread-safe. */
+/**
+ * Runs tasks in order, on demand and on the calling thread. Not thread-safe.
+ */
 final class ManualExecutor implements Executor {
 
   private final Queue<Runnable> tasks = new ArrayDeque<>();
@@ -18,7 +20,9 @@ final class ManualExecutor implements Executor {
     return tasks.isEmpty();
   }
 
-  /** How many tasks have not been run. */
+  /**
+   * The number of pending tasks.
+   */
   int waiting() {
     return tasks.size();
   }

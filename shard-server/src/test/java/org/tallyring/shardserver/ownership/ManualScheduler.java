@@ -6,10 +6,14 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** Keeps what is scheduled for later until it is taken, runs the rest at once. Thread-safe. */
+/**
+ * Queues delayed tasks for a test to take, and runs the others immediately. Thread-safe.
+ */
 final class ManualScheduler {
 
-  /** A task and after how long it was to run. */
+  /**
+   * A task and its delay.
+   */
   record Scheduled(Runnable task, long delayMillis) {}
 
   private final BlockingQueue<Scheduled> scheduled = new LinkedBlockingQueue<>();
@@ -34,7 +38,9 @@ final class ManualScheduler {
             });
   }
 
-  /** The next scheduled task, waited for. */
+  /**
+   * Waits for the next scheduled task.
+   */
   Scheduled take() throws InterruptedException {
     Scheduled next = scheduled.poll(10, TimeUnit.SECONDS);
     if (next == null) {

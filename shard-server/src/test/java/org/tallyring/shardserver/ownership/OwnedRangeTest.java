@@ -31,7 +31,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
-/** A tenure: taking a range, its snapshots, giving it up. */
+/**
+ * Tests an ownership term: opening, snapshots and release.
+ */
 final class OwnedRangeTest {
 
   private static final int A = 1;
@@ -47,7 +49,9 @@ final class OwnedRangeTest {
     return harness.store.record(RANGE).getSnapshot();
   }
 
-  /** Journals of the harness that show what was opened. */
+  /**
+   * Wraps the harness's journals to expose those that were opened.
+   */
   private final class ShownJournals implements RangeJournals {
     private final List<RangeJournal> opened = new ArrayList<>();
 
@@ -94,7 +98,7 @@ final class OwnedRangeTest {
     OwnedRange next = harness.newRange();
     next.term().open(harness.journals, List.of());
 
-    // Whatever the loop does, it is neither rebuilt there nor, when it is, ranked there.
+    // Neither the rebuild nor the first ranking runs on the loop.
     harness.loop.runAll();
     assertThat(replayer.waiting()).isOne();
     replayer.runOne();
@@ -191,7 +195,7 @@ final class OwnedRangeTest {
     record(range, ++sequence, "k".repeat(500) + 3);
     assertThat(snapshot().getEntry()).isEqualTo(4);
 
-    // Four more entries are fewer bytes than the state that they would be a reason to write.
+    // Four more entries are smaller than the last snapshot, so they do not trigger one.
     long firstBytes = snapshot().getByteSize();
     harness.now += 15_000;
     for (int i = 0; i < 4; i++) {
@@ -282,7 +286,9 @@ final class OwnedRangeTest {
     }
   }
 
-  /** Answers of several ranges are put together when the last of them is there. */
+  /**
+   * Responses of several ranges are merged only when the last one arrives.
+   */
   @Test
   void aResponseInFlightDuringAReleaseKeepsItsEpoch() {
     OwnedRange range = harness.open();
@@ -323,7 +329,9 @@ final class OwnedRangeTest {
     assertThat(harness.lost).containsExactly(range);
   }
 
-  /** An engine that counted a batch behind the journal's back cannot apply the same one again. */
+  /**
+   * An engine that applied a batch outside the journal cannot apply it again.
+   */
   @Test
   void aFailedApplyLosesTheRangeAndItsWritesInFlight() {
     OwnedRange range = harness.open();
@@ -342,7 +350,7 @@ final class OwnedRangeTest {
     assertThat(range.state()).isEqualTo(RangeState.LOST);
     assertThat(harness.lost).containsExactly(range);
 
-    // What counts is what is in the journal: the first batch, once.
+    // The journal is authoritative: the first batch counts once.
     OwnedRange again = harness.open();
     harness.submit(again, A, first);
     harness.submit(again, A, batch(2, "y"));
@@ -398,7 +406,9 @@ final class OwnedRangeTest {
         .count();
   }
 
-  /** Journals of the harness that let no chunk of a snapshot be as large as it has to be. */
+  /**
+   * Wraps the harness's journals with a size limit too small for a snapshot chunk.
+   */
   private final class NoRoomForSnapshots implements RangeJournals {
     @Override
     public CompletableFuture<RangeJournal> open(

@@ -24,7 +24,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
-/** Ranges beside a replay of their journals. */
+/**
+ * Tests the verification of ranges against a replay of their journals.
+ */
 final class RangeAuditTest {
 
   private static final int A = 1;
@@ -117,7 +119,9 @@ final class RangeAuditTest {
     assertThat(verify(open()).entries()).isZero();
   }
 
-  /** What the issue asks for: a count that was changed behind the journal's back. */
+  /**
+   * Changes a count without journaling it.
+   */
   @Test
   void aCountChangedInTheLiveStateIsFound() {
     OwnedRange range = open();
@@ -178,7 +182,9 @@ final class RangeAuditTest {
     assertThat(found(range)).isNull();
   }
 
-  /** Journals that lose their footing some times: a snapshot took away what was being read. */
+  /**
+   * Journals whose reads fail a few times, as if a snapshot had deleted the data being read.
+   */
   private final class MovingJournals implements RangeJournals {
     private int moves;
 

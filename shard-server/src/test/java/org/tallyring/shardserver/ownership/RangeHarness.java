@@ -29,16 +29,18 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * A ring of one range whose loop, acknowledgements and clock stand still unless they are told to
- * move: {@link #loop} runs what was submitted, {@link #acks} lets the journal answer appends one by
- * one, {@link #settle} runs both until nothing is left.
+ * A single-range ring with a manual loop, acknowledgements and clock: {@link #loop} runs submitted
+ * tasks, {@link #acks} acknowledges appends one by one, and {@link #settle} runs both until idle.
  */
 final class RangeHarness {
 
   static final int RANGE = 0;
   static final long UID = 7;
 
-  /** Of no newer revision than what a range without definitions has, so entries are batches. */
+  /**
+   * Its revision is no newer than that of a range without definitions, so only batches are
+   * journaled.
+   */
   static final NamespaceDefinition NAMESPACE =
       NamespaceDefinition.newBuilder()
           .setName("shop")
@@ -54,12 +56,16 @@ final class RangeHarness {
   final ManualExecutor acks = new ManualExecutor();
   final ManualExecutor loop = new ManualExecutor();
 
-  /** Where ranges are rebuilt; the loop, for tests that do not care. */
+  /**
+   * Rebuilds ranges; the loop by default.
+   */
   ManualExecutor replayer = loop;
 
   final InMemoryJournals journals = new InMemoryJournals(store, acks);
 
-  /** The answers in the order in which they came. */
+  /**
+   * The responses in arrival order.
+   */
   final List<RecordStreamResponse> answers = new ArrayList<>();
 
   final MockClock meterTime = new MockClock();
@@ -101,7 +107,9 @@ final class RangeHarness {
     return range;
   }
 
-  /** Sends a batch in and lets the loop run; the journal does not answer. */
+  /**
+   * Submits a batch and runs the loop, without acknowledging the append.
+   */
   void submit(OwnedRange range, int session, RecordBatch batch) {
     submit(range, session, batch, NAMESPACE);
   }
@@ -113,7 +121,9 @@ final class RangeHarness {
     loop.runAll();
   }
 
-  /** The journal answers one append. */
+  /**
+   * Acknowledges one append.
+   */
   void acknowledgeOne() {
     acks.runOne();
     loop.runAll();
@@ -130,7 +140,9 @@ final class RangeHarness {
     return journals.entryCount(RANGE);
   }
 
-  /** The answers as {@code sequence:OUTCOME} or {@code sequence:REASON}, taken out of the list. */
+  /**
+   * Removes and returns the responses as {@code sequence:OUTCOME} or {@code sequence:REASON}.
+   */
   List<String> takeAnswers() {
     List<String> words = answers.stream().map(RangeHarness::word).toList();
     answers.clear();
@@ -194,7 +206,9 @@ final class RangeHarness {
     return batch.setKeys(keys).build();
   }
 
-  /** A batch of about so many bytes. */
+  /**
+   * A batch of about the given size.
+   */
   static RecordBatch large(long sequence, int bytes) {
     String[] keys = new String[bytes / 500];
     for (int i = 0; i < keys.length; i++) {

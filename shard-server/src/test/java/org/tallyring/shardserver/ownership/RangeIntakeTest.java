@@ -20,7 +20,9 @@ import org.tallyring.proto.v1.RecordStreamResponse;
 import org.tallyring.shardserver.engine.batch.ReceivedBatch;
 import org.tallyring.shardserver.ownership.memory.InFlightBudget;
 
-/** The way of batches through a range, step by step. */
+/**
+ * Tests the write path of a range step by step.
+ */
 final class RangeIntakeTest {
 
   private static final int A = 1;
@@ -137,7 +139,9 @@ final class RangeIntakeTest {
     assertThat(harness.count(range, "x")).isEqualTo(2);
   }
 
-  /** A group of repeats only, in front of a batch that does not fit into the same entry. */
+  /**
+   * A group of only duplicates, ahead of a batch that does not fit in the same entry.
+   */
   @Test
   void aQueuedDuplicateIsNotAcknowledgedBeforeTheEntryInFlight() {
     submit(A, batch(1, "x"));
@@ -199,7 +203,7 @@ final class RangeIntakeTest {
     harness.now += Duration.ofMinutes(61).toMillis();
     submit(A, batch(2, "x"));
     harness.settle();
-    // Nothing was journalled in between, so journal time stood still.
+    // Nothing was journaled in between, so journal time did not advance.
     assertThat(harness.takeAnswers()).containsExactly("1:APPLIED", "2:APPLIED");
 
     harness.now += Duration.ofMinutes(61).toMillis();
@@ -253,7 +257,7 @@ final class RangeIntakeTest {
     submit(A, deltas(1, "x", Long.MAX_VALUE - 10));
     submit(B, deltas(1, "x", 5, 6, 5, 1, -20));
     submit(A, batch(2, "y"));
-    // Both wait: the first for quiet, the second behind it.
+    // Both wait: the first until nothing is in flight, the second behind it.
     assertThat(harness.entries()).isEqualTo(1);
     assertThat(harness.answers).isEmpty();
 

@@ -29,7 +29,7 @@ final class RangeUsageTest {
   @Test
   void theRateIsThatOfTheLastMinute() {
     for (int second = 10; second <= 300; second += 10) {
-      // A thousand a second at first, none in the last two minutes.
+      // 1,000/s at first, and none in the last two minutes.
       usage.measure(5_000 + 1_000L * Math.min(second, 180), List.of(), BEGIN + second * 1_000L);
     }
     RangeStatus now = told(185_000, BEGIN + 305_000);

@@ -23,7 +23,9 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/** Definitions on their way into a range's journal. */
+/**
+ * Tests how definitions are journaled.
+ */
 class RedefinitionTest {
 
   private static final long UID = 7;
@@ -148,7 +150,7 @@ class RedefinitionTest {
                     .setDistinct(Distinct.getDefaultInstance()))
             .build();
     intake.redefineNamespaces(List.of(swapped));
-    // The definition it comes with needs no user; the one under way does.
+    // The batch's own definition needs no user; the pending one does.
     submit(intake, 1);
     journal.release();
     submit(intake, 1);

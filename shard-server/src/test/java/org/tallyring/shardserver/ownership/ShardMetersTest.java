@@ -20,7 +20,9 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
-/** The numbers that operators see, against what was recorded. */
+/**
+ * Tests that the meters match the recorded increments.
+ */
 final class ShardMetersTest {
 
   private static final int A = 1;
@@ -83,7 +85,7 @@ final class ShardMetersTest {
     assertThat(counter("tallyring.increments")).isEqualTo(3);
     assertThat(counter("tallyring.duplicate.increments")).isEqualTo(6);
     assertThat(counter("tallyring.in.doubt.increments")).isEqualTo(5);
-    // Just after the range was taken a batch may overtake one that is repeated.
+    // Just after a takeover, a batch may overtake a retry.
     assertThat(refused("RANGE_MOVED")).isEqualTo(2);
     assertThat(refused("BAD_DELTA")).isEqualTo(4);
     assertThat(refused("RANGE_IN_HANDOFF")).isEqualTo(1);
@@ -168,7 +170,9 @@ final class ShardMetersTest {
         .build();
   }
 
-  /** What an earlier tenure counted is in its counters, and what it did not look at is too. */
+  /**
+   * The counters include all increments of an earlier term, even those that it never sampled.
+   */
   @Test
   void aReopenedRangeCountsEachIncrementOnce() {
     OwnedRange first = harness.open();

@@ -41,7 +41,9 @@ import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
-/** What a shard holds, against what it is assigned. */
+/**
+ * Tests the reconciliation of held ranges with the assignment.
+ */
 final class ShardRangesTest {
 
   private static final String ME = "shard-1";
@@ -242,7 +244,9 @@ final class ShardRangesTest {
     assertThat(scheduler.isEmpty()).isTrue();
   }
 
-  /** Opens when it is told to, on the thread that says so. */
+  /**
+   * Opens on demand, on the calling thread.
+   */
   private final class SlowJournals implements RangeJournals {
     private final CompletableFuture<Void> go = new CompletableFuture<>();
     private final CompletableFuture<RangeJournal> opened = new CompletableFuture<>();
@@ -324,8 +328,8 @@ final class ShardRangesTest {
   }
 
   /**
-   * The clicks when the loop has done what it was told so far: after the first read an entry has
-   * been appended, after the second it is applied.
+   * Reads the clicks after the loop's pending work: the first read lets an entry be appended, and
+   * the second lets it be applied.
    */
   private static @Nullable Long clicks(OwnedRange range) {
     range.status().join();
@@ -461,7 +465,9 @@ final class ShardRangesTest {
 
   private static final List<String> BOTH = List.of(ME, OTHER);
 
-  /** The other shard serves so many ranges. */
+  /**
+   * The other shard serves the given number of ranges.
+   */
   private List<RangeJournal> servedByOther(int count) {
     return IntStream.range(0, count)
         .mapToObj(rangeId -> journals.open(rangeId, OTHER, NOTHING, Runnable::run).join())

@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 
-/** Turns of writers that take as long as the test says. */
+/**
+ * Tests turns and pauses with simulated serialization times.
+ */
 final class SnapshotThrottleTest {
 
   private final ManualExecutor writer = new ManualExecutor();
@@ -18,7 +20,9 @@ final class SnapshotThrottleTest {
   private long writing;
   private final SnapshotThrottle turns = new SnapshotThrottle(writer, this::time);
 
-  /** Each look at the clock is so much later. */
+  /**
+   * Each clock read advances the time by this much.
+   */
   private long time() {
     long now = nanos;
     nanos += writing;
@@ -34,7 +38,7 @@ final class SnapshotThrottleTest {
     turns.write(SnapshotThrottleTest::cut);
     writing = TimeUnit.MILLISECONDS.toNanos(millis);
     writer.runAll();
-    // The clock was looked at twice: at the beginning and at the end.
+    // The clock was read twice: at the start and at the end.
     nanos -= writing;
     writing = 0;
   }

@@ -34,9 +34,8 @@ import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
 /**
- * A watcher of rules about windows and spans, while the range goes from owner to owner, at any
- * moment, by any mixture of snapshot and replay. It knows no more than a resume token does: the
- * number of the last event that it was handed.
+ * Tests a watcher of window and span rules across failovers at any moment, with any mix of snapshot
+ * and replay. Like a resume token, it retains only the number of the last event delivered.
  */
 final class ThresholdsAcrossFailoverTest {
 
@@ -73,7 +72,9 @@ final class ThresholdsAcrossFailoverTest {
     return ThresholdRule.newBuilder().setName("rule-" + ++rules).setMetric(metric).setLimit(limit);
   }
 
-  /** One range, its journal and its present owner. */
+  /**
+   * One range, its journal and its current owner.
+   */
   private static final class Range {
 
     private final ManualExecutor acks = new ManualExecutor();
@@ -101,7 +102,9 @@ final class ThresholdsAcrossFailoverTest {
           lost -> {});
     }
 
-    /** The next owner, which takes the journal whatever the one before is doing. */
+    /**
+     * Starts the next owner, which fences the previous one in any state.
+     */
     OwnedRange fail(long snapshotBytes) {
       OwnedRange before = owner;
       owner = newOwner(snapshotBytes);
@@ -138,7 +141,9 @@ final class ThresholdsAcrossFailoverTest {
     }
   }
 
-  /** What a watcher was handed, with the number that it goes on from. */
+  /**
+   * The delivered events, and the number to resume from.
+   */
   private static final class Seen {
 
     private final List<Event> events = new ArrayList<>();
@@ -190,7 +195,7 @@ final class ThresholdsAcrossFailoverTest {
       still.submit(batch, Outcome.OUTCOME_APPLIED);
       // The first batch brings the definition, in an entry before its own.
       if (sequence > 1 && random.nextInt(15) == 0) {
-        // Nobody knows whether it is in the journal, until the next owner answers the same batch.
+        // The batch is in doubt until the next owner responds to its retry.
         boolean isInJournal = random.nextBoolean();
         moving.journals.failNextAppend(0, isInJournal);
         moving.submit(batch, Outcome.OUTCOME_IN_DOUBT);
@@ -205,7 +210,7 @@ final class ThresholdsAcrossFailoverTest {
       if (random.nextInt(10) == 0) {
         OwnedRange before = moving.fail(snapshotBytes(random));
         if (random.nextBoolean()) {
-          // One that does not know yet that it is fenced tells nothing that is not so.
+          // An owner that has not noticed that it is fenced emits no false events.
           seen.read(moving, before, 1 + random.nextInt(4));
         }
       }

@@ -13,7 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.v1.NamespaceLimits;
 
-/** Shards that keep to a limit together. */
+/**
+ * Tests shards that enforce a shared limit.
+ */
 final class QuotaTest {
 
   private static final long SECOND = 1_000_000_000L;
@@ -69,8 +71,8 @@ final class QuotaTest {
   }
 
   /**
-   * Offers increments for some seconds, nearly all of them to one shard, and to another one every
-   * five seconds; returns how many got in.
+   * Offers increments for some seconds, nearly all to one hot shard that changes every 5 s, and
+   * returns the number admitted.
    */
   private long offer(int shardCount, NamespaceLimits limits, int perSecond, int seconds) {
     now = 0;

@@ -41,7 +41,9 @@ final class TokenBucketTest {
     assertThat(offer(bucket, 1, 61 * SECOND)).isTrue();
   }
 
-  /** However they come, so many get in each second, and one second more at first. */
+  /**
+   * Any arrival pattern admits at most the limit per second, plus an initial burst of one second.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
   void noSpanHasMoreThanTheLimit(long seed) {
@@ -67,7 +69,7 @@ final class TokenBucketTest {
   }
 
   /**
-   * A hundred that want in come back when they are told to, and are hardly ever sent away again.
+   * 100 callers that honor their retry delays are rarely rejected again.
    */
   @Test
   void staggersRetryDelays() {
