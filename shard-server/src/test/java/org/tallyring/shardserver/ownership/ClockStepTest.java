@@ -13,7 +13,9 @@ import org.tallyring.shardserver.engine.query.RankingFloors;
 import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
-/** What becomes of counts when a shard's clock is set, or the next owner's is another. */
+/**
+ * Tests counting when a shard's clock steps, or the next owner's clock is skewed.
+ */
 final class ClockStepTest {
 
   private static final long HOUR = 3_600_000;
@@ -48,7 +50,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void setBackIncrementsGoOnCountingInTheHourThatHadBegun() {
+  void incrementsStayInTheCurrentHourAfterTheClockStepsBack() {
     record(range, RangeHarness.batch(1, "x"));
     harness.now += HOUR;
     record(range, RangeHarness.batch(2, "x"));
@@ -72,7 +74,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void anOwnerWhoseClockIsBehindGoesOnFromTheJournalsTime() {
+  void anOwnerWithASlowClockContinuesFromJournalTime() {
     harness.now += HOUR;
     record(range, withEventId(1, "x", "order-1"));
     harness.now -= 3 * HOUR;
@@ -85,7 +87,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void rankingsGoOnAfterTheClockWasSetBack() {
+  void rankingsContinueAfterTheClockStepsBack() {
     record(range, RangeHarness.batch(1, "x"));
     long before = publishedVersion();
     harness.now -= 5 * HOUR;
@@ -95,7 +97,7 @@ final class ClockStepTest {
   }
 
   @Test
-  void snapshotsGoOnAfterTheClockWasSetBack() {
+  void snapshotsContinueAfterTheClockStepsBack() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, 1, Long.MAX_VALUE);
     OwnedRange owner = harness.open();
     record(owner, RangeHarness.batch(1, "x"));

@@ -34,8 +34,8 @@ import org.tallyring.topology.window.Interval;
 import org.tallyring.topology.window.WindowLevel;
 
 /**
- * Event ids on their way through the intake, over a journal that acknowledges when the test says
- * so, and through the takeover by another owner.
+ * Tests event id deduplication in the intake and across takeovers, with manually acknowledged
+ * appends.
  */
 class EventIdIntakeTest {
 
@@ -74,7 +74,9 @@ class EventIdIntakeTest {
         cause -> {});
   }
 
-  /** What another owner would hold that takes over now: a replay of the journal. */
+  /**
+   * Replays the journal, as a new owner would.
+   */
   private RangeEngine replayed() {
     RangeEngine replayed = new RangeEngine(0);
     journal.entries.forEach(replayed::apply);
@@ -136,7 +138,7 @@ class EventIdIntakeTest {
   }
 
   private static void assertConflict(CompletableFuture<RecordStreamResponse> answer, int... rows) {
-    // Not waited for: without an acknowledgement an admitted batch would never be answered.
+    // Do not wait: an admitted batch gets no response until its append is acknowledged.
     assertThat(answer).isDone();
     RecordStreamResponse response = answer.join();
     assertThat(response.getOutcome()).isEqualTo(Outcome.OUTCOME_REFUSED);
@@ -155,7 +157,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aRepeatOfAnotherSessionIsADuplicateRowWhetherInFlightOrApplied() {
+  void deduplicatesInFlightAndAppliedIdsAcrossSessions() {
     CompletableFuture<RecordStreamResponse> first = submit(1, row("a", 5, "x"));
     CompletableFuture<RecordStreamResponse> inFlight = submit(2, row(row("b", 1, ""), "a", 5, "x"));
     assertThat(first).isNotDone();
@@ -172,7 +174,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aContradictionOfWhatIsInFlightIsRefusedAtOnceAndChangesNothing() {
+  void rejectsAConflictWithAnInFlightIdImmediately() {
     CompletableFuture<RecordStreamResponse> first = submit(1, row("a", 5, "x"));
     CompletableFuture<RecordStreamResponse> contradiction =
         submit(2, row(row("b", 1, ""), "a", 6, "x"));
@@ -187,7 +189,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aContradictionOfWhatIsAppliedIsRefused() {
+  void rejectsAConflictWithAnAppliedId() {
     submit(1, row("a", 5, "x"));
     acknowledge();
 
@@ -196,9 +198,9 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void rowsOfOneBatchMayRepeatButNotContradictEachOther() {
+  void aBatchMayContainDuplicatesButNotConflicts() {
     assertConflict(submit(1, row(row(row("a", 5, "x"), "a", 5, "x"), "a", 6, "x")), 2);
-    // Nothing of the refused batch stays behind.
+    // The rejected batch leaves no state behind.
     CompletableFuture<RecordStreamResponse> other = submit(1, row(row("a", 6, "x"), "a", 6, "x"));
     acknowledge();
     assertApplied(other, 1);
@@ -215,7 +217,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void anotherOwnerKnowsWhatTheFirstAppliedAndWhatItOnlyAppended() {
+  void theNextOwnerKnowsAppliedAndAppendedIds() {
     submit(1, row("a", 5, "x"));
     acknowledge();
     submit(1, row("a", 7, "y"));
@@ -259,7 +261,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void aRepeatOfAHugeDeltaIsADuplicateAndNoOverflow() {
+  void aRetriedHugeDeltaIsADuplicateNotAnOverflow() {
     submit(1, row("a", Long.MAX_VALUE, "x"));
     CompletableFuture<RecordStreamResponse> repeat = submit(2, row("a", Long.MAX_VALUE, "x"));
     acknowledge();
@@ -273,7 +275,7 @@ class EventIdIntakeTest {
   }
 
   @Test
-  void inANewRangeToADeltaOfTheLargestNumberNothingCanBeAdded() {
+  void rejectsAnIncrementAfterTheMaximumDeltaInANewRange() {
     CompletableFuture<RecordStreamResponse> first = submit(1, row("a", Long.MAX_VALUE, "x"));
     CompletableFuture<RecordStreamResponse> second = submit(2, row("a", 5, "y"));
     acknowledge();

@@ -35,7 +35,9 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/** A range whose owner is fenced by the next one, with a watcher that goes on there. */
+/**
+ * Tests a watcher that resumes on the next owner after the previous one is fenced.
+ */
 final class EventsAfterFailoverTest {
 
   private static final Duration LIMIT = Duration.ofSeconds(20);
@@ -80,7 +82,7 @@ final class EventsAfterFailoverTest {
             new ShardMeters(new SimpleMeterRegistry(), owner),
             new ChangeNotifier(System::nanoTime),
             lost -> {});
-    assertThat(range.tenure().open(journals, List.of())).succeedsWithin(LIMIT);
+    assertThat(range.term().open(journals, List.of())).succeedsWithin(LIMIT);
     return range;
   }
 
@@ -116,7 +118,7 @@ final class EventsAfterFailoverTest {
   /** With a snapshot after each entry, and without any. */
   @ParameterizedTest
   @ValueSource(longs = {1, 1 << 30})
-  void theNextOwnerTellsTheSameEventsAndNoneTwice(long snapshotBytes) {
+  void theNextOwnerEmitsTheSameEventsWithoutDuplicates(long snapshotBytes) {
     OwnedRange first = open("shard-1", snapshotBytes);
     record(first, "a", 12);
     record(first, "b", 9);
@@ -146,7 +148,7 @@ final class EventsAfterFailoverTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void anEventWhoseEntryWasInDoubtIsToldOnceIfItIsInTheJournal(boolean isInJournal) {
+  void emitsAnInDoubtEventOnceIfItWasJournaled(boolean isInJournal) {
     OwnedRange first = open("shard-1", 1 << 30);
     record(first, "a", 9);
     long seen = page(first, 0).number();

@@ -21,7 +21,9 @@ import org.tallyring.shardserver.ownership.memory.HeapMonitor;
 import org.tallyring.shardserver.ownership.memory.InFlightBudget;
 import org.tallyring.shardserver.ownership.memory.StateMemory;
 
-/** What a range takes in when the process has no memory for more keys, or for anything. */
+/**
+ * Tests admission when there is no memory for new keys, or the heap is exhausted.
+ */
 final class FullMemoryTest {
 
   private static final int A = 1;
@@ -45,7 +47,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void knownKeysGoOnCountingAndNewOnesAreRefusedRowByRow() {
+  void countsExistingKeysAndRejectsNewOnesPerRow() {
     harness.submit(range, A, batch(1, "known"));
     harness.settle();
     fill();
@@ -62,7 +64,7 @@ final class FullMemoryTest {
         .contains("-Xmx");
     assertThat(harness.count(range, "known")).isEqualTo(1);
 
-    // The refused batch has not used its sequence.
+    // The rejected batch has not consumed its sequence.
     harness.submit(range, A, batch(2, "known", "known"));
     harness.settle();
     assertThat(harness.takeAnswers()).containsExactly("2:APPLIED");
@@ -71,7 +73,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void aKeyThatWasLetInBeforeMemoryWasShortIsKnownToThoseBehindIt() {
+  void aKeyAdmittedBeforeTheShortageExistsForLaterBatches() {
     harness.submit(range, A, batch(1, "first"));
     fill();
     harness.submit(range, B, batch(1, "first"));
@@ -83,7 +85,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void newKeysAreTakenAgainWhenThereIsRoom() {
+  void acceptsNewKeysAgainWhenMemoryIsFree() {
     fill();
     harness.submit(range, A, batch(1, "new"));
     memory.letGo(other);
@@ -93,7 +95,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void anExhaustedHeapTakesNothingForAWhileAndIsCollectedOnce() {
+  void anExhaustedHeapRejectsWritesAndRequestsOneGc() {
     harness.submit(range, A, batch(1, "known"));
     harness.settle();
     harness.answers.clear();
@@ -112,7 +114,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void eventIdsAreForgottenWhileNothingIsTaken() {
+  void eventIdsExpireWhileWritesAreRejected() {
     RecordBatch.Builder identified = batch(1, "known").toBuilder();
     identified.setEventIds(ByteString.copyFromUtf8("id")).addEventIdLengths(2);
     harness.submit(range, A, identified.build());
@@ -139,7 +141,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void aSnapshotIsNotRestoredWhileNewKeysAreRefused() {
+  void rejectsARestoreWhileNewKeysAreRejected() {
     fill();
     CompletableFuture<Long> restored =
         range.append(
@@ -160,7 +162,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void batchesOnTheirWayHaveTheRoomThatCountsLeave() {
+  void batchesInFlightUseTheMemoryThatCountsLeave() {
     InFlightBudget ofOne = new InFlightBudget(HEAP, memory);
     InFlightBudget ofAnother = new InFlightBudget(HEAP, memory);
     int bytes = (int) HEAP / 32;
@@ -175,7 +177,7 @@ final class FullMemoryTest {
   }
 
   @Test
-  void nobodyWritesASnapshotWhileMuchWaitsToBeStored() {
+  void snapshotsWaitWhileTooManyBytesAwaitStorage() {
     SnapshotThrottle turns = new SnapshotThrottle(Runnable::run, () -> 0, memory);
     CompletableFuture<Void> stored = new CompletableFuture<>();
     turns.store(List.of(new byte[(int) HEAP / 32]), chunks -> stored);
@@ -185,15 +187,15 @@ final class FullMemoryTest {
   }
 
   @Test
-  void aStateWithoutRoomIsNotOpenedAndSaysWhichHeapItNeeds() {
+  void aRangeThatDoesNotFitStaysClosedAndReportsTheRequiredHeap() {
     assertThat(memory.warning()).isEmpty();
-    assertThat(harness.newRange().tenure().reserve(HEAP)).isFalse();
+    assertThat(harness.newRange().term().reserve(HEAP)).isFalse();
     assertThat(memory.warning().orElseThrow())
         .startsWith("1 ranges are closed")
         .contains("-Xmx204m or more");
 
     memory.notWanted("shard-1", RangeHarness.RANGE);
     assertThat(memory.warning()).isEmpty();
-    assertThat(harness.newRange().tenure().reserve(HEAP / 4)).isTrue();
+    assertThat(harness.newRange().term().reserve(HEAP / 4)).isTrue();
   }
 }

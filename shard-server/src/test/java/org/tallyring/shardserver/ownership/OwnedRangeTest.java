@@ -31,7 +31,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
-/** A tenure: taking a range, its snapshots, giving it up. */
+/**
+ * Tests an ownership term: opening, snapshots and release.
+ */
 final class OwnedRangeTest {
 
   private static final int A = 1;
@@ -47,7 +49,9 @@ final class OwnedRangeTest {
     return harness.store.record(RANGE).getSnapshot();
   }
 
-  /** Journals of the harness that show what was opened. */
+  /**
+   * Wraps the harness's journals to expose those that were opened.
+   */
   private final class ShownJournals implements RangeJournals {
     private final List<RangeJournal> opened = new ArrayList<>();
 
@@ -76,7 +80,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aRangeAnswersNothingBeforeItServes() {
+  void aRangeIsUnavailableBeforeItServes() {
     OwnedRange range = harness.newRange();
     harness.submit(range, A, batch(1, "x"));
 
@@ -87,14 +91,14 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aRangeIsRebuiltAndFirstRankedBesideTheLoop() {
+  void aRangeIsRebuiltAndFirstRankedOffTheLoop() {
     record(harness.open(), 1, "x", "y", "x");
     ManualExecutor replayer = new ManualExecutor();
     harness.replayer = replayer;
     OwnedRange next = harness.newRange();
-    next.tenure().open(harness.journals, List.of());
+    next.term().open(harness.journals, List.of());
 
-    // Whatever the loop does, it is neither rebuilt there nor, when it is, ranked there.
+    // Neither the rebuild nor the first ranking runs on the loop.
     harness.loop.runAll();
     assertThat(replayer.waiting()).isOne();
     replayer.runOne();
@@ -133,7 +137,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aSnapshotIsTakenWhenTheJournalHasSoManyBytes() {
+  void journalSizeTriggersASnapshot() {
     harness.settings = new RangeSettings(1000, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.open();
     record(range, 1, "x".repeat(400));
@@ -170,17 +174,17 @@ final class OwnedRangeTest {
   void aSnapshotThatIsDueIsTakenWhenItIsTheRangesTurn() {
     harness.settings = new RangeSettings(1, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.open();
-    assertThat(harness.snapshotTurns.take()).as("another range's").isTrue();
+    assertThat(harness.snapshotThrottle.take()).as("another range's").isTrue();
     record(range, 1, "a");
     assertThat(harness.store.record(RANGE).hasSnapshot()).isFalse();
 
-    harness.snapshotTurns.write(() -> new RangeEngine(RANGE).cut(1 << 20));
+    harness.snapshotThrottle.write(() -> new RangeEngine(RANGE).cut(1 << 20));
     record(range, 2, "a");
     assertThat(snapshot().getEntry()).isEqualTo(2);
   }
 
   @Test
-  void aSnapshotIsTakenAfterSoManyEntriesThatHaveTheBytesOfTheLastOne() {
+  void entryCountTriggersASnapshotOnceTheJournalIsAsLargeAsTheLastOne() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, 4, Long.MAX_VALUE);
     OwnedRange range = harness.open();
     long sequence = 0;
@@ -191,7 +195,7 @@ final class OwnedRangeTest {
     record(range, ++sequence, "k".repeat(500) + 3);
     assertThat(snapshot().getEntry()).isEqualTo(4);
 
-    // Four more entries are fewer bytes than the state that they would be a reason to write.
+    // Four more entries are smaller than the last snapshot, so they do not trigger one.
     long firstBytes = snapshot().getByteSize();
     harness.now += 15_000;
     for (int i = 0; i < 4; i++) {
@@ -206,7 +210,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void theNumberOfEntriesIsNoReasonSoonAfterASnapshot() {
+  void entryCountDoesNotTriggerSoonAfterASnapshot() {
     harness.settings = new RangeSettings(Long.MAX_VALUE, 4, Long.MAX_VALUE);
     OwnedRange range = harness.open();
     long sequence = 0;
@@ -282,12 +286,14 @@ final class OwnedRangeTest {
     }
   }
 
-  /** Answers of several ranges are put together when the last of them is there. */
+  /**
+   * Responses of several ranges are merged only when the last one arrives.
+   */
   @Test
-  void anAnswerThatIsOnItsWayAtTheReleaseStillHasItsEpoch() {
+  void aResponseInFlightDuringAReleaseKeepsItsEpoch() {
     OwnedRange range = harness.open();
     long epoch = range.readEpoch();
-    range.tenure().release();
+    range.term().release();
     harness.settle();
 
     assertThat(epoch).isPositive();
@@ -298,8 +304,8 @@ final class OwnedRangeTest {
   void aRangeReleasedWhileBeingOpenedClosesItsJournal() {
     ShownJournals journals = new ShownJournals();
     OwnedRange range = harness.newRange();
-    CompletableFuture<?> released = range.tenure().release();
-    CompletableFuture<Void> open = range.tenure().open(journals, List.of());
+    CompletableFuture<?> released = range.term().release();
+    CompletableFuture<Void> open = range.term().open(journals, List.of());
     harness.settle();
 
     assertThat(released).isCompleted();
@@ -315,7 +321,7 @@ final class OwnedRangeTest {
   @Test
   void aRangeWhoseJournalDoesNotOpenIsLost() {
     OwnedRange range = harness.newRange();
-    CompletableFuture<Void> open = range.tenure().open(new ClosedJournals(), List.of());
+    CompletableFuture<Void> open = range.term().open(new ClosedJournals(), List.of());
     harness.settle();
 
     assertThat(open).isCompletedExceptionally();
@@ -323,9 +329,11 @@ final class OwnedRangeTest {
     assertThat(harness.lost).containsExactly(range);
   }
 
-  /** An engine that counted a batch behind the journal's back cannot apply the same one again. */
+  /**
+   * An engine that applied a batch outside the journal cannot apply it again.
+   */
   @Test
-  void anEntryThatTheEngineDoesNotApplyLosesTheRangeWithWhatIsInFlight() {
+  void aFailedApplyLosesTheRangeAndItsWritesInFlight() {
     OwnedRange range = harness.open();
     RecordBatch first = batch(1, "x");
     harness.submit(range, A, first);
@@ -342,7 +350,7 @@ final class OwnedRangeTest {
     assertThat(range.state()).isEqualTo(RangeState.LOST);
     assertThat(harness.lost).containsExactly(range);
 
-    // What counts is what is in the journal: the first batch, once.
+    // The journal is authoritative: the first batch counts once.
     OwnedRange again = harness.open();
     harness.submit(again, A, first);
     harness.submit(again, A, batch(2, "y"));
@@ -365,10 +373,10 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aSnapshotThatCannotBeWrittenIsTriedAgainLaterAndTheRangeServesOn() {
+  void retriesAFailedSnapshotAndKeepsServing() {
     harness.settings = new RangeSettings(1, Long.MAX_VALUE, Long.MAX_VALUE);
     OwnedRange range = harness.newRange();
-    range.tenure().open(new NoRoomForSnapshots(), List.of());
+    range.term().open(new NoRoomForSnapshots(), List.of());
     harness.settle();
     harness.submit(range, A, batch(1, "x"));
     harness.settle();
@@ -398,7 +406,9 @@ final class OwnedRangeTest {
         .count();
   }
 
-  /** Journals of the harness that let no chunk of a snapshot be as large as it has to be. */
+  /**
+   * Wraps the harness's journals with a size limit too small for a snapshot chunk.
+   */
   private final class NoRoomForSnapshots implements RangeJournals {
     @Override
     public CompletableFuture<RangeJournal> open(
@@ -436,7 +446,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void rankingsArePublishedAnewEachTwoHundredMillisecondsAtMost() {
+  void recomputesRankingsAtMostEvery200Millis() {
     OwnedRange range = harness.open();
     record(range, 1, "x");
     PublishedRankings first = published(range);
@@ -454,7 +464,7 @@ final class OwnedRangeTest {
   }
 
   @Test
-  void aQuestionThatThrowsAfterAnAppendFailsItsAnswer() {
+  void aQueryThatThrowsAfterAnAppendFailsItsFuture() {
     OwnedRange range = harness.open();
     CompletableFuture<Object> answer =
         range.append(

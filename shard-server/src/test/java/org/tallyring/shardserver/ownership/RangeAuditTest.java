@@ -24,7 +24,9 @@ import org.tallyring.shardserver.journal.RangeJournal;
 import org.tallyring.shardserver.journal.RangeJournals;
 import org.tallyring.shardserver.journal.StoredJournal;
 
-/** Ranges beside a replay of their journals. */
+/**
+ * Tests the verification of ranges against a replay of their journals.
+ */
 final class RangeAuditTest {
 
   private static final int A = 1;
@@ -83,8 +85,8 @@ final class RangeAuditTest {
   }
 
   @Test
-  void snapshotsAreComparedAtTheirPlacesAndReplayBeginsAfterTheOldest() {
-    for (int tenure = 0; tenure < 4; tenure++) {
+  void replaysFromTheOldestSnapshotAndComparesLaterOnes() {
+    for (int term = 0; term < 4; term++) {
       record(open(), 30);
     }
     OwnedRange range = open();
@@ -100,7 +102,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aRangeThatNothingWasAppliedToSinceItsSnapshotIsVerified() {
+  void verifiesARangeWithNoEntriesSinceItsSnapshot() {
     OwnedRange before = open();
     while (!harness.store.record(RANGE).hasSnapshot()) {
       record(before, 1);
@@ -117,7 +119,9 @@ final class RangeAuditTest {
     assertThat(verify(open()).entries()).isZero();
   }
 
-  /** What the issue asks for: a count that was changed behind the journal's back. */
+  /**
+   * Changes a count without journaling it.
+   */
   @Test
   void aCountChangedInTheLiveStateIsFound() {
     OwnedRange range = open();
@@ -153,7 +157,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aSnapshotThatWasTamperedWithIsFoundBeforeAndAfterAnOwnerBelievesIt() {
+  void detectsACorruptSnapshotBeforeAndAfterAnOwnerRestoresIt() {
     record(open(), 30);
     OwnedRange before = open();
     record(before, 9);
@@ -178,7 +182,9 @@ final class RangeAuditTest {
     assertThat(found(range)).isNull();
   }
 
-  /** Journals that lose their footing some times: a snapshot took away what was being read. */
+  /**
+   * Journals whose reads fail a few times, as if a snapshot had deleted the data being read.
+   */
   private final class MovingJournals implements RangeJournals {
     private int moves;
 
@@ -210,7 +216,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aVerificationWhoseJournalMovedBeginsAnewSomeTimes() throws InterruptedException {
+  void retriesAVerificationALimitedNumberOfTimes() throws InterruptedException {
     OwnedRange range = open();
     record(range, 3);
     RangeAudit audit = audit(new MovingJournals(4));
@@ -246,7 +252,7 @@ final class RangeAuditTest {
   }
 
   @Test
-  void aJournalIsReadUpToWhatWasApplied() {
+  void readsAJournalUpToTheLastAppliedEntry() {
     OwnedRange range = open();
     record(range, 2);
     harness.journals.holdAcks(RANGE);

@@ -19,7 +19,7 @@ final class RangeUsageTest {
   }
 
   @Test
-  void whatWasCountedUnderEarlierOwnersIsNoRate() {
+  void theRateExcludesIncrementsOfEarlierOwners() {
     assertThat(told(5_000, BEGIN).getIncrementsPerSecond()).isZero();
     assertThat(told(5_000, BEGIN).getMeasuredMillis()).isZero();
     assertThat(told(7_000, BEGIN + 4_000).getIncrementsPerSecond()).isEqualTo(500);
@@ -29,7 +29,7 @@ final class RangeUsageTest {
   @Test
   void theRateIsThatOfTheLastMinute() {
     for (int second = 10; second <= 300; second += 10) {
-      // A thousand a second at first, none in the last two minutes.
+      // 1,000/s at first, and none in the last two minutes.
       usage.measure(5_000 + 1_000L * Math.min(second, 180), List.of(), BEGIN + second * 1_000L);
     }
     RangeStatus now = told(185_000, BEGIN + 305_000);
@@ -38,7 +38,7 @@ final class RangeUsageTest {
   }
 
   @Test
-  void aClockThatIsSetBackBeginsAnew() {
+  void aBackwardClockStepResetsTheMeasurement() {
     usage.measure(6_000, List.of(), BEGIN + 10_000);
     usage.measure(7_000, List.of(), BEGIN - 3_600_000);
     assertThat(told(8_000, BEGIN - 3_599_000).getIncrementsPerSecond()).isEqualTo(1_000);

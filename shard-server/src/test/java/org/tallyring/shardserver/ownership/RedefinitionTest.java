@@ -23,7 +23,9 @@ import org.tallyring.shardserver.ownership.memory.StateMemory;
 import org.tallyring.shardserver.ownership.quota.Quotas;
 import org.tallyring.topology.range.RangeTable;
 
-/** Definitions on their way into a range's journal. */
+/**
+ * Tests how definitions are journaled.
+ */
 class RedefinitionTest {
 
   private static final long UID = 7;
@@ -85,7 +87,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void aDefinitionStandsBeforeTheFirstBatchUnderIt() {
+  void journalsADefinitionBeforeItsFirstBatch() {
     submit(intake, 1);
     submit(intake, 1);
     submit(intake, 3);
@@ -99,7 +101,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void aDefinitionUnderWayIsQueuedOnceAndStandsAlone() {
+  void aPendingDefinitionIsQueuedOnceInItsOwnEntry() {
     journal.hold();
     submit(intake, 1);
     submit(intake, 1);
@@ -136,7 +138,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void aBatchIsJudgedByTheStrategyThatWillCountIt() {
+  void validatesABatchAgainstTheStrategyThatWillCountIt() {
     submit(intake, 1);
     journal.hold();
     NamespaceDefinition swapped =
@@ -148,7 +150,7 @@ class RedefinitionTest {
                     .setDistinct(Distinct.getDefaultInstance()))
             .build();
     intake.redefineNamespaces(List.of(swapped));
-    // The definition it comes with needs no user; the one under way does.
+    // The batch's own definition needs no user; the pending one does.
     submit(intake, 1);
     journal.release();
     submit(intake, 1);
@@ -159,7 +161,7 @@ class RedefinitionTest {
   }
 
   @Test
-  void theNextOwnerDoesNotWriteWhatTheJournalHolds() {
+  void theNextOwnerDoesNotJournalADefinitionAgain() {
     submit(intake, 5);
     RangeEngine replayed = new RangeEngine(0);
     List.copyOf(journal.entries).forEach(replayed::apply);

@@ -20,7 +20,9 @@ import org.tallyring.proto.v1.RecordBatch;
 import org.tallyring.shardserver.engine.event.EventPage;
 import org.tallyring.shardserver.ownership.RangeAccounts.Balance;
 
-/** The numbers that operators see, against what was recorded. */
+/**
+ * Tests that the meters match the recorded increments.
+ */
 final class ShardMetersTest {
 
   private static final int A = 1;
@@ -83,7 +85,7 @@ final class ShardMetersTest {
     assertThat(counter("tallyring.increments")).isEqualTo(3);
     assertThat(counter("tallyring.duplicate.increments")).isEqualTo(6);
     assertThat(counter("tallyring.in.doubt.increments")).isEqualTo(5);
-    // Just after the range was taken a batch may overtake one that is repeated.
+    // Just after a takeover, a batch may overtake a retry.
     assertThat(refused("RANGE_MOVED")).isEqualTo(2);
     assertThat(refused("BAD_DELTA")).isEqualTo(4);
     assertThat(refused("RANGE_IN_HANDOFF")).isEqualTo(1);
@@ -91,7 +93,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void aGapLongAfterAMoveIsTheProducers() {
+  void aGapLongAfterAMoveCountsAsAProducerError() {
     OwnedRange range = harness.open();
     harness.now += Duration.ofMinutes(1).toMillis();
     harness.submit(range, A, batch(3, "x", "y"));
@@ -108,7 +110,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void aMetricHasWhatWasRecordedInIt() {
+  void perMetricMetersReflectRecordedIncrements() {
     OwnedRange range = harness.open();
     harness.submit(range, A, batch(1, "x", "y", "x"));
     harness.settle();
@@ -133,7 +135,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void aRowIsAsManyIncrementsAsItSaysUnlessThatIsNonsense() {
+  void countsARowsDeclaredIncrementsUnlessInvalid() {
     OwnedRange range = harness.open();
     harness.submit(range, A, batch(1, "x", "y").toBuilder().addRepeats(5).addRepeats(1).build());
     harness.submit(range, A, batch(2, "x", "y").toBuilder().addRepeats(-1).addRepeats(0).build());
@@ -168,16 +170,18 @@ final class ShardMetersTest {
         .build();
   }
 
-  /** What an earlier tenure counted is in its counters, and what it did not look at is too. */
+  /**
+   * The counters include all increments of an earlier term, even those that it never sampled.
+   */
   @Test
-  void aRangeThatComesBackCountsNothingTwiceAndNothingIsLeftOut() {
+  void aReopenedRangeCountsEachIncrementOnce() {
     OwnedRange first = harness.open();
     harness.submit(first, A, batch(1, "x", "y"));
     harness.settle();
     look(first);
     harness.submit(first, A, batch(2, "x"));
     harness.settle();
-    first.tenure().release();
+    first.term().release();
     harness.settle();
     assertThat(counter("tallyring.metric.hits", CLICKS)).isEqualTo(3);
 
@@ -191,7 +195,7 @@ final class ShardMetersTest {
   }
 
   @Test
-  void ofANamespaceThatIsGoneNothingIsShown() {
+  void removesTheMetersOfADeletedNamespace() {
     OwnedRange range = harness.open();
     harness.submit(range, A, batch(1, "x"));
     harness.settle();

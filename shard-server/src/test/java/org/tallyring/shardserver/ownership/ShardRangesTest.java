@@ -41,7 +41,9 @@ import org.tallyring.shardserver.journal.inmemory.InMemoryJournals;
 import org.tallyring.topology.hash.KeyHash;
 import org.tallyring.topology.range.RangeTable;
 
-/** What a shard holds, against what it is assigned. */
+/**
+ * Tests the reconciliation of held ranges with the assignment.
+ */
 final class ShardRangesTest {
 
   private static final String ME = "shard-1";
@@ -126,7 +128,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedIsOpenedAndTheRestReleased() {
+  void opensAssignedRangesAndReleasesTheRest() {
     ShardRanges ranges = ranges(4, journals);
     ranges.reconcile(view(List.of(ME, OTHER, ME, "")));
     OwnedRange first = serving(ranges, 0);
@@ -179,7 +181,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aLostRangeIsOpenedAgainEverLaterUntilOneOpens() throws InterruptedException {
+  void reopensALostRangeWithBackoff() throws InterruptedException {
     StubbornJournals stubborn = new StubbornJournals();
     ShardRanges ranges = ranges(1, stubborn);
     ranges.reconcile(view(List.of(ME)));
@@ -242,7 +244,9 @@ final class ShardRangesTest {
     assertThat(scheduler.isEmpty()).isTrue();
   }
 
-  /** Opens when it is told to, on the thread that says so. */
+  /**
+   * Opens on demand, on the calling thread.
+   */
   private final class SlowJournals implements RangeJournals {
     private final CompletableFuture<Void> go = new CompletableFuture<>();
     private final CompletableFuture<RangeJournal> opened = new CompletableFuture<>();
@@ -324,8 +328,8 @@ final class ShardRangesTest {
   }
 
   /**
-   * The clicks when the loop has done what it was told so far: after the first read an entry has
-   * been appended, after the second it is applied.
+   * Reads the clicks after the loop's pending work: the first read lets an entry be appended, and
+   * the second lets it be applied.
    */
   private static @Nullable Long clicks(OwnedRange range) {
     range.status().join();
@@ -333,7 +337,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void eachRoundShowsWhatAllRangesHoldAndIsFollowedByAnother() throws InterruptedException {
+  void samplesTheUsageOfAllRangesPeriodically() throws InterruptedException {
     ShardRanges ranges = ranges(2, journals);
     new UsageSampler(ranges, meters, scheduler.asService()).start();
     ranges.reconcile(view(List.of(ME, ME), RangeHarness.NAMESPACE));
@@ -399,7 +403,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aNamespaceDeletedWhileNobodyServedARangeLosesItsCounts() throws Exception {
+  void aNamespaceDeletedWhileARangeWasUnservedLosesItsCounts() throws Exception {
     ShardRanges before = ranges(1, journals);
     withOneClick(before);
     before.close().get(10, TimeUnit.SECONDS);
@@ -447,7 +451,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whileTheStoreDoesNotAnswerCountsStayAndItIsAskedAgain() {
+  void retainsCountsAndRetriesWhileTheStoreIsUnavailable() {
     ShardRanges ranges = ranges(1, journals);
     OwnedRange range = withOneClick(ranges);
     namespaces.unreachable = true;
@@ -461,7 +465,9 @@ final class ShardRangesTest {
 
   private static final List<String> BOTH = List.of(ME, OTHER);
 
-  /** The other shard serves so many ranges. */
+  /**
+   * The other shard serves the given number of ranges.
+   */
   private List<RangeJournal> servedByOther(int count) {
     return IntStream.range(0, count)
         .mapToObj(rangeId -> journals.open(rangeId, OTHER, NOTHING, Runnable::run).join())
@@ -473,7 +479,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatALiveShardServesIsAskedOfItAndNotTaken() throws InterruptedException {
+  void requestsAHandOffFromALiveOwner() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
@@ -492,7 +498,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedBackIsFollowedNoMore() throws InterruptedException {
+  void stopsFollowingARangeThatIsAssignedBack() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
@@ -508,7 +514,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsFollowedIsTakenWhenItsOwnerIsGone() throws InterruptedException {
+  void takesOverAFollowedRangeWhenItsOwnerLeaves() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
@@ -521,7 +527,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void rangesComeOneAfterTheOther() throws InterruptedException {
+  void runsOneHandOffAtATime() throws InterruptedException {
     servedByOther(4);
     ShardRanges ranges = ranges(4, journals);
     ranges.reconcile(view(List.of(ME, ME, ME, ME), BOTH));
@@ -534,7 +540,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aFollowerThatCannotGoOnBeginsAnewAndTheOwnerServesMeanwhile() throws InterruptedException {
+  void aFailedFollowerRestartsWhileTheOwnerKeepsServing() throws InterruptedException {
     RangeJournal theirs = servedByOther(1).get(0);
     RangeRecord whole = store.record(0);
     ShardRanges ranges = ranges(1, journals);
@@ -576,7 +582,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedToALiveShardIsServedUntilThatOneAsksForIt() {
+  void servesAReassignedRangeUntilTheTargetRequestsIt() {
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
     OwnedRange range = serving(ranges, 0);
@@ -611,7 +617,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void whatIsAssignedToAShardThatIsGoneIsReleased() {
+  void releasesARangeAssignedToADeadShard() {
     ShardRanges ranges = ranges(1, journals);
     ranges.reconcile(view(List.of(ME), BOTH));
     OwnedRange range = serving(ranges, 0);
@@ -665,7 +671,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aRangeThatTakesNoIncrementsForWantOfBookiesAnswersReadsUntilItDoes()
+  void aRangeWithoutBookiesServesReadsUntilItIsWritableAgain()
       throws InterruptedException {
     ShardRanges ranges = ranges(1, journals);
     withoutBookies(ranges, true);
@@ -693,7 +699,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aRangeThatIsOnlyReadFromIsLetGoWhenItIsAssignedToAnother() throws InterruptedException {
+  void releasesAReadOnlyRangeWhenItIsReassigned() throws InterruptedException {
     ShardRanges ranges = ranges(1, journals);
     OwnedRange range = withoutBookies(ranges, false);
     ranges.reconcile(view(List.of(OTHER), BOTH, RangeHarness.NAMESPACE));
@@ -707,7 +713,7 @@ final class ShardRangesTest {
   }
 
   @Test
-  void aRangeThatIsOnlyReadFromAnswersNothingOnceAnotherHasTakenIt() throws InterruptedException {
+  void aReadOnlyRangeStopsServingAfterATakeover() throws InterruptedException {
     ShardRanges ranges = ranges(1, journals);
     withoutBookies(ranges, false);
     scheduler.take().task().run();

@@ -10,7 +10,9 @@ import org.junit.jupiter.api.Test;
 import org.tallyring.shardserver.engine.RangeEngine;
 import org.tallyring.shardserver.engine.snapshot.SnapshotCut;
 
-/** Turns of writers that take as long as the test says. */
+/**
+ * Tests turns and pauses with simulated serialization times.
+ */
 final class SnapshotThrottleTest {
 
   private final ManualExecutor writer = new ManualExecutor();
@@ -18,7 +20,9 @@ final class SnapshotThrottleTest {
   private long writing;
   private final SnapshotThrottle turns = new SnapshotThrottle(writer, this::time);
 
-  /** Each look at the clock is so much later. */
+  /**
+   * Each clock read advances the time by this much.
+   */
   private long time() {
     long now = nanos;
     nanos += writing;
@@ -34,7 +38,7 @@ final class SnapshotThrottleTest {
     turns.write(SnapshotThrottleTest::cut);
     writing = TimeUnit.MILLISECONDS.toNanos(millis);
     writer.runAll();
-    // The clock was looked at twice: at the beginning and at the end.
+    // The clock was read twice: at the start and at the end.
     nanos -= writing;
     writing = 0;
   }
@@ -44,7 +48,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void oneWritesAtATime() {
+  void writesOneSnapshotAtATime() {
     assertThat(turns.take()).isTrue();
     assertThat(turns.take()).isFalse();
     turns.write(SnapshotThrottleTest::cut);
@@ -70,7 +74,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void theRestIsTwentyTimesAsLongAsTheWriting() {
+  void pausesForTwentyTimesTheSerializationTime() {
     writeFor(40);
     pass(799);
     assertThat(turns.take()).isFalse();
@@ -79,7 +83,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void theRestIsASecondAtMost() {
+  void pausesForAtMostOneSecond() {
     writeFor(5_000);
     pass(999);
     assertThat(turns.take()).isFalse();
@@ -88,7 +92,7 @@ final class SnapshotThrottleTest {
   }
 
   @Test
-  void whatCannotBeCutEndsItsTurn() {
+  void aFailedCaptureEndsTheTurn() {
     assertThat(turns.take()).isTrue();
     assertThatThrownBy(
             () ->

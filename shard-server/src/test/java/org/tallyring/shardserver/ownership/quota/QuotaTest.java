@@ -13,7 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.tallyring.proto.internal.v1.NamespaceUse;
 import org.tallyring.proto.v1.NamespaceLimits;
 
-/** Shards that keep to a limit together. */
+/**
+ * Tests shards that enforce a shared limit.
+ */
 final class QuotaTest {
 
   private static final long SECOND = 1_000_000_000L;
@@ -37,7 +39,7 @@ final class QuotaTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
-  void theSharesAreTheLimitAndNobodyWithinItGoesShort(long seed) {
+  void sharesSumToTheLimitAndCoverDemandWithinIt(long seed) {
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
       double limit = 1 + random.nextInt(100_000);
@@ -69,8 +71,8 @@ final class QuotaTest {
   }
 
   /**
-   * Offers increments for some seconds, nearly all of them to one shard, and to another one every
-   * five seconds; returns how many got in.
+   * Offers increments for some seconds, nearly all to one hot shard that changes every 5 s, and
+   * returns the number admitted.
    */
   private long offer(int shardCount, NamespaceLimits limits, int perSecond, int seconds) {
     now = 0;
@@ -103,7 +105,7 @@ final class QuotaTest {
   }
 
   @Test
-  void whoKeepsToTheLimitIsNeverRefusedThoughTheLoadMoves() {
+  void neverRejectsTrafficWithinTheLimitWhenLoadShifts() {
     NamespaceLimits limits = NamespaceLimits.newBuilder().setMaxRate(10_000).build();
 
     assertThat(offer(3, limits, 9_500, 60)).isEqualTo(60 * 9_500L);

@@ -23,7 +23,7 @@ final class TokenBucketTest {
   }
 
   @Test
-  void aBatchIsTakenWholeAndPaidOffBeforeTheNext() {
+  void admitsAWholeBatchAndRepaysItsDebtBeforeTheNext() {
     TokenBucket bucket = new TokenBucket(100, 0);
     assertThat(offer(bucket, 350, 0)).isTrue();
 
@@ -33,7 +33,7 @@ final class TokenBucketTest {
   }
 
   @Test
-  void nobodyIsKeptOutForLongerThanAMinuteByOneBatch() {
+  void capsTheDebtOfOneBatchAtAMinute() {
     TokenBucket bucket = new TokenBucket(1, 0);
     assertThat(offer(bucket, 1_000_000_000_000L, 0)).isTrue();
 
@@ -41,7 +41,9 @@ final class TokenBucketTest {
     assertThat(offer(bucket, 1, 61 * SECOND)).isTrue();
   }
 
-  /** However they come, so many get in each second, and one second more at first. */
+  /**
+   * Any arrival pattern admits at most the limit per second, plus an initial burst of one second.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
   void noSpanHasMoreThanTheLimit(long seed) {
@@ -67,10 +69,10 @@ final class TokenBucketTest {
   }
 
   /**
-   * A hundred that want in come back when they are told to, and are hardly ever sent away again.
+   * 100 callers that honor their retry delays are rarely rejected again.
    */
   @Test
-  void thoseWhoWaitComeOneAfterTheOther() {
+  void staggersRetryDelays() {
     TokenBucket bucket = new TokenBucket(1_000, 0);
     PriorityQueue<Long> comings = new PriorityQueue<>();
     for (long i = 0; i < 100; i++) {
